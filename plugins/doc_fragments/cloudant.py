@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Options of the modules that query Cloudant Local or Apache CouchDB over HTTP."""
+"""Options of the modules for Cloudant Local and Apache CouchDB."""
 
 from __future__ import annotations
 
@@ -230,4 +230,28 @@ options:
     elements: str
 notes:
   - Proxies, certificate bundles and C(.netrc) named by the environment are not used.
+"""
+
+    CAST = r"""
+options:
+  cast_path:
+    description: Path of C(cast) on the node.
+    type: path
+    default: /opt/cloudant/bin/cast
+"""
+
+    ETC_DIR = r"""
+options:
+  etc_dir:
+    description: The configuration directory.
+    type: path
+    default: /opt/couchdb/etc
+"""
+
+    PARALLEL = r"""
+options:
+  parallel:
+    description: Number of O(databases) processed concurrently.
+    type: int
+    default: 10
 """

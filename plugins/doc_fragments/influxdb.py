@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Options of the modules that use InfluxDB's HTTP API."""
+"""Options of the modules that use InfluxDB's HTTP API, its backup service or its system service."""
 
 from __future__ import annotations
 
@@ -99,4 +99,27 @@ options:
       port:
         description: Port of its HTTP API; O(port) if not given.
         type: int
+"""
+
+    BACKUP_SERVICE = r"""
+options:
+  host:
+    description: Address and port of the server's backup service (C(bind-address) at the top of its configuration).
+    type: str
+    default: 127.0.0.1:8088
+"""
+
+    SERVICE = r"""
+options:
+  service:
+    description: Name of the service, without C(.service).
+    type: str
+    default: influxdb
+"""
+
+    TOKEN = r"""
+options:
+  token:
+    description: For InfluxDB 2, an operator token.
+    type: str
 """

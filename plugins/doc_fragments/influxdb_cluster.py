@@ -113,3 +113,11 @@ options:
     choices: [replica-differs, verification-partial]
     default: []
 """
+
+    TRUNCATION = r"""
+options:
+  delay:
+    description: Seconds until the truncation. It should exceed the clients' write latency.
+    type: int
+    default: 60
+"""

@@ -91,3 +91,19 @@ options:
     type: str
     aliases: [login_password]
 """
+
+    RUN_ID = r"""
+options:
+  run_id:
+    description: The id of this run.
+    type: str
+    required: true
+"""
+
+    TIMEOUT = r"""
+options:
+  timeout:
+    description: Seconds to wait for a response.
+    type: int
+    default: 30
+"""

@@ -38,14 +38,11 @@ options:
     type: list
     elements: str
     default: []
-  etc_dir:
-    description: The configuration directory.
-    type: path
-    default: /opt/couchdb/etc
   state_dir:
     description: The state directory, which keeps the former value of the flag.
 extends_documentation_fragment:
   - dbfleet.upgrade.node.state_dir
+  - dbfleet.upgrade.cloudant.etc_dir
 attributes:
   check_mode:
     support: full

@@ -19,11 +19,8 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes.read_only
   - dbfleet.upgrade.node.state_dir
+  - dbfleet.upgrade.cloudant.etc_dir
 options:
-  etc_dir:
-    description: The configuration directory.
-    type: path
-    default: /opt/couchdb/etc
   version:
     description: The CouchDB version that reads the files, for RV(files[].first_wins).
     type: str

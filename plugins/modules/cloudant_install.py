@@ -24,6 +24,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.attributes
   - dbfleet.upgrade.node
   - dbfleet.upgrade.node.state_dir
+  - dbfleet.upgrade.cloudant.cast
 options:
   kind:
     description: V(db) for a database node, V(lb) for a load balancer node. A node that is both is refused.
@@ -45,10 +46,6 @@ options:
   state_dir:
     description:
       - Directory for the backup, the progress (C(installer.json)) and command output (C(installer.log)). Readable by root only.
-  cast_path:
-    description: Path of C(cast) on the node.
-    type: path
-    default: /opt/cloudant/bin/cast
   user:
     description: The user of the database server, whose processes are ended after the uninstallation.
     type: str

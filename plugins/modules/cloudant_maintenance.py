@@ -25,6 +25,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.requests
   - dbfleet.upgrade.cloudant.host
   - dbfleet.upgrade.maintenance
+  - dbfleet.upgrade.cloudant.cast
 options:
   via:
     description:
@@ -33,10 +34,6 @@ options:
     type: str
     choices: [http, cast]
     default: http
-  cast_path:
-    description: Path of C(cast) on the node.
-    type: path
-    default: /opt/cloudant/bin/cast
   section:
     description:
       - The ini section, with O(via=http).

@@ -19,6 +19,7 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.pair
   - dbfleet.upgrade.cloudant.client
+  - dbfleet.upgrade.cloudant.parallel
 attributes:
   check_mode:
     support: full
@@ -27,10 +28,6 @@ attributes:
     support: none
     description: The result lists the changes.
 options:
-  parallel:
-    description: Number of O(databases) processed concurrently.
-    type: int
-    default: 10
   baselines:
     description:
       - For databases that applications may already use in O(target), C(marks.source) from M(dbfleet.upgrade.couchdb_compare) by

@@ -19,6 +19,7 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.pair
   - dbfleet.upgrade.cloudant.client
+  - dbfleet.upgrade.cloudant.parallel
 attributes:
   check_mode:
     support: full
@@ -26,11 +27,6 @@ attributes:
   diff_mode:
     support: full
     description: Shows the target's object before and after. Not available with O(databases).
-options:
-  parallel:
-    description: Number of O(databases) processed concurrently.
-    type: int
-    default: 10
 seealso:
   - module: dbfleet.upgrade.couchdb_replication
 notes:

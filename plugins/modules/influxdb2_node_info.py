@@ -25,22 +25,14 @@ options:
     description: Path of influxd.
     type: path
     default: /usr/bin/influxd
-  service:
-    description: Name of the service, without C(.service).
-    type: str
-    default: influxdb
-  token:
-    description: An operator token.
-    type: str
-  timeout:
-    description: Seconds to wait for a response.
-    type: int
-    default: 30
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes.read_only
   - dbfleet.upgrade.node
   - dbfleet.upgrade.node.state_dir
   - dbfleet.upgrade.node.wait
+  - dbfleet.upgrade.influxdb.service
+  - dbfleet.upgrade.influxdb.token
+  - dbfleet.upgrade.node.timeout
 """
 
 EXAMPLES = r"""

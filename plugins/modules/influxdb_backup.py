@@ -43,10 +43,6 @@ options:
     description: Path of influxd. It must match the running version, because the backup protocol changed in 1.5.
     type: path
     default: /usr/bin/influxd
-  host:
-    description: Address and port of the server's backup service (C(bind-address) at the top of its configuration).
-    type: str
-    default: 127.0.0.1:8088
   databases:
     description: Databases that the metadata must list. With O(kind=legacy), these are also the databases to back up.
     type: list
@@ -80,6 +76,8 @@ options:
 seealso:
   - module: dbfleet.upgrade.influxdb_info
   - module: dbfleet.upgrade.influxdb_shard_info
+extends_documentation_fragment:
+  - dbfleet.upgrade.influxdb.backup_service
 """
 
 EXAMPLES = r"""

@@ -36,9 +36,6 @@ options:
     description: That user's password.
     type: str
     aliases: [login_password]
-  token:
-    description: An operator token of InfluxDB 2.
-    type: str
   timeout:
     description: Seconds to wait for a response of InfluxDB 2. A continuous query gets 600 seconds.
     type: int
@@ -79,6 +76,7 @@ attributes:
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes
   - dbfleet.upgrade.node
+  - dbfleet.upgrade.influxdb.token
 """
 
 EXAMPLES = r"""

@@ -28,6 +28,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_cluster.data_nodes
   - dbfleet.upgrade.influxdb_cluster.changes
   - dbfleet.upgrade.requests
+  - dbfleet.upgrade.influxdb_cluster.truncation
 attributes:
   check_mode:
     support: full
@@ -43,10 +44,6 @@ options:
       - Future-dated points block the truncation. Set this to V(false) then, or see O(accept).
     type: bool
     default: true
-  delay:
-    description: Seconds until the truncation. It should exceed the clients' write latency.
-    type: int
-    default: 60
   room:
     description:
       - Usable disk space of each data node in bytes, by cluster address.

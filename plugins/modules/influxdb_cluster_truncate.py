@@ -25,15 +25,12 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_cluster.data_nodes
   - dbfleet.upgrade.influxdb_cluster.changes
   - dbfleet.upgrade.requests
+  - dbfleet.upgrade.influxdb_cluster.truncation
 attributes:
   check_mode:
     support: full
     description: Reports which shards would be truncated.
 options:
-  delay:
-    description: Seconds until the truncation. It should exceed the clients' write latency.
-    type: int
-    default: 60
   accept:
     description: V(future-points) skips the search for future-dated points. Use it if they are never rewritten.
     type: list

@@ -45,10 +45,6 @@ options:
     description: Path of the running version's influxd.
     type: path
     default: /usr/bin/influxd
-  host:
-    description: Address and port of the server's backup service (C(bind-address) at the top of its configuration).
-    type: str
-    default: 127.0.0.1:8088
   attempts:
     description: Maximum number of attempts.
     type: int
@@ -59,6 +55,7 @@ options:
     default: 300
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_directories
+  - dbfleet.upgrade.influxdb.backup_service
 seealso:
   - module: dbfleet.upgrade.influxdb_metastore_info
   - module: dbfleet.upgrade.influxdb_metastore_restore

@@ -25,10 +25,6 @@ options:
     description: Base name of the server's binary.
     type: str
     default: influxd
-  service:
-    description: Name of the service, without C(.service).
-    type: str
-    default: influxdb
   files:
     description: Files to read in the same call, such as the configuration. Their secrets are masked.
     type: list
@@ -40,6 +36,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.node
   - dbfleet.upgrade.node.state_dir
   - dbfleet.upgrade.node.wait
+  - dbfleet.upgrade.influxdb.service
 """
 
 EXAMPLES = r"""

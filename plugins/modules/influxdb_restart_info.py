@@ -19,6 +19,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.attributes.read_only
   - dbfleet.upgrade.node.service
   - dbfleet.upgrade.node.api
+  - dbfleet.upgrade.node.timeout
 options:
   product:
     description: A single server, or the kind of a cluster's node.
@@ -37,10 +38,6 @@ options:
     description: The server's HTTP API as seen from the node itself.
     type: str
     required: true
-  timeout:
-    description: Seconds to wait for a response.
-    type: int
-    default: 30
 """
 
 EXAMPLES = r"""

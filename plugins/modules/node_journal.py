@@ -23,11 +23,8 @@ extends_documentation_fragment:
   - dbfleet.upgrade.attributes
   - dbfleet.upgrade.node
   - dbfleet.upgrade.node.state_dir
+  - dbfleet.upgrade.node.run_id
 options:
-  run_id:
-    description: The id of this run.
-    type: str
-    required: true
   phase:
     description: The phase, for example C(backup).
     type: str

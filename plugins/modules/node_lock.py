@@ -25,16 +25,13 @@ extends_documentation_fragment:
   - dbfleet.upgrade.attributes
   - dbfleet.upgrade.node
   - dbfleet.upgrade.node.state_dir
+  - dbfleet.upgrade.node.run_id
 options:
   state:
     description: V(held) acquires or renews the lock. V(free) releases it, but only if this run holds it.
     type: str
     choices: [held, free]
     default: held
-  run_id:
-    description: The id of this run.
-    type: str
-    required: true
   target:
     description: The target version. If omitted, as in a recovery, a stale lock with any target is taken over and keeps that target.
     type: str

@@ -24,6 +24,8 @@ extends_documentation_fragment:
   - dbfleet.upgrade.attributes
   - dbfleet.upgrade.node.service
   - dbfleet.upgrade.node.api
+  - dbfleet.upgrade.influxdb.token
+  - dbfleet.upgrade.node.timeout
 attributes:
   check_mode:
     support: full
@@ -63,10 +65,6 @@ options:
   ca_path:
     description: For HTTPS to Cloudant Local, CouchDB or HAProxy, a PEM file of CA certificates on the node. Defaults to the system's.
     type: path
-  timeout:
-    description: Seconds to wait for a response.
-    type: int
-    default: 30
   backup_dir:
     description: The directory of the change, C(backup/ID) below the state directory. Required for a baseline.
     type: path
@@ -86,9 +84,6 @@ options:
       defaults:
         description: For CouchDB, the text of its C(default.ini), in place of O(target.package). A rollback reads it from O(backup_dir).
         type: str
-  token:
-    description: For InfluxDB 2, an operator token.
-    type: str
   keep_answers:
     description: With O(state=recorded), keep the reads of the earlier baseline, because the change returns to the data of that time.
     type: bool
