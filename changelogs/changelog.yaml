@@ -5,7 +5,7 @@ releases:
     changes:
       release_summary: The first release. It upgrades fleets of InfluxDB OSS, InfluxDB Enterprise, Apache CouchDB and Cloudant
         Local, migrates them into clusters, verifies their data, and rolls back a failed node where the product allows it.
-        InfluxDB Enterprise and Cloudant Local were not tested on the vendors' software. Released as ``e54b351``.
+        InfluxDB Enterprise and Cloudant Local were not tested on the vendors' software.
     release_date: '2026-12-25'
   0.2.0:
     changes:
@@ -70,7 +70,7 @@ releases:
         - cloudant_to_new_cluster role - databases named ``*/_replicator`` are no longer copied, which ran their jobs in both
           clusters.
       deprecated_features:
-        - The filters, the entry points ``wish`` and ``ask``, and six facts are deprecated, and keep working. ``docs/usage.md``
+        - The filters, the entry points ``wish`` and ``ask``, and six facts are deprecated, and keep working. ``docs/porting.md``
           lists the replacements.
       major_changes:
         - InfluxDB 2 - the playbook ``influxdb`` upgrades 2.x to a later 2.x, and converts 1.7 or later to 2.x, with verification
@@ -106,7 +106,7 @@ releases:
           modules separately.
       release_summary: 'Upgrades and rollbacks now compare the service as well as the data, and a rollback keeps the current
         settings. Saved plans, reports and state directories of 0.1.0 remain usable. After updating, run with ``--check``:
-        preflight has new blockers, and names the nodes that the security fixes below concern. Released as ``5ba2f5bd``.'
+        preflight has new blockers, and names the nodes that the security fixes below concern.'
       security_fixes:
         - A rollback undid every edit of the configuration, unit and environment files since the upgrade, which could turn
           authentication off. ``config-reverted`` names the affected InfluxDB nodes.
@@ -196,6 +196,5 @@ releases:
         - InfluxDB - an error no longer hides the findings about the data, and ``--check`` tests the old version before a
           rollback. A conversion to 2.x and its rollback have an estimate, and ``start-prevented`` names the tasks with which
           2.x would not start.
-      release_summary: Upgrades that last on hosts that configuration management or automatic updates also manage. Released
-        as ``d767ba3f``.
+      release_summary: Upgrades that last on hosts that configuration management or automatic updates also manage.
     release_date: '2026-12-29'

@@ -59,7 +59,8 @@ def history_with(root, tree, commit):
                 summaries.append(entries)
             elif section != "trivial":
                 changes.setdefault(section, []).extend(entries)
-    changes["release_summary"] = " ".join([*summaries, f"Released as ``{commit}``."])
+    if summaries:
+        changes["release_summary"] = " ".join(summaries)
     history["releases"][version] = {"changes": changes, "release_date": date.today().isoformat()}
     return history
 

@@ -117,7 +117,7 @@ def test_recording_a_release_starts_the_next_version(checks, tmp_path):
     release.start_next_version(root, tree, release.history_with(root, tree, "v2"))
     assert checks.docs.changelog(root).split("\n\n")[2:] == [
         *("## 0.3.0", "### Bugfixes", "- later"),
-        *("## 0.2.0", "Summary. Released as `v2`.", "### Bugfixes", "- a\n- b\n"),
+        *("## 0.2.0", "Summary.", "### Bugfixes", "- a\n- b\n"),
     ]
     with pytest.raises(release.common.ToolError, match="as an earlier release does"):
         release.history_with(root, tree, "v3")
