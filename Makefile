@@ -14,7 +14,7 @@ PHASES ?= lint+docs-lint+package+sanity+lab units,molecule:lab+integration:lab,s
 EXTRA_PHASES := units-extra+sanity-extra+integration-extra sample-extra:lab
 
 .PHONY: help test lint docs-lint units integration sanity package lab molecule sample faults real differential bench demo format clean
-.PHONY: check dev units-fast docs record-release download container-faults container-images
+.PHONY: check dev units-fast docs record-release download download-cluster real-cluster container-faults container-images
 .PHONY: test-all test-extra integration-extra units-extra sanity-extra smoke sample-extra
 
 help: ## list the targets
@@ -112,6 +112,12 @@ real: $(if $(PACKAGES),,download) lab ## upgrades and rollbacks with the vendors
 
 differential: $(if $(PACKAGES),,download) ## the same requests to the old and the new version, on loopback (PACKAGES=DIRECTORY, FROM, TO)
 	@$(PYTHON) tests/real/differential.py
+
+download-cluster: ## fetch the releases of InfluxDB Cluster that tests/real/cluster_versions.txt lists
+	@$(PYTHON) tests/real/download.py tests/real/cluster_versions.txt "$(CACHE)/cluster-binaries"
+
+real-cluster: $(if $(BINARIES),,download-cluster) lab ## the tests that need a real InfluxDB Cluster (BINARIES=DIRECTORY)
+	@$(PYTHON) tests/real/cluster.py "$(or $(BINARIES),$(CACHE)/cluster-binaries)"
 
 bench: lab ## measure downtime and controller cost
 	@tests/bench/run

@@ -57,3 +57,12 @@ jobs:
         with:
           persist-credentials: false
       - run: sudo make real
+
+  influxdb-cluster:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: sudo make real-cluster

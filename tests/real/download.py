@@ -2,11 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Download the vendors' packages: download.py LIST DIRECTORY. Packages that are already there are kept."""
+"""Download the vendors' releases: download.py LIST DIRECTORY. Those that are already there are kept.
+
+A .deb is stored as it is. A .tar.gz is a release of InfluxDB Cluster, whose binaries go into DIRECTORY/VERSION.
+"""
 
 from __future__ import annotations
 
+import shutil
 import sys
+import tarfile
+import tempfile
 from functools import partial
 from pathlib import Path
 
@@ -19,6 +25,7 @@ from dbfleet_lab.packaging import vendor_packages  # noqa: E402
 from dbfleet_lab.shell import LabError  # noqa: E402
 
 CURL = ["curl", "--fail", "--silent", "--show-error", "--location", "--proto", "=https", "--max-time", "900"]
+CLUSTER_BINARIES = {"influx", "influx_inspect", "influxd", "influxd-ctl", "influxd-meta"}
 
 
 def listed(file):
@@ -28,6 +35,50 @@ def listed(file):
 
 
 def fetch(url, version, directory):
+    if url.endswith(".tar.gz"):
+        fetch_cluster_binaries(url, version, directory)
+    else:
+        fetch_package(url, version, directory)
+
+
+def fetch_cluster_binaries(url, version, directory):
+    """Create DIRECTORY/VERSION, but only with all binaries and an influxd of that version."""
+    if (directory / version).exists():
+        return
+    with tempfile.TemporaryDirectory(dir=directory) as scratch:
+        archive = Path(scratch, "release.tar.gz")
+        binaries = Path(scratch, "binaries")
+        binaries.mkdir()
+        common.output(*CURL, "--output", archive, "--url", url)
+        try:
+            extract_cluster_binaries(archive, binaries)
+        except (tarfile.TarError, EOFError) as error:
+            raise common.ToolError(f"{url} is not a complete archive: {error}") from error
+
+        missing = CLUSTER_BINARIES - {file.name for file in binaries.iterdir()}
+        if missing:
+            raise common.ToolError(f"{url} lacks {', '.join(sorted(missing))}")
+        try:
+            banner = common.output(binaries / "influxd", "version")
+        except OSError as error:
+            raise common.ToolError(f"the influxd of {url} does not run on this machine: {error}") from error
+        if f"v{version}" not in banner.split():
+            raise common.ToolError(f"{url} is not version {version}: {banner.strip()}")
+        binaries.rename(directory / version)
+
+
+def extract_cluster_binaries(archive, destination):
+    """Copy the binaries out of the archive, whichever directory they are in."""
+    with tarfile.open(archive, "r:gz") as members:
+        for member in members:
+            binary = destination / Path(member.name).name
+            if member.isfile() and binary.name in CLUSTER_BINARIES:
+                with binary.open("wb") as file:
+                    shutil.copyfileobj(members.extractfile(member), file)
+                binary.chmod(0o755)
+
+
+def fetch_package(url, version, directory):
     file = directory / url.rpartition("/")[2]
     if file.exists():
         return
