@@ -5,7 +5,10 @@ name: Test
 "on":
   push:
     branches: [main]
+    tags: ["*"]
   pull_request:
+  schedule:
+    - cron: "43 2 * * 3"
 permissions:
   contents: read
 jobs:
@@ -17,3 +20,16 @@ jobs:
         with:
           persist-credentials: false
       - run: sudo make test
+
+  sanity:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        core: ["2.16", "2.17", "2.18", "2.19", "2.20", "2.21", "2.22"]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: sudo make sanity package CORES=${{ matrix.core }}
