@@ -18,7 +18,7 @@ tags:
   - linux
   - upgrade
 dependencies: {}
-# Galaxy requires this field, and the collection has no public repository. Set it before you publish.
+# Galaxy requires this field, and the collection has no public repository. See "Publishing" in CONTRIBUTING.md.
 repository: https://example.invalid/dbfleet/upgrade
 build_ignore:
   - .ansible
