@@ -140,3 +140,25 @@ def test_a_version_that_hides_data_is_neither_kept_nor_rolled_back_to(running):
         Evidence(OLD, running, None, "", False, [applied(CHANGE)], [CHANGE]), lambda *versions: versions == (OLD, NEW)
     )
     assert (found.name, found.is_sound, found.undo) == ("stranded", False, None)
+
+
+def test_a_change_that_has_only_begun_leaves_no_expected_version():
+    assert state(OLDER, OLDER, applied(CHANGE, phase="begun")).name == "consistent"
+
+
+def test_a_release_candidate_is_older_than_its_release():
+    assert state("1.6.7rc0", "1.6.7rc0", applied("influxdb-1.3.9-1.6.7")).name == "downgraded"
+
+
+@pytest.mark.parametrize(
+    "installed,running,changes,advice",
+    [
+        (NEW, OLD, [], "before any restart, run the upgrade playbook with the target 2.9.1, or install 2.7.12 again"),
+        (OLD, NEW, [], "before any restart, install 2.9.1 again"),
+        (OLD, OLD, [applied(CHANGE)], "then run the upgrade again; or run dbfleet.upgrade.rollback"),
+        (OLD, NEW, [applied(CHANGE)], "then install 2.9.1 again and restart the service"),
+        ("1.8.10", "", [converted()], "then install influxdb2 2.7.12 again"),
+    ],
+)
+def test_the_remedy_names_the_version_to_install(installed, running, changes, advice):
+    assert advice in state(installed, running, *changes).remedy

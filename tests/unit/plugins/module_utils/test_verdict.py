@@ -8,7 +8,7 @@ __metaclass__ = type
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage, objection
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage, objection, summary
 
 ALL = {"values": 9, "buckets": 156, "covered": 156}
 SAME = {"level": "points", "before": ALL, "after": ALL, "differences": []}
@@ -48,3 +48,44 @@ def test_acceptance_is_by_exact_name_or_stored_in_the_record():
 def test_objection_names_what_was_left_out():
     assert "Not compared: 31 of 156 parts of the data." in objection(dict(SAME, before=dict(ALL, covered=125)))
     assert "Not compared: a; b; c; and 2 more." in objection(dict(SAME, skipped=list("abcde")))
+
+
+def test_a_difference_is_accepted_only_in_the_record_and_that_leaves_its_gaps_open():
+    differs = dict(SAME, differences=["cpu is gone."])
+    assert objection(differs, ["verification-partial"]) == "The data comparison found differences: cpu is gone."
+    assert objection(dict(differs, differences_accepted=True)) == ""
+    assert "only partly compared" in objection(dict(differs, differences_accepted=True, skipped=["shard 7"]))
+
+
+@pytest.mark.parametrize(
+    "covered,expected",
+    [
+        (1, "same"),
+        (1.0, "same"),
+        (0.9, "partly"),
+        (True, "same"),
+        ("All", "same"),
+        ("some", "partly"),
+        (None, "partly"),
+    ],
+)
+def test_coverage_may_be_a_fraction_a_boolean_or_a_word(covered, expected):
+    assert coverage(dict(SAME, after={"covered": covered})) == expected
+
+
+@pytest.mark.parametrize(
+    "record,expected",
+    [
+        (None, "not compared"),
+        (dict(SAME, after={}), "not compared"),
+        (SAME, "counts match (values not compared)"),
+        (dict(SAME, method="snapshot"), "verified (points)"),
+        (dict(SAME, level=""), "verified"),
+        (PARTIAL, "partly compared (points)"),
+        (dict(PARTIAL, partial_accepted=True), "partly compared (points), accepted"),
+        (dict(SAME, differences=["x"]), "differs (points)"),
+        (dict(SAME, differences=["x"], differences_accepted=True), "differs (points), accepted"),
+    ],
+)
+def test_summary(record, expected):
+    assert summary(record) == expected

@@ -219,3 +219,21 @@ def test_a_query_that_reads_its_own_output_is_not_repeated(tmpdir):
     continuous.QueryCatchUp(api, gap, Clock(NOON + 15).policy(), account, Purge(), record).run()
     assert ranges(api.executed) == [(0, 10)]
     assert "3 runs" in account.sentences()["missed"][0]
+
+
+def test_a_query_is_given_up_after_three_failures(tmpdir):
+    api = Api("5s")
+    api.error = QueryFailed("timeout")
+    [missed] = made_up(api, tmpdir, Clock(NOON + 15))["missed"]
+    assert "3 runs for 2026-12-29T12:00:20Z to 2026-12-29T12:00:30Z (failed: timeout)" in missed
+    assert "2 runs for 2026-12-29T12:00:35Z to 2026-12-29T12:00:40Z (not tried after 3 failures)" in missed
+
+
+def test_a_catch_up_that_is_turned_off_only_names_the_executions(tmpdir):
+    api = Api("10s")
+    account = outages.Account()
+    record = ledger(tmpdir, (8, 13))
+    [gap] = record.gaps(30, 0)
+    continuous.QueryCatchUp(api, gap, Clock(NOON + 15).policy(enabled=False), account, Purge(), record).run()
+    assert api.executed == []
+    assert "1 run for 2026-12-29T12:00:10Z (skipped; influxdb_catch_up is false)" in account.sentences()["missed"][0]

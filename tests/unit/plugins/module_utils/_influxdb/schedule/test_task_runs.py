@@ -9,6 +9,7 @@ __metaclass__ = type
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.outages import Account
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.task_runs import TaskCatchUp
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.schedule.servers import (
@@ -210,3 +211,22 @@ def test_an_empty_history_does_not_repeat_what_the_server_may_have_sent(tmpdir):
 def test_a_schedule_that_is_not_understood_is_not_checked(tmpdir):
     [finding] = catch_up(server_of(task("a", every="1mo")), tmpdir)["unchecked"]
     assert finding["id"] == "not-checked" and 'task "a"' in finding["message"]
+
+
+def test_a_task_whose_own_run_does_not_end_gets_no_further_run(tmpdir):
+    server = server_of(task("a"), task("b"))
+    server.unfinished = lambda: {("a", NOON + 20)}
+    missed = catch_up(server, tmpdir)["missed"]
+    assert server.started == []
+    assert ["reached its limit" in sentence for sentence in missed] == [True, True]
+
+
+def test_a_run_that_the_server_refuses_ends_the_queue_of_its_task(tmpdir):
+    def refuse(_task, _scheduled):
+        raise FleetError("forbidden")
+
+    server = server_of(task("a"))
+    server.start_run = refuse
+    assert catch_up(server, tmpdir)["missed"] == [
+        'task "a" (a): 4 runs for 2026-12-29T12:00:10Z to 2026-12-29T12:00:40Z (forbidden)'
+    ]
