@@ -2,7 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The collection's exception, and the common entry point of all modules, which masks secrets."""
+"""The collection's exception, and the common entry point of all modules, which masks secrets.
+
+Ansible replaces a no_log value wherever it occurs, so the password "admin" or "1" corrupts user names, counts and
+versions. run_module() masks it instead only where it can appear as a secret: in the invocation, in messages, as the
+password of a URL, and in all text of a failure except names, paths and addresses. Keys never change, nor do numbers
+outside the invocation. A secret that a module puts anywhere else, or that is encoded, stays visible.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -23,6 +29,7 @@ MESSAGE_KEY = re.compile(
 DATA_KEYS = ("metadata", "fingerprint", "security", "uses")
 """Keys below which everything is data: a database called "logs" holds no messages."""
 IDENTIFIER = re.compile(r"[\w.@:/$()+-]*\Z", re.UNICODE)
+"""Text that is a name, a path or an address, and not a sentence."""
 SHORT_SECRET = 8
 """Shorter secrets are masked as whole words only: "********istrator" would give the password away."""
 
@@ -47,15 +54,17 @@ class FleetError(Exception):
 def split_remedy(error):
     # type: (Any) -> List[str]
     """Split an error, or its message in a task result, into the description and the remedy. Either may be empty."""
-    return [
-        part.rstrip(".") for part in ("%s" % (error,)).partition(". What to do: ")[::2]
-    ]  # % keeps unicode on Python 2
+    message = "%s" % (error,)  # % keeps unicode on Python 2
+    description, _separator, remedy = message.partition(". What to do: ")
+    return [description.rstrip("."), remedy.rstrip(".")]
 
 
 def problem_of(error):
     # type: (Any) -> str
     """Return what went wrong, without the expectation and the remedy."""
-    return split_remedy(error)[0].partition(". Expected: ")[0]
+    description, _remedy = split_remedy(error)
+    problem, _separator, _expected = description.partition(". Expected: ")
+    return problem
 
 
 def name_list(names, most=10):
@@ -64,98 +73,109 @@ def name_list(names, most=10):
     # The table of paths is read without Ansible too (make real).
     from ansible.module_utils.common.text.converters import to_native
 
-    more = " and {0} more".format(len(names) - most) if len(names) > most else ""
-    return ", ".join(to_native(name) for name in names[:most]) + more
+    text = ", ".join(to_native(name) for name in names[:most])
+    if len(names) > most:
+        text += " and {0} more".format(len(names) - most)
+    return text
 
 
 def run_module(execute, argument_spec, **options):
     # type: (Callable[[Dict[str, Any], bool], Dict[str, Any]], Dict[str, Any], Any) -> None
-    """Parse a module's arguments, then exit with the result of execute(params, check_mode) or fail with its FleetError."""
+    """Parse a module's arguments, and exit with the result of execute(params, check_mode) or with its FleetError."""
     from ansible.module_utils.basic import AnsibleModule
 
     options.setdefault("supports_check_mode", True)
     module = AnsibleModule(argument_spec, **options)
     params = without_aliases(module.params, argument_spec)
     try:
-        result, end = execute(params, module.check_mode), module.exit_json
+        result = execute(params, module.check_mode)
+        exit_module = module.exit_json
     except FleetError as error:
-        result, end = dict(error.facts, failed=True, msg=str(error)), module.fail_json
+        result = dict(error.facts, failed=True, msg=str(error))
+        exit_module = module.fail_json
     if module.no_log_values:
         result = without_secrets(result, params, module.no_log_values)
-        module.no_log_values = set()
+        module.no_log_values = set()  # or Ansible would mask the result again, in its own way
     for warning in result.pop("warnings", ()):
         module.warn(warning)
     # Outside the handler: ansible-core 2.19 and later would add the unmasked exception to the traceback.
-    end(**result)
+    exit_module(**result)
 
 
 def without_aliases(params, argument_spec):
     # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
     """Return validated parameters under their own names only.
 
-    Ansible also keeps the alias that was used. Code that stores parameters without "password" would store it under that name.
+    Ansible also keeps the alias that was used. Code that stores parameters without "password" would store it under
+    that name.
     """
-    own = dict(params)
+    cleaned = dict(params)
     for name, option in argument_spec.items():
         for alias in option.get("aliases", ()):
-            own.pop(alias, None)
-        if option.get("options") and isinstance(own.get(name), dict):
-            own[name] = without_aliases(own[name], option["options"])
-    return own
+            cleaned.pop(alias, None)
+        if option.get("options") and isinstance(cleaned.get(name), dict):
+            cleaned[name] = without_aliases(cleaned[name], option["options"])
+    return cleaned
 
 
 def without_secrets(result, params, secrets):
     # type: (Dict[str, Any], Dict[str, Any], Iterable[str]) -> Dict[str, Any]
-    """Return a result with its invocation, masked in place of Ansible's no_log masking.
-
-    Ansible replaces a secret wherever it occurs, so the password "admin" or "1" corrupts user names, counts and versions. Here it
-    is masked where it can appear as a secret: in the invocation, in messages, as the password of a URL, and in all text of a
-    failure except names, paths and addresses.
-    """
-    masker = _Masker(secrets)
-    failed = bool(result.get("failed"))
-    masked = {key: masker.mask(value, key, False, failed) for key, value in result.items()}
-    return dict(masked, invocation={"module_args": masker.scrub(params)})
+    """Return a module's result with its invocation, masked in place of Ansible's no_log masking."""
+    masker = _Masker(secrets, is_failure=bool(result.get("failed")))
+    masked = {key: masker.mask_result(value, key, in_message=False) for key, value in result.items()}
+    masked["invocation"] = {"module_args": masker.mask_arguments(params)}
+    return masked
 
 
 class _Masker(object):
-    """Masks secrets in the text of a nested value. Keys, numbers and booleans never change."""
+    """Masks secrets in the nested values of one result. is_failure: whether the module has failed."""
 
-    def __init__(self, secrets):
-        # type: (Iterable[str]) -> None
+    def __init__(self, secrets, is_failure):
+        # type: (Iterable[str], bool) -> None
         from ansible.module_utils.common.text.converters import to_text
 
         self._to_text = to_text
+        self._is_failure = is_failure
+        # The longest comes first, because it may contain another.
         self._secrets = sorted((to_text(secret) for secret in secrets if secret), key=len, reverse=True)
 
-    def scrub(self, value):
+    def mask_arguments(self, value):
         # type: (Any) -> Any
-        """Mask every occurrence in a module's arguments, as Ansible's remove_values() did until its deprecation in 2.22."""
+        """Mask every occurrence, as Ansible's remove_values() did until its deprecation in 2.22."""
         if isinstance(value, dict):
-            return {name: self.scrub(item) for name, item in value.items()}
+            return {name: self.mask_arguments(child) for name, child in value.items()}
         if isinstance(value, (list, tuple, set)):
-            return [self.scrub(item) for item in value]
-        text = masked = "" if value is None or isinstance(value, bool) else self._to_text(value)
+            return [self.mask_arguments(child) for child in value]
+        if value is None or isinstance(value, bool):
+            return value
+        text = self._to_text(value)
         if text in self._secrets:
             return "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER"
+        masked = text
         for secret in self._secrets:
             masked = masked.replace(secret, MASK)
         return value if masked == text else masked
 
-    def mask(self, value, key, in_message, failed):
-        # type: (Any, Any, bool, bool) -> Any
+    def mask_result(self, value, key, in_message):
+        # type: (Any, Any, bool) -> Any
+        """Mask the part of a result that has a key. in_message: whether a key above it matches MESSAGE_KEY."""
         if isinstance(value, (int, float)) or value is None or not self._secrets:
             return value
         in_message = in_message or bool(MESSAGE_KEY.search(self._to_text(key)))
         if isinstance(value, dict):
-            return {name: self.mask(item, _child_key(key, name), in_message, failed) for name, item in value.items()}
+            return {name: self.mask_result(child, _child_key(key, name), in_message) for name, child in value.items()}
         if isinstance(value, (list, tuple, set)):
-            return [self.mask(item, key if key in DATA_KEYS else "", in_message, failed) for item in value]
-        text = masked = self._to_text(value)
+            element_key = key if key in DATA_KEYS else ""
+            return [self.mask_result(child, element_key, in_message) for child in value]
+
+        text = self._to_text(value)
         if IDENTIFIER.match(text):
-            is_message = failed and in_message and key != "reason"
+            # Callers compare the reason of a failure with fixed words, such as "credentials".
+            is_message = self._is_failure and in_message and key != "reason"
         else:
-            is_message = failed or in_message or ". Expected: " in text or ". What to do: " in text
+            is_fleet_error = ". Expected: " in text or ". What to do: " in text
+            is_message = self._is_failure or in_message or is_fleet_error
+        masked = text
         for secret in self._secrets:
             if secret in masked:
                 masked = _mask_word(masked, secret) if is_message else _mask_url(masked, secret)
@@ -164,23 +184,31 @@ class _Masker(object):
 
 def _child_key(parent, name):
     # type: (Any, Any) -> Any
-    """Return the key that classifies a dictionary's entry. The keys of "databases" are names, but their values may hold messages."""
+    """Return the key that classifies a dictionary's entry, given the dictionary's own key and the entry's name."""
+    # The keys of "databases" are names, but their values may hold messages.
     if parent == "databases":
         return ""
-    return parent if parent in DATA_KEYS else name
+    if parent in DATA_KEYS:
+        return parent
+    return name
 
 
 def _mask_url(text, secret):
     # type: (str, str) -> str
+    """Mask a secret where it is the password of a URL."""
     return re.sub(r"(//[^/\s:]*:)" + re.escape(secret) + "@", r"\1" + MASK + "@", text)
 
 
 def _mask_word(text, secret):
     # type: (str, str) -> str
-    """A word also begins after an escape sequence, and does not end at the dots of a version or an address."""
+    """Mask a secret in a message: a short one of letters and digits only as a whole word, any other everywhere."""
     if len(secret) >= SHORT_SECRET or not secret.isalnum():
         return text.replace(secret, MASK)
-    start, end = r"(?:(?<![^\W_])|(?<=\\[nrt])|(?<=%[0-9A-F]{2}))", r"(?![^\W_])"
+    # A word also begins after an escape sequence, such as \n or %20.
+    word_start = r"(?:(?<![^\W_])|(?<=\\[nrt])|(?<=%[0-9A-F]{2}))"
+    word_end = r"(?![^\W_])"
     if secret.isdigit():
-        start, end = start + r"(?<!\d\.)", end + r"(?!\.\d)"
-    return re.sub(start + re.escape(secret) + end, MASK, text)
+        # A number does not begin or end at the dots of a version or an address.
+        word_start += r"(?<!\d\.)"
+        word_end += r"(?!\.\d)"
+    return re.sub(word_start + re.escape(secret) + word_end, MASK, text)

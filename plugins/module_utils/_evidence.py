@@ -8,7 +8,8 @@ Every check has three results: it holds, it differs, or it is unknown. A missing
 log are unknown. They never count as a pass, nor as proof of somebody else's edit.
 
 What an unknown result means depends on the change. If the change can cause the harm that the check looks for, the
-operator decides: unknown(). Otherwise the run continues, and the report lists the gap under "Not checked": not_checked().
+operator decides: unknown(). Otherwise the run continues, and the report lists the gap under "Not checked":
+not_checked().
 """
 
 from __future__ import absolute_import, division, print_function

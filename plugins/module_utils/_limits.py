@@ -13,6 +13,7 @@ import os
 from ._errors import FleetError
 
 _UNITS = {"MiB": 1 << 20, "GiB": 1 << 30, "files": 1}
+_CHUNK_SIZE = _UNITS["MiB"]
 
 
 class Limit(object):
@@ -37,7 +38,10 @@ class Limit(object):
         content = bytearray()
         with open(path, "rb") as stream:
             self.check(path, os.fstat(stream.fileno()).st_size)
-            for chunk in iter(lambda: stream.read(_UNITS["MiB"]), b""):
+            while True:
+                chunk = stream.read(_CHUNK_SIZE)
+                if not chunk:
+                    break
                 content += chunk
                 self.check(path, len(content))
         return bytes(content)

@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Collects the result of node_info: machine, package, service, processes and state. Read-only; `root` prefixes paths in tests."""
+"""Collects the result of node_info: machine, package, service, processes and state. It changes nothing.
+
+The parameter root prefixes paths in tests.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -26,6 +29,8 @@ from ._runtime.current import runtime
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+
+    Runner = Callable[[List[str]], Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -39,7 +44,8 @@ SECRET_SETTING = re.compile(
 UNMASKABLE = ("\0", '"""', "'''")
 """In UTF-16, and in values of several lines, SECRET_SETTING finds nothing."""
 
-PROXIES = ("http_proxy", "https_proxy", "all_proxy")
+PROXY_VARIABLES = ("http_proxy", "https_proxy", "all_proxy")
+CONFIG_IN_IMAGE = "/etc/influxdb/influxdb.conf"
 
 
 def inspect_node(options, uid):
@@ -56,102 +62,136 @@ def inspect_node(options, uid):
 
 
 def describe(options, run, now, root=""):
-    # type: (Dict[str, Any], Callable[[List[str]], Any], float, str) -> Dict[str, Any]
-    """Return the result of node_info. options: package, program, service, environment_prefix, state_dir, others, files."""
+    # type: (Dict[str, Any], Runner, float, str) -> Dict[str, Any]
+    """Return the result of node_info.
+
+    options: package, program, service, environment_prefix, state_dir, others and files.
+    """
+    state_dir = options["state_dir"]
     init = init_system(run, root)
-    products = [_product(names, options, init, run, root) for names in [options] + options["others"]]
-    return {
-        "node": dict(
-            products[0],
-            unprotected_conffiles=unprotected_conffiles(
-                [one["package"] for one in products], options["state_dir"], run, root
-            ),
-            machine=machine(init, run, now),
-            state=state(options["state_dir"]),
-            disk={"state_dir": disk(options["state_dir"])},
-        ),
-        "others": products[1:],
-        "files": {path: file(root + path, path.startswith(options["state_dir"] + "/")) for path in options["files"]},
-    }
+    own = _product(options, options, init, run, root)
+    others = [_product(names, options, init, run, root) for names in options["others"]]
+    packages = [product["package"] for product in [own] + others]
+    node = dict(
+        own,
+        unprotected_conffiles=unprotected_conffiles(packages, state_dir, run, root),
+        machine=machine(init, run, now),
+        state=state(state_dir),
+        disk={"state_dir": disk(state_dir)},
+    )
+    files = {path: file(root + path, is_note=path.startswith(state_dir + "/")) for path in options["files"]}
+    return {"node": node, "others": others, "files": files}
 
 
 def _product(names, options, init, run, root):
-    # type: (Dict[str, Any], Dict[str, Any], str, Callable[[List[str]], Any], str) -> Dict[str, Any]
+    # type: (Dict[str, Any], Dict[str, Any], str, Runner, str) -> Dict[str, Any]
     """Return the package, service, processes and environment of one product. names: package, program, service."""
     if runtime().selection:
-        return _in_container(names, options, run)
-    processes = procfs.find(names["program"], root + "/proc")
-    found = service(names["service"], init, processes, run, root)
+        return _product_in_container(names, options, run)
+    proc = root + "/proc"
+    processes = procfs.find(names["program"], proc)
+    service_info = service(names["service"], init, processes, run, root)
     for process in processes:
-        process["service"] = belongs(process, found, root)
-        process["unit"] = procfs.service_unit(process["pid"], root + "/proc")
-    main, prefix = found["pid"], options["environment_prefix"]
-    packaged = package(names["package"], run, root)
-    if not packaged["installed"]:
-        packaged.update(installation.detect(names, found, processes, options["state_dir"], run))
-    surveys = options.get("survey", True)
-    return {
-        "package": packaged,
-        "managed_by": survey.describe(packaged, found, processes, run, root) if surveys else {},
-        "service": found,
-        "processes": processes,
-        "containers": containers.names(names["program"], run, root + "/proc"),
-        "environment": procfs.environment(main, prefix, root + "/proc") if main and prefix else {},
-        "has_proxy": bool(main)
-        and any(name.lower() in PROXIES for name in procfs.environment(main, "", root + "/proc") or ()),
-    }
+        process["service"] = belongs(process, service_info, root)
+        process["unit"] = procfs.service_unit(process["pid"], proc)
 
+    package_info = package(names["package"], run, root)
+    if not package_info["installed"]:
+        package_info.update(installation.detect(names, service_info, processes, options["state_dir"], run))
+    owners = {}  # type: Dict[str, Any]
+    if options.get("survey", True):
+        owners = survey.describe(package_info, service_info, processes, run, root)
 
-def _in_container(names, options, run):
-    # type: (Dict[str, Any], Dict[str, Any], Callable[[List[str]], Any]) -> Dict[str, Any]
-    """The image stands for the package, and the definition for the unit."""
-    server, prefix = runtime(), options["environment_prefix"]  # type: Any, str
-    selected = server.selection
-    packaged = of_image(names["package"], selected["version"] if names["package"] == selected["package"] else None)
-    packaged.update(revision=selected.get("revision", ""), target_revision=selected.get("target_revision", ""))
-    processes = [dict(one, service=True, unit=None) for one in server.processes(names["program"])[:1]]
-    found = dict(server.service(""), enabled=selected["enabled"], unit_files=selected["files"])
-    variables = server.next_variables("", [])
-    named = re.findall(
-        r"/\S+\.conf\b", " ".join([variables.get("INFLUXDB_CONFIG_PATH", "")] + server.invocation()["args"])
-    )
-    configs = [server.layout.host_path(path) for path in named or ["/etc/influxdb/influxdb.conf"]]
-    edited = [
-        restart.EDITED.format(path) for path in configs for one in processes if restart.is_newer(path, one["started"])
-    ]
-    owners = (
-        survey.describe(dict(packaged, installed=False), found, [], run)
-        if options.get("survey", True)
-        else {"found": []}
-    )
-    owners["found"] += [{"kind": "images", "name": name, "source": source} for name, source in selected["updaters"]]
-    return {
-        "package": packaged,
+    product = {
+        "package": package_info,
         "managed_by": owners,
-        "service": dict(found, restart={"prevented": [], "differs": edited}),
+        "service": service_info,
+        "processes": processes,
+        "containers": containers.names(names["program"], run, proc),
+        "environment": {},
+        "has_proxy": False,
+    }  # type: Dict[str, Any]
+    main_pid = service_info["pid"]
+    if main_pid:
+        if options["environment_prefix"]:
+            product["environment"] = procfs.environment(main_pid, options["environment_prefix"], proc)
+        variables = procfs.environment(main_pid, "", proc) or {}
+        product["has_proxy"] = any(name.lower() in PROXY_VARIABLES for name in variables)
+    return product
+
+
+def _product_in_container(names, options, run):
+    # type: (Dict[str, Any], Dict[str, Any], Runner) -> Dict[str, Any]
+    """Return _product() for a container, whose image stands for the package, and whose definition for the unit."""
+    container = runtime()  # type: Any
+    selection = container.selection
+    version = selection["version"] if names["package"] == selection["package"] else None
+    package_info = of_image(names["package"], version)
+    package_info.update(revision=selection.get("revision", ""), target_revision=selection.get("target_revision", ""))
+
+    processes = []
+    running = container.processes(names["program"])
+    if running:
+        processes.append(dict(running[0], service=True, unit=None))
+    service_info = dict(container.service(""), enabled=selection["enabled"], unit_files=selection["files"])
+
+    variables = container.next_variables("", [])
+    edits = []
+    for path in _config_files(container, variables):
+        if processes and restart.is_newer(path, processes[0]["started"]):
+            edits.append(restart.EDITED.format(path))
+
+    owners = {"found": []}  # type: Dict[str, Any]
+    if options.get("survey", True):
+        owners = survey.describe(dict(package_info, installed=False), service_info, [], run)
+    for name, source in selection["updaters"]:
+        owners["found"].append({"kind": "images", "name": name, "source": source})
+
+    environment = {}  # type: Dict[str, str]
+    if options["environment_prefix"]:
+        environment = procfs.masked(variables, options["environment_prefix"])
+    return {
+        "package": package_info,
+        "managed_by": owners,
+        "service": dict(service_info, restart={"prevented": [], "differs": edits}),
         "processes": processes,
         "containers": [],
-        "environment": procfs.masked(variables, prefix) if prefix else {},
+        "environment": environment,
         "has_proxy": False,
     }
 
 
+def _config_files(container, variables):
+    # type: (Any, Dict[str, str]) -> List[str]
+    """Return the host's paths of the files that a container's variables and arguments name, or else of the default."""
+    words = [variables.get("INFLUXDB_CONFIG_PATH", "")] + container.invocation()["args"]
+    paths = re.findall(r"/\S+\.conf\b", " ".join(words))
+    if not paths:
+        paths = [CONFIG_IN_IMAGE]
+    return [container.layout.host_path(path) for path in paths]
+
+
 def file(path, is_note=False):
     # type: (str, bool) -> Dict[str, str]
-    """Return a file as slurp does, with content or msg, and without secrets. is_note: a state file, which is not masked."""
+    """Return a file as slurp does, with content or msg, and without secrets.
+
+    is_note: whether it is a file of the state directory, which is not masked.
+    """
+    limit = _limits.DOCUMENT if is_note else _limits.CONFIGURATION
     try:
-        text = (_limits.DOCUMENT if is_note else _limits.CONFIGURATION).read(path).decode("latin-1")  # keeps every byte
+        text = limit.read(path).decode("latin-1")  # keeps every byte
     except (IOError, OSError) as error:
         return {"msg": "{0}: {1}".format(path, error.strerror)}
     if not is_note:
         if any(mark in text for mark in UNMASKABLE):
             return {"msg": "{0} may hold secrets that cannot be masked".format(path)}
-        text = procfs.mask_logins(SECRET_SETTING.sub(r'\1"{0}"'.format(procfs.MASK), text))
+        text = SECRET_SETTING.sub(r'\1"{0}"'.format(procfs.MASK), text)
+        text = procfs.mask_logins(text)
     return {"content": base64.b64encode(text.encode("latin-1")).decode("ascii")}
 
 
 def machine(init, run, now):
-    # type: (str, Callable[[List[str]], Any], float) -> Dict[str, Any]
+    # type: (str, Runner, float) -> Dict[str, Any]
     """Return the machine facts."""
     return {
         "hostname": platform.node(),

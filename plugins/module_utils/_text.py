@@ -12,4 +12,6 @@ __metaclass__ = type
 def plural(number, noun, nouns=None):
     # type: (int, str, str | None) -> str
     """Return "1 shard" or "2 shards". Pass ``nouns`` for an irregular plural."""
-    return u"{0} {1}".format(number, noun if number == 1 else nouns or noun + u"s")
+    if number == 1:
+        return u"{0} {1}".format(number, noun)
+    return u"{0} {1}".format(number, nouns or noun + u"s")

@@ -4,7 +4,14 @@
 
 """The rule that decides whether a data comparison permits "done" and destructive steps, on every upgrade path.
 
-Verification in plugin_utils/_records.py describes the keys of a comparison record.
+Its input is the record of a comparison; Verification in plugin_utils/_records.py describes the keys. objection()
+permits a record that has counts from before and after, no differences and no gaps. There are two waivers:
+
+    gaps          verification-partial in fleet_accept, or partial_accepted in the record
+    differences   only differences_accepted in the record. Any gaps still need their own waiver
+
+Nothing waives a comparison that was not made. The rule trusts the record, and does not ask how deep the comparison
+went: matching counts permit as much as matching values. Only depth() and summary() tell these apart.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -23,8 +30,10 @@ ACCEPT_PARTIAL = "verification-partial"
 RESTORED = "restored snapshot"
 """The method after a restore, which leaves out everything since the upgrade."""
 
-_SHOWN = 3
-_COMPLETE_LEVELS = ("points", "documents", "copies", "members")
+_MAX_SHOWN = 3
+"""The number of differences or gaps that a message names."""
+_CONTENT_LEVELS = ("points", "documents", "copies", "members")
+_LABELS = {"same": "verified", "partly": "partly compared", "differs": "differs"}
 
 
 def coverage(record):
@@ -36,69 +45,93 @@ def coverage(record):
         return "differs"
     if gaps(record):
         return "partly"
-    return "same" if record.get("before") and record.get("after") else "not_compared"
+    if record.get("before") and record.get("after"):
+        return "same"
+    return "not_compared"
 
 
 def depth(record):
     # type: (Mapping[str, Any]) -> str
     """Return how deep a comparison looked: "content", "counts", or a lower level such as "series" or "metadata"."""
     level = record.get("level") or ""
-    if level == "points" and (record.get("method") or "counts") == "counts":
+    method = record.get("method") or "counts"
+    if level == "points" and method == "counts":
         return "counts"
-    return "content" if level in _COMPLETE_LEVELS else level
+    if level in _CONTENT_LEVELS:
+        return "content"
+    return level
 
 
 def summary(record):
     # type: (Optional[Mapping[str, Any]]) -> str
-    """Describe the result of a comparison in a few words."""
+    """Describe the result of a comparison in a few words, such as "partly compared (points), accepted"."""
     result = coverage(record)
     if not record or result == "not_compared":
         return "not compared"
     if result == "same" and depth(record) == "counts":
         return "counts match (values not compared)"
-    text = {"same": "verified", "partly": "partly compared", "differs": "differs"}[result]
-    accepted = ", accepted" if result != "same" and not objection(record) else ""
-    return text + (" (%s)" % record["level"] if record.get("level") else "") + accepted
+    text = _LABELS[result]
+    if record.get("level"):
+        text += " (%s)" % record["level"]
+    if result != "same" and not objection(record):
+        text += ", accepted"
+    return text
 
 
 def gaps(record):
     # type: (Mapping[str, Any]) -> List[str]
-    """List what a comparison left out: the record's own list, or else what its counts show."""
+    """List what a comparison left out: the record's own list, or else the first gap that its counts show."""
     if record.get("skipped"):
         return list(record["skipped"])
-    uncovered = [_uncovered(record.get(side) or {}) for side in ("before", "after")]
-    return [gap for gap in uncovered if gap][:1]
+    gap_before = _gap_in_counts(record.get("before") or {})
+    gap_after = _gap_in_counts(record.get("after") or {})
+    if gap_before:
+        return [gap_before]
+    if gap_after:
+        return [gap_after]
+    return []
 
 
 def objection(record, accept=()):
     # type: (Optional[Mapping[str, Any]], Any) -> str
     """Return why a record permits neither "done" nor a destructive step, or "" if it permits both.
 
-    accept is fleet_accept: a list of ids, or one comma-separated string. It can waive a partial comparison, but neither a
-    difference nor a missing comparison.
+    accept is fleet_accept: a list of ids, or one comma-separated string. It can waive a partial comparison, but
+    neither a difference nor a missing comparison.
     """
     record = record or {}
     result = coverage(record)
     if result == "not_compared":
         return "The data was not compared."
     if result == "differs" and not record.get("differences_accepted"):
-        return "The data comparison found differences: %s." % _first(record["differences"])
-    if not gaps(record) or record.get("partial_accepted") or ACCEPT_PARTIAL in accepted_ids(accept):
+        return "The data comparison found differences: %s." % _short_list(record["differences"])
+    left_out = gaps(record)
+    if not left_out:
+        return ""
+    if record.get("partial_accepted") or ACCEPT_PARTIAL in accepted_ids(accept):
         return ""
     return (
         "The data was only partly compared. Not compared: %s. What to do: fix the cause and run again, or add %s to fleet_accept."
-        % (_first(gaps(record)), ACCEPT_PARTIAL)
+        % (_short_list(left_out), ACCEPT_PARTIAL)
     )
 
 
-def _uncovered(counts):
+def _gap_in_counts(counts):
     # type: (Mapping[str, Any]) -> str
-    covered, buckets = counts.get("covered", True), counts.get("buckets", "")
+    """Describe the part of the data that one side's counts do not cover, or return "" if they cover all of it."""
+    covered = counts.get("covered", True)
+    buckets = counts.get("buckets", "")
     if _is_number(covered) and _is_number(buckets):
-        return "%d of %d parts of the data" % (buckets - covered, buckets) if covered < buckets else ""
+        if covered < buckets:
+            return "%d of %d parts of the data" % (buckets - covered, buckets)
+        return ""
     # Callers of fleet_report may also give a fraction, a boolean or a word.
-    complete = covered >= 1 if _is_number(covered) else ("%s" % covered).lower() in ("true", "yes", "all")
-    return "" if complete else "an unknown part of the data"
+    if _is_number(covered):
+        is_complete = covered >= 1
+    else:
+        word = ("%s" % covered).lower()
+        is_complete = word in ("true", "yes", "all")
+    return "" if is_complete else "an unknown part of the data"
 
 
 def _is_number(value):
@@ -109,10 +142,16 @@ def _is_number(value):
 def accepted_ids(accept):
     # type: (Any) -> List[str]
     """Return the ids in fleet_accept, which -e on the command line passes as one string."""
-    return re.findall(r"[\w-]+", accept) if hasattr(accept, "split") else list(accept or ())
+    is_text = hasattr(accept, "split")
+    if is_text:
+        return re.findall(r"[\w-]+", accept)
+    return list(accept or ())
 
 
-def _first(items):
+def _short_list(sentences):
     # type: (Sequence[str]) -> str
-    shown = "; ".join(item.rstrip(".") for item in items[:_SHOWN])
-    return shown + ("; and %d more" % (len(items) - _SHOWN) if len(items) > _SHOWN else "")
+    """Join the first sentences for a message, and count the rest."""
+    text = "; ".join(sentence.rstrip(".") for sentence in sentences[:_MAX_SHOWN])
+    if len(sentences) > _MAX_SHOWN:
+        text += "; and %d more" % (len(sentences) - _MAX_SHOWN)
+    return text
