@@ -4,8 +4,8 @@
 
 """The form of a product's table of requests that two versions both take, and treat differently.
 
-The node marks the logged requests that have a row's Sign, whatever the change. The controller picks the rows of the planned
-change, and names those clients. A row without a sign cannot be seen in any log, and the plan says so.
+The node marks the logged requests that have a row's Sign, whatever the change. The controller picks the rows of the
+planned change, and names those clients. A row without a sign cannot be seen in any log, and the plan says so.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -27,7 +27,7 @@ parameter: a function that returns a value by name, or "". statements: those of 
 has_form: whether the log would show the parameters in its body.
 """
 RECURRING = "recurring"
-"""In place of a severity: a blocker if a program keeps sending the requests, and a warning if an operator may have typed them."""
+"""In place of a severity: a blocker if a program keeps sending the requests, a warning if they may have been typed."""
 
 
 class Sign(object):
@@ -45,13 +45,16 @@ class Sign(object):
 
     def matches(self, call):
         # type: (Call) -> bool
-        if any(getattr(call, name) != value for name, value in self._fields.items()):
-            return False
+        """Return whether a request meets every condition."""
+        for name, value in self._fields.items():
+            if getattr(call, name) != value:
+                return False
         if self._statement and not any(re.match(self._statement, statement) for statement in call.statements):
             return False
-        return all(
-            re.match("(?:{0})$".format(pattern), call.parameter(name)) for name, pattern in self._parameters.items()
-        )
+        for name, pattern in self._parameters.items():
+            if not re.match("(?:{0})$".format(pattern), call.parameter(name)):
+                return False
+        return True
 
 
 class AnyOf(object):
@@ -75,14 +78,18 @@ class Across(object):
 
     def __init__(self, boundary, since=(), until=(), target=()):
         # type: (Sequence[int], Sequence[int], Sequence[int], Sequence[int]) -> None
-        self._boundary, self._since, self._until = tuple(boundary), tuple(since), tuple(until)
+        self._boundary = tuple(boundary)
+        self._since = tuple(since)
+        self._until = tuple(until)
         self._first_target = tuple(target or boundary)
 
     def includes(self, source, target):
         # type: (Sequence[int], Sequence[int]) -> bool
+        """Return whether the source has the old behavior, and the target the new one."""
         if self._until and tuple(target) >= self._until:
             return False
-        return self._since <= tuple(source) < self._boundary and tuple(target) >= self._first_target
+        has_old_behavior = self._since <= tuple(source) < self._boundary
+        return has_old_behavior and tuple(target) >= self._first_target
 
 
 class Row(object):
@@ -105,9 +112,15 @@ class Row(object):
         only_with="",  # type: str
     ):
         # type: (...) -> None
-        self.name, self.endpoints, self.sign, self.only_with = name, endpoints, sign, only_with
-        self.finding, self.severity, self.effect, self.remedy = finding, severity, effect, remedy
+        self.name = name
+        self.endpoints = endpoints
+        self.effect = effect
+        self.remedy = remedy
         self._changes = changes
+        self.sign = sign
+        self.finding = finding
+        self.severity = severity
+        self.only_with = only_with
 
     def applies(self, source, target):
         # type: (Sequence[int], Sequence[int]) -> bool
@@ -118,4 +131,8 @@ class Row(object):
 def traits_of(rows, call):
     # type: (Iterable[Row], Call) -> List[str]
     """Return the names of the rows whose sign a request has."""
-    return [row.name for row in rows if row.sign and call.endpoint in row.endpoints and row.sign.matches(call)]
+    names = []
+    for row in rows:
+        if row.sign and call.endpoint in row.endpoints and row.sign.matches(call):
+            names.append(row.name)
+    return names

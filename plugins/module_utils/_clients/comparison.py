@@ -6,9 +6,11 @@
 
     served again   a request that can only be its own has succeeded
     a problem      it gets a new refusal, or it wrote steadily and has stopped
-    not checked    it has not been seen, only a counter that it shares has risen, or it gets refusals between its successes
+    not checked    it has not been seen, only a counter that it shares has risen, or it gets refusals between its
+                   successes
 
 Clients that a gap hides on either side are not checked either. None of this stops a run or rolls a node back.
+usage.py describes the records. A *stream* is a use that wrote at least every MAX_PAUSE seconds until the change.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -41,6 +43,8 @@ MAX_PAUSE = 11
 """The longest pause of a writer that is waited for. Most agents write every ten seconds."""
 RECONNECT = 10
 """Seconds that a client may back off after the downtime."""
+OVERDUE = 2
+"""Seconds beyond its usual pause after which a writer had already stopped before the change."""
 POLL = 1.0
 SILENT = "no such request has been seen since the start"
 SHARED = "a counter shows only that one of them is"
@@ -49,7 +53,7 @@ MIXED = "some succeed, and others now get {0}"
 
 def look_again(before, read, since, has_traffic=True, clock=time):
     # type: (Dict[str, Any], Callable[[], Dict[str, Any]], float, bool, Any) -> Dict[str, List[Any]]
-    """Return problems, notes, and findings for what is not checked. Waits only while a frequent writer is neither back nor overdue.
+    """Return problems, notes, and findings for what is not checked. Waits only for the streams.
 
     read returns the usage since the start. since: a time at which the server already responded.
     has_traffic is false for a node that a load balancer may have drained, where silence means nothing.
@@ -58,80 +62,99 @@ def look_again(before, read, since, has_traffic=True, clock=time):
     streams = []
     if has_traffic:
         streams = [use for use in earlier if _is_stream(use, before["time"])]
+    # Wait until each stream is back, or has missed two writes after its time to reconnect.
     while True:
         after = read()
         silence = clock.time() - since
         silent = _silent(streams, after)
-        if all(silence > 2 * use["pause"] + RECONNECT for use in silent):
+        if all(silence > 2 * stream["pause"] + RECONNECT for stream in silent):
             break
         clock.sleep(POLL)
 
     outcome = _Outcome()
     for use in earlier:
         current = _matching(use, after["uses"])
-        refusals = [match for match in current if match["refusal"] and _is_new(match, before["uses"])]
-        lasting = [refusal for refusal in refusals if not _has_successes(refusal, current)]
-        for refusal in lasting:
+        new_refusals = [match for match in current if match["refusal"] and _is_new(match, before["uses"])]
+        lasting_refusals = [refusal for refusal in new_refusals if not _has_successes(refusal, current)]
+        for refusal in lasting_refusals:
             problem = "Requests to {0} succeeded before, and now get {1}".format(use["endpoint"], refusal["refusal"])
-            outcome.problems[problem].append(_refused_name(use, refusal))
+            outcome.add_problem(problem, _refused_name(use, refusal))
         if use in silent:
             problem = "Steady writes to {0} have stopped (none in {1})".format(use["endpoint"], span(silence))
-            outcome.problems[problem].append(client_name(use))
-        elif not lasting:
+            outcome.add_problem(problem, client_name(use))
+        elif not lasting_refusals:
             successes = [match for match in current if is_served(match)]
             outcome.add_state(use, successes)
-            outcome.add_doubt(use, _doubt(successes, refusals, earlier))
-    problems = ["{0}: {1}".format(text, listing(names)) for text, names in sorted(outcome.problems.items())]
-    notes = outcome.notes() + ["Not visible: " + gap for gap in after["gaps"]]
-    return {"problems": problems, "notes": notes, "findings": _gap_findings(before, after) + outcome.findings()}
+            outcome.add_unchecked(use, _why_unchecked(successes, new_refusals, earlier))
+    invisible = ["Not visible: " + gap for gap in after["gaps"]]
+    return {
+        "problems": outcome.problems(),
+        "notes": outcome.notes() + invisible,
+        "findings": _gap_findings(before, after) + outcome.findings(),
+    }
 
 
 class _Outcome(object):
-    """The names of the clients with a problem, and the uses of the others, by the text that describes what became of them."""
+    """Groups the earlier clients by the text that says what became of them."""
 
     def __init__(self):
         # type: () -> None
-        self.problems = collections.defaultdict(list)  # type: Dict[str, List[str]]
-        self._states = collections.defaultdict(list)  # type: Dict[str, List[Dict[str, Any]]]
-        self._doubts = collections.defaultdict(list)  # type: Dict[str, List[Dict[str, Any]]]
+        self._names_by_problem = collections.defaultdict(list)  # type: Dict[str, List[str]]
+        self._uses_by_state = collections.defaultdict(list)  # type: Dict[str, List[Dict[str, Any]]]
+        self._unchecked_by_cause = collections.defaultdict(list)  # type: Dict[str, List[Dict[str, Any]]]
+
+    def add_problem(self, problem, client):
+        # type: (str, str) -> None
+        self._names_by_problem[problem].append(client)
 
     def add_state(self, use, successes):
         # type: (Dict[str, Any], List[Dict[str, Any]]) -> None
         """Note whether an earlier use without a problem is served again."""
         if not successes:
-            self._states["Not seen yet"].append(use)
+            self._uses_by_state["Not seen yet"].append(use)
         # The name is that of the success, because a counter does not show which client of a program it was.
         for success in successes:
-            self._states["Served again"].append(dict(success, endpoint=use["endpoint"]))
+            self._uses_by_state["Served again"].append(dict(success, endpoint=use["endpoint"]))
 
-    def add_doubt(self, use, cause):
+    def add_unchecked(self, use, cause):
         # type: (Dict[str, Any], str) -> None
+        """List a use as not checked, if there is a cause."""
         if cause:
-            self._doubts[cause].append(use)
+            self._unchecked_by_cause[cause].append(use)
+
+    def problems(self):
+        # type: () -> List[str]
+        groups = sorted(self._names_by_problem.items())
+        return ["{0}: {1}".format(problem, listing(names)) for problem, names in groups]
 
     def notes(self):
         # type: () -> List[str]
-        return ["{0}: {1}".format(state, client_listing(uses)) for state, uses in sorted(self._states.items())]
+        groups = sorted(self._uses_by_state.items())
+        return ["{0}: {1}".format(state, client_listing(uses)) for state, uses in groups]
 
     def findings(self):
         # type: () -> List[Dict[str, str]]
-        question = "whether the requests of {0} are served after the change"
-        return [
-            not_checked(question.format(client_listing(uses)), cause) for cause, uses in sorted(self._doubts.items())
-        ]
+        findings = []
+        for cause, uses in sorted(self._unchecked_by_cause.items()):
+            question = "whether the requests of {0} are served after the change".format(client_listing(uses))
+            findings.append(not_checked(question, cause))
+        return findings
 
 
 def _gap_findings(before, after):
     # type: (Dict[str, Any], Dict[str, Any]) -> List[Dict[str, str]]
+    """Return a finding if either usage may lack clients."""
     gaps = sorted(set(before["gaps"] + after["gaps"]))
-    if not gaps and not (before["sources"] and after["sources"]):
-        gaps = ["neither a log nor counters were read"]
-    if not gaps:
+    if gaps:
+        cause = "; ".join(gaps)
+    elif not before["sources"] or not after["sources"]:
+        cause = "neither a log nor counters were read"
+    else:
         return []
-    return [not_checked("whether every client is served after the change", "; ".join(gaps))]
+    return [not_checked("whether every client is served after the change", cause)]
 
 
-def _doubt(successes, refusals, earlier):
+def _why_unchecked(successes, refusals, earlier):
     # type: (List[Dict[str, Any]], List[Dict[str, Any]], List[Dict[str, Any]]) -> str
     """Return why a client's successes after the change do not show that it is served as before, or ""."""
     if not successes:
@@ -139,14 +162,13 @@ def _doubt(successes, refusals, earlier):
     last_success = max(success["last"] or 0 for success in successes)
     for refusal in refusals:
         # A server that is starting may fail for a moment.
-        has_passed = (
-            refusal["refusal"].startswith("HTTP 5") and refusal["last"] is not None and refusal["last"] <= last_success
-        )
-        if not has_passed:
+        is_server_error = refusal["refusal"].startswith("HTTP 5")
+        has_ended = refusal["last"] is not None and refusal["last"] <= last_success
+        if not (is_server_error and has_ended):
             return MIXED.format(refusal["refusal"])
     for success in successes:
-        clients = {client_name(use) for use in _matching(success, earlier)}
-        if not is_counter(success) or len(clients) == 1:
+        possible_clients = {client_name(use) for use in _matching(success, earlier)}
+        if not is_counter(success) or len(possible_clients) == 1:
             return ""
     return SHARED
 
@@ -165,7 +187,9 @@ def _is_stream(use, now):
     """Return whether a use wrote frequently, and was still doing so."""
     if not use["writes"] or not use["pause"]:
         return False
-    return bool(use["pause"] <= MAX_PAUSE and now - use["last"] <= use["pause"] + 2)
+    if use["pause"] > MAX_PAUSE:
+        return False
+    return bool(now - use["last"] <= use["pause"] + OVERDUE)
 
 
 def _silent(streams, usage):
@@ -181,6 +205,7 @@ def _silent(streams, usage):
 
 def _matching(use, others):
     # type: (Dict[str, Any], List[Dict[str, Any]]) -> List[Dict[str, Any]]
+    """Return the other uses that can be of the same client."""
     return [other for other in others if _matches(use, other)]
 
 
@@ -188,23 +213,28 @@ def _matches(use, other):
     # type: (Dict[str, Any], Dict[str, Any]) -> bool
     """Return whether two uses can be of one client. A counter knows fewer names, and may join endpoints."""
     for name in ("address", "user", "login", "resource"):
-        if len({use[name], other[name]} - {"", UNKNOWN_LOGIN}) > 1:
+        known_values = {use[name], other[name]} - {"", UNKNOWN_LOGIN}
+        if len(known_values) > 1:
             return False
-    return bool(endpoints_of(use) & endpoints_of(other)) and is_same_program(use, other)
+    if endpoints_of(use).isdisjoint(endpoints_of(other)):
+        return False
+    return is_same_program(use, other)
 
 
 def _is_new(refused, earlier):
     # type: (Dict[str, Any], List[Dict[str, Any]]) -> bool
-    """Return False if the client got this refusal until the change, or time and again between its successes."""
+    """Return whether a refusal is new: the client got it neither until the change, nor regularly among successes."""
     history = _matching(refused, earlier)
-    last_success = max([use["last"] or 0 for use in history if not use["refusal"]] or [0])
+    success_times = [use["last"] or 0 for use in history if not use["refusal"]]
+    last_success = max(success_times) if success_times else 0
     for use in history:
         if use["refusal"] != refused["refusal"]:
             continue
-        if use["last"] is None:
+        if use["last"] is None:  # a counter does not show whether the refusals had ended
             return False
-        interval = use["pause"] or use["last"] - use["first"]
-        if last_success - use["last"] <= 2 * interval:
+        interval = use["pause"] or (use["last"] - use["first"])
+        had_ended = last_success - use["last"] > 2 * interval
+        if not had_ended:
             return False
     return True
 
@@ -213,6 +243,6 @@ def _has_successes(refused, uses):
     # type: (Dict[str, Any], List[Dict[str, Any]]) -> bool
     """Return whether requests that may be the refused client's have also succeeded since."""
     successes = [use for use in _matching(refused, uses) if not use["refusal"]]
-    if refused["first"] is None:
+    if refused["first"] is None:  # a counter has no times
         return bool(successes)
     return any((use["last"] or 0) >= refused["first"] - MAX_PAUSE for use in successes)

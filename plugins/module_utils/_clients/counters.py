@@ -15,6 +15,8 @@ from .usage import identity, is_counter, timing
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+
+    Uses = List[Dict[str, Any]]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -25,48 +27,55 @@ BURST = 3
 
 
 def within(uses, read, period, clock=time):
-    # type: (List[Dict[str, Any]], Callable[[], List[Dict[str, Any]]], float, Any) -> List[Dict[str, Any]]
-    """Return the uses without the counters that stand still for a period. read returns the counters."""
+    # type: (Uses, Callable[[], Uses], float, Any) -> Uses
+    """Return the uses without the counters of successes that stand still for a period. read returns the counters."""
     counted = [use for use in uses if is_counter(use) and not use["refusal"]]
     watched = _watch(uses, counted, read, period, clock)
     return [use for use in watched if use["last"] is not None or use["refusal"]]
 
 
 def with_streams(uses, read, earlier, clock=time):
-    # type: (List[Dict[str, Any]], Callable[[], List[Dict[str, Any]]], List[Dict[str, Any]], Any) -> List[Dict[str, Any]]
+    # type: (Uses, Callable[[], Uses], Uses, Any) -> Uses
     """Return the uses with the pauses of the writers that have been active since an earlier reading.
 
     An average would not do: a hundred agents that write once a minute look like a steady stream.
     """
-    volumes = {identity(use): use.get("volume") for use in earlier}
-    writers = [use for use in uses if use["writes"] and use["last"] is None and not use["refusal"]]
-    active = [use for use in writers if use["volume"] != volumes.get(identity(use))]
+    earlier_volumes = {identity(use): use.get("volume") for use in earlier}
+    counted_writers = [use for use in uses if use["writes"] and use["last"] is None and not use["refusal"]]
+    active = [use for use in counted_writers if use["volume"] != earlier_volumes.get(identity(use))]
     return _watch(uses, active, read, MAX_PAUSE, clock)
 
 
 def _watch(uses, chosen, read, patience, clock):
-    # type: (List[Dict[str, Any]], List[Dict[str, Any]], Callable[[], List[Dict[str, Any]]], float, Any) -> List[Dict[str, Any]]
+    # type: (Uses, Uses, Callable[[], Uses], float, Any) -> Uses
     """Return the uses, with times for the chosen counters that rise. patience: the seconds to wait for a first rise."""
     volumes = {identity(use): use["volume"] for use in chosen}
-    rises = {key: [] for key in volumes}  # type: Dict[Any, List[float]]
+    rise_times = {key: [] for key in volumes}  # type: Dict[Any, List[float]]
     begun = clock.time()
 
     def is_undecided(times):
         # type: (List[float]) -> bool
+        """Return whether a counter may still rise for the first time, or turn out to be a stream."""
         if not times:
             return bool(clock.time() - begun < patience)
-        return bool(times[-1] - times[0] < BURST and clock.time() - times[-1] < MAX_PAUSE)
+        is_stream = times[-1] - times[0] >= BURST
+        if is_stream:
+            return False
+        return bool(clock.time() - times[-1] < MAX_PAUSE)
 
-    while any(is_undecided(times) for times in rises.values()):
+    while any(is_undecided(times) for times in rise_times.values()):
         clock.sleep(POLL)
         for use in read():
             key = identity(use)
             if key in volumes and use["volume"] > volumes[key]:
                 volumes[key] = use["volume"]
-                rises[key].append(int(clock.time()))
+                rise_times[key].append(int(clock.time()))
 
     timed = []
     for use in uses:
-        times = rises.get(identity(use))
-        timed.append(dict(use, **timing(times, least=2)) if times else use)
+        times = rise_times.get(identity(use))
+        if times:
+            timed.append(dict(use, **timing(times, least=2)))
+        else:
+            timed.append(use)
     return timed

@@ -4,13 +4,15 @@
 
 """Says which clients a plan could not see, and decides whether the operator must answer for them.
 
-A usage is complete if it has no gap, and no horizon within the period. A rollback needs only the time since its upgrade, because
-earlier clients worked with the old version. An incomplete usage is:
+A usage is complete if it has a source, no gap, and no horizon within the period. A rollback needs only the time since
+its upgrade, because earlier clients worked with the old version. An incomplete usage is:
 
     a decision      if the change is known to break some clients
-    "not checked"   if it is not; if it stays within a major version; or if the server serves no client now
+    "not checked"   if it is not, or if the product calls it exempt: the change stays within a major version, or the
+                    server serves no client now
 
-Requests that no log or counter ever shows are always "not checked". Nothing that the operator could set would reveal them.
+Requests that no log or counter ever shows are always "not checked". Nothing that the operator could set would reveal
+them.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -30,11 +32,18 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Change = collections.namedtuple("Change", ["target", "breaks", "is_exempt", "unseen"])
-"""breaks: the endpoints on which the change is known to break some clients. is_exempt: unseen clients need no decision even so."""
+"""What a change to the target version puts at stake.
+
+breaks: the endpoints on which it is known to break some clients.
+is_exempt: whether clients that were not seen need no decision even so.
+unseen: an Unseen for each difference that no log shows.
+"""
 Unseen = collections.namedtuple("Unseen", ["effect", "endpoints", "remedy"])
-"""A difference that no log shows. effect follows the target's version. Without endpoints, it is noted whatever is in use."""
+"""A difference that no log shows. effect follows the target's version. Without endpoints, it is always noted."""
 
 DAY = 86400
+PERIOD_MARGIN = 0.8
+"""The share of the complete time that is advised as a period. The next reading of a large log may end sooner."""
 
 
 def is_routine(source, target):
@@ -46,7 +55,8 @@ def is_routine(source, target):
 def with_rows(change, rows):
     # type: (Change, Iterable[Row]) -> Change
     """Return a change with what the rows of a behavior table that apply to it put at stake."""
-    breaks, unseen = set(change.breaks), list(change.unseen)
+    breaks = set(change.breaks)
+    unseen = list(change.unseen)
     for row in rows:
         if not row.sign:
             unseen.append(Unseen(row.effect, row.endpoints, row.remedy))
@@ -59,7 +69,10 @@ def findings(usage, change):
     # type: (Dict[str, Any], Change) -> List[Dict[str, str]]
     """Return the findings on what could not be seen, and last the one on what was seen."""
     incomplete = _incomplete(usage, change)
-    results = [incomplete] if incomplete else _short_period(usage, change)
+    if incomplete:
+        results = [incomplete]
+    else:
+        results = _short_period(usage, change)
     results += _unseen(usage, change, is_complete=not incomplete)
     if usage["sources"]:
         results.append(_seen(usage))
@@ -68,17 +81,17 @@ def findings(usage, change):
 
 def _incomplete(usage, change):
     # type: (Dict[str, Any], Change) -> Optional[Dict[str, str]]
-    """Return the finding for a usage that may lack clients."""
+    """Return the finding for a usage that may lack clients, or None for a complete one."""
     horizons = _horizons(usage, change)
     if usage["gaps"] or not usage["sources"]:
         clients = "clients"
         cause = "; ".join(usage["gaps"]) or "neither a log nor counters were read"
         remedy = "correct that, and plan again when every client has connected"
     elif horizons:
-        seen = usage["time"] - max(horizon["time"] for horizon in horizons)
-        clients = "clients that last connected more than {0} ago".format(span(seen))
+        complete_seconds = usage["time"] - max(horizon["time"] for horizon in horizons)
+        clients = "clients that last connected more than {0} ago".format(span(complete_seconds))
         cause = "; ".join(horizon["cause"] for horizon in horizons)
-        remedy = _further_back(usage, horizons, seen)
+        remedy = _horizon_remedy(usage, horizons, complete_seconds)
     else:
         return None
 
@@ -86,7 +99,7 @@ def _incomplete(usage, change):
     if not change.breaks:
         return _note(question, cause)
     if change.is_exempt:
-        remedy = "check the clients of {0} against docs/clients.md".format(listing(change.breaks, 5))
+        remedy = "check the clients of {0} against docs/clients.md".format(listing(change.breaks, limit=5))
         return dict(_note(question, cause, remedy), severity="warning")
     remedy += "; or check your clients against docs/clients.md, and add clients-unchecked to fleet_accept"
     return dict(unknown("clients-unchecked", question, cause, remedy))
@@ -94,7 +107,10 @@ def _incomplete(usage, change):
 
 def _needed_since(usage):
     # type: (Dict[str, Any]) -> float
-    return float(max(usage.get("since", 0), usage.get("before_upgrade", {}).get("time", 0)))
+    """Return the time from which all clients must be known: the start of the period, or the end of a later upgrade."""
+    period_start = usage.get("since", 0)
+    upgrade_end = usage.get("before_upgrade", {}).get("time", 0)
+    return float(max(period_start, upgrade_end))
 
 
 def _horizons(usage, change):
@@ -102,52 +118,60 @@ def _horizons(usage, change):
     """Return the horizons that can hide clients from this change."""
     relevant = []
     for horizon in usage.get("horizons", ()):
-        if horizon["endpoints"] and not set(horizon["endpoints"]).intersection(change.breaks):
+        # A horizon without endpoints concerns all of them.
+        if horizon["endpoints"] and set(horizon["endpoints"]).isdisjoint(change.breaks):
             continue
         if horizon["time"] > _needed_since(usage):
             relevant.append(horizon)
     return relevant
 
 
-def _further_back(usage, horizons, seen):
+def _horizon_remedy(usage, horizons, complete_seconds):
     # type: (Dict[str, Any], List[Dict[str, Any]], float) -> str
-    """Return how to move the horizons out of the period. seen: the seconds that are complete."""
-    # The next reading of a large log may end a little sooner.
-    period = max(1, rounded_down(0.8 * seen))
-    shorter = "if every client connects at least once in {0}, set fleet_clients_period={1}".format(span(period), period)
+    """Return how to move the horizons out of the period: by reading for longer, or by a shorter period."""
+    period = max(1, rounded_down(PERIOD_MARGIN * complete_seconds))
+    shorten = "if every client connects at least once in {0}, set fleet_clients_period={1}".format(span(period), period)
     for horizon in horizons:
         if horizon["read_time"]:
-            share = max(1, usage["time"] - horizon["time"]) / (usage["time"] - _needed_since(usage))
-            seconds = int(2 * horizon["read_time"] / share) + 1
-            return "set fleet_clients_read_time={0} to read all of it; or, {1}".format(seconds, shorter)
-    return shorter
+            seconds_covered = max(1, usage["time"] - horizon["time"])
+            seconds_needed = usage["time"] - _needed_since(usage)
+            share_read = seconds_covered / seconds_needed
+            read_time = int(2 * horizon["read_time"] / share_read) + 1  # twice the estimate
+            return "set fleet_clients_read_time={0} to read all of it; or, {1}".format(read_time, shorten)
+    return shorten
 
 
 def _short_period(usage, change):
     # type: (Dict[str, Any], Change) -> List[Dict[str, str]]
     """Return a note if the operator's period leaves out even daily jobs."""
     since = usage.get("since")
-    if not change.breaks or since is None or since < _needed_since(usage) or usage["time"] - since >= DAY:
+    if not change.breaks or since is None:
         return []
-    question = "whether {0} breaks clients that last connected more than {1} ago".format(
-        change.target, span(usage["time"] - since)
-    )
+    if since < _needed_since(usage):  # the period reaches back to before the upgrade that is rolled back
+        return []
+    period = usage["time"] - since
+    if period >= DAY:
+        return []
+    question = "whether {0} breaks clients that last connected more than {1} ago".format(change.target, span(period))
     return [_note(question, "fleet_clients_period leaves them out")]
 
 
 def _unseen(usage, change, is_complete):
     # type: (Dict[str, Any], Change, bool) -> List[Dict[str, str]]
-    """Return the notes for the differences that no log shows: one for each without endpoints, and one for all others."""
-    used = set()  # type: Set[str]
+    """Return the notes for the differences that no log shows.
+
+    Each one without endpoints gets its own. The others share a note, if a client may use their endpoints.
+    """
+    used_endpoints = set()  # type: Set[str]
     for use in served(usage):
-        used.update(endpoints_of(use))
+        used_endpoints.update(endpoints_of(use))
     notes = []
     possible = []
     for difference in change.unseen:
         if not difference.endpoints:
             cause = "{0} {1}, and no log shows who depends on that".format(change.target, difference.effect)
             notes.append(_note("who is affected by a difference", cause, difference.remedy))
-        elif not is_complete or used.intersection(difference.endpoints):
+        elif not is_complete or used_endpoints.intersection(difference.endpoints):
             possible.append(difference)
     if possible:
         effects = "; ".join(difference.effect for difference in possible)
@@ -165,6 +189,7 @@ def _note(question, cause, remedy=""):
 
 def _seen(usage):
     # type: (Dict[str, Any]) -> Dict[str, str]
+    """Return the finding that lists the clients that are served."""
     clients = client_listing(served(usage))
     message = "Clients in {0}: {1}".format(" and ".join(usage["sources"]), clients or "none")
     return {"id": "clients-seen", "severity": "info", "message": message, "remedy": ""}

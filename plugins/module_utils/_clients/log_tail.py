@@ -2,11 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads the end of a server's log, newest line first, within limits of size and time. The lines are untrusted and hold secrets.
+"""Reads the end of a server's log, newest line first, within limits of size and time.
 
-A log says nothing about the time before its first line, nor about files that are missing from it. Its reader therefore reports each
-request to the Tail, which works out how far back the log is known to be complete. Only requests count for this, because a server
-logs other lines while its request log is off. A time in which the request log was off in the middle of one file is not noticed.
+A log says nothing about the time before its first line, nor about files that are missing from it. Its reader therefore
+reports each request to the Tail, which works out how far back the log is known to be complete. Only requests count for
+this, because a server logs other lines while its request log is off. A time in which the request log was off in the
+middle of one file is not noticed.
+
+The lines are untrusted and hold secrets.
 """
 
 # pylint: disable=unknown-option-value,use-yield-from  # Python 2.7 has no yield from, and older pylint lacks the rule
@@ -45,12 +48,16 @@ MAX_LINE = 1 << 14
 """A longer line loses its middle."""
 BLOCK = 1 << 20
 ROTATED = r"[.-][\d_.-]+(\.gz)?$"
+"""What a rotation appends to the name of a log."""
+MIN_LOOKBACK = 3600
+"""Seconds before the period from which the journal or a container's log is read, at least."""
 SEAM = 600
 """Seconds that may always pass between the last request of a file and the first of the next."""
 SUPPRESSED = "a596d6fe7bfa4994828e72309e95d61e"
 """The MESSAGE_ID with which journald reports that its rate limit dropped messages."""
 
 Generation = collections.namedtuple("Generation", ["is_current", "modified", "path"])
+"""One file of a log. The order of the fields makes the newest file the greatest."""
 
 
 class Budget(object):
@@ -68,9 +75,11 @@ class Budget(object):
 
 
 class Tail(object):
-    """name: the log, for messages. lines: a generator of text, which is empty if the log cannot be read.
+    """The lines of a log, and the period for which those that were read have every request.
 
+    name: the log, for messages.
     files: a generator of lines for each file, newest first. It yields None where lines are known to be lost.
+    lines: a generator of text, which is empty if the log cannot be read.
     newest, oldest: the times between which the log has every request. None without any request.
     """
 
@@ -81,9 +90,9 @@ class Tail(object):
         self.oldest = None  # type: Optional[float]
         self.lines = self._lines(files)  # type: Any
         self._budget = budget
-        self._is_cut = False
-        self._hole = ""
-        self._is_at_seam = False
+        self._is_cut = False  # the budget has ended the reading
+        self._hole = ""  # why requests are missing before oldest
+        self._is_at_seam = False  # the next request is the last one of an older file
         self._longest_silence = 0.0
 
     def note_request(self, when):
@@ -93,8 +102,10 @@ class Tail(object):
             self.newest = self.oldest = when
         self.newest = max(self.newest, when)
         silence = self.oldest - when
-        if self._is_at_seam and not self._hole and silence > max(SEAM, 2 * self._longest_silence):
-            self._hole = "{0} has no request for {1} between two of its files".format(self.name, span(silence))
+        if self._is_at_seam and not self._hole:
+            # A silence that is unusual for this server suggests that a file between the two is missing.
+            if silence > max(SEAM, 2 * self._longest_silence):
+                self._hole = "{0} has no request for {1} between two of its files".format(self.name, span(silence))
         self._is_at_seam = False
         if not self._hole:
             self._longest_silence = max(self._longest_silence, silence)
@@ -115,11 +126,13 @@ class Tail(object):
 
     def _lines(self, files):
         # type: (Iterable[Any]) -> Iterator[str]
+        """Yield the lines of all files as text, until the budget is spent."""
         for lines in files:
             with contextlib.closing(lines):
                 for line in lines:
                     if line is None:
-                        self._hole = self._hole or "journald's rate limit dropped lines from " + self.name
+                        if not self._hole:
+                            self._hole = "journald's rate limit dropped lines from " + self.name
                         continue
                     self._budget.bytes -= len(line) + 1
                     if self._budget.is_spent():
@@ -133,36 +146,38 @@ class Tail(object):
 
 def of_file(path, opened=None, seconds=None):
     # type: (str, Optional[str], Optional[float]) -> Tail
-    """Return the tail of a file and its rotated predecessors. opened: the server's descriptor in /proc, which survives a deletion."""
+    """Return the tail of a file and its rotated predecessors.
+
+    opened: the server's descriptor in /proc, which survives a deletion.
+    """
     budget = Budget(seconds)
     return Tail(path, (_file_lines(name, budget) for name in _generations(path, opened)), budget)
 
 
 def of_process(pid, since, path="", with_times=False, seconds=None):
     # type: (int, float, str, bool, Optional[float]) -> Optional[Tail]
-    """Return the tail of the file at path, or else of wherever the standard error goes. None if that is neither a file nor the journal.
+    """Return the tail of the file at path, or else of wherever the standard error goes.
 
-    with_times: begin each line of the journal with its time in UTC, the host and the program. seconds: the time for reading.
+    Returns None if that is neither a file, a container's log nor the journal.
+    with_times: begin each line of the journal with its time in UTC, the host and the program.
+    seconds: the time for reading.
     """
-    targets = runtime().descriptors(pid)
+    descriptors = runtime().descriptors(pid)
     if path:
-        directory = procfs.try_inspect(pid, "cwd", os.readlink) or "/"
-        path = os.path.realpath(runtime().layout.host_path(os.path.join(directory, path)))
-        for number in sorted(targets):
-            if targets[number].startswith(path):
-                return of_file(path, "/proc/{0}/fd/{1}".format(pid, number), seconds)
-        return of_file(path, None, seconds)
+        return _of_configured_file(pid, path, descriptors, seconds)
 
     # Only a request from before the period shows that the log covers it, and a quiet server has few.
-    start = max(0, since - max(3600, time.time() - since))
-    output = runtime().output(start)
-    if output is not None:
-        return Tail("the container's log", [(to_bytes(line) for line in reversed(output))], Budget(seconds))
-    target = procfs.original_path(targets.get("2", ""))
-    if target.startswith("/"):
-        is_deleted = target != targets["2"]
-        if is_deleted or os.path.isfile(target):
-            return of_file(target, "/proc/{0}/fd/2".format(pid), seconds)
+    period = time.time() - since
+    start = max(0, since - max(MIN_LOOKBACK, period))
+    container_output = runtime().output(start)
+    if container_output is not None:
+        lines = (to_bytes(line) for line in reversed(container_output))
+        return Tail("the container's log", [lines], Budget(seconds))
+    stderr_path = procfs.original_path(descriptors.get("2", ""))
+    if stderr_path.startswith("/"):
+        is_deleted = stderr_path != descriptors["2"]
+        if is_deleted or os.path.isfile(stderr_path):
+            return of_file(stderr_path, "/proc/{0}/fd/2".format(pid), seconds)
         return None  # a terminal or /dev/null
     unit = procfs.service_unit(pid)
     if not unit:
@@ -171,9 +186,24 @@ def of_process(pid, since, path="", with_times=False, seconds=None):
     return Tail("the journal of " + unit, [_journal_lines(unit, start, with_times, budget)], budget)
 
 
+def _of_configured_file(pid, path, descriptors, seconds):
+    # type: (int, str, Dict[str, str], Optional[float]) -> Tail
+    """Return the tail of a file that a server's settings name, with the file that the server still has open for it."""
+    working_directory = procfs.try_inspect(pid, "cwd", os.readlink) or "/"
+    server_path = os.path.join(working_directory, path)
+    host_path = os.path.realpath(runtime().layout.host_path(server_path))
+    for number in sorted(descriptors):
+        # The open file has a longer name if it was rotated or deleted.
+        if descriptors[number].startswith(host_path):
+            return of_file(host_path, "/proc/{0}/fd/{1}".format(pid, number), seconds)
+    return of_file(host_path, None, seconds)
+
+
 def _shortened(line):
     # type: (bytes) -> bytes
-    return line if len(line) <= MAX_LINE else line[: MAX_LINE // 2] + line[-MAX_LINE // 2 :]
+    if len(line) <= MAX_LINE:
+        return line
+    return line[: MAX_LINE // 2] + line[-MAX_LINE // 2 :]
 
 
 def _generations(path, opened):
@@ -213,36 +243,43 @@ def _file_lines(path, budget):
     try:
         with os.fdopen(os.open(path, os.O_RDONLY | os.O_NONBLOCK), "rb") as source:
             read_blocks = _unpacked_blocks if path.endswith(".gz") else _blocks
-            rest = b""
+            line_end = b""  # of a line that may begin in the next, earlier block
             for block in read_blocks(source, budget):
-                lines = (block.lstrip(b"\0") + rest).split(b"\n")  # copytruncate can leave a hole
-                rest = _shortened(lines[0])
+                lines = (block.lstrip(b"\0") + line_end).split(b"\n")  # copytruncate can leave a hole
+                line_end = _shortened(lines[0])
                 for line in reversed(lines[1:]):
                     yield line
-            yield rest
+            yield line_end
     except (EnvironmentError, EOFError, zlib.error):
         return
 
 
 def _blocks(source, budget):
     # type: (Any, Budget) -> Iterator[bytes]
+    """Yield the blocks of a file, last first, up to one block beyond the budget."""
     size = os.fstat(source.fileno()).st_size
-    for end in range(size, max(0, size - budget.bytes - BLOCK), -BLOCK):
-        source.seek(max(0, end - BLOCK))
-        yield source.read(min(end, BLOCK))
+    lowest_offset = max(0, size - budget.bytes - BLOCK)
+    for end in range(size, lowest_offset, -BLOCK):
+        start = max(0, end - BLOCK)
+        source.seek(start)
+        yield source.read(end - start)
 
 
 def _unpacked_blocks(source, budget):
     # type: (Any, Budget) -> Iterator[bytes]
-    """Yield the blocks of a compressed file, last first. It can only be read from its start, so they wait in memory."""
+    """Yield the blocks of a compressed file, last first, or none if the budget is spent before its end."""
+    # It can only be read from its start, so the last blocks wait in memory, compressed again.
     unpacked = gzip.GzipFile(fileobj=source, mode="rb")
-    packed = collections.deque(maxlen=budget.bytes // BLOCK + 2)  # type: Any
-    for block in iter(lambda: unpacked.read(BLOCK), b""):
+    waiting = collections.deque(maxlen=budget.bytes // BLOCK + 2)  # type: Any
+    while True:
+        block = unpacked.read(BLOCK)
+        if not block:
+            break
         if budget.is_spent():
             return
-        packed.append(zlib.compress(block, 1))
-    while packed:
-        yield zlib.decompress(packed.pop())
+        waiting.append(zlib.compress(block, 1))
+    while waiting:
+        yield zlib.decompress(waiting.pop())
 
 
 def _journal_lines(unit, since, with_times, budget):
@@ -257,11 +294,14 @@ def _journal_lines(unit, since, with_times, budget):
         "--reverse",
         "--output=short-iso" if with_times else "--output=cat",
         "--since=@{0}".format(int(since)),
+        "_SYSTEMD_UNIT=" + unit,
+        "+",  # or
+        "MESSAGE_ID=" + SUPPRESSED,
     ]
     try:
         with open(os.devnull, "r+b") as nothing:
             process = subprocess.Popen(  # pylint: disable=ansible-bad-function  # the output is streamed
-                argv + ["_SYSTEMD_UNIT=" + unit, "+", "MESSAGE_ID=" + SUPPRESSED],
+                argv,
                 bufsize=-1,
                 stdin=nothing,
                 stdout=subprocess.PIPE,
@@ -273,8 +313,14 @@ def _journal_lines(unit, since, with_times, budget):
     timer = threading.Timer(budget.seconds, process.kill)
     timer.start()
     try:
-        for line in iter(lambda: process.stdout.readline(BLOCK), b""):
-            yield None if suppression.match(line) else line.rstrip(b"\n")
+        while True:
+            line = process.stdout.readline(BLOCK)
+            if not line:
+                break
+            if suppression.match(line):
+                yield None
+            else:
+                yield line.rstrip(b"\n")
     finally:
         timer.cancel()
         process.kill()

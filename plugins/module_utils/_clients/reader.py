@@ -29,12 +29,15 @@ DELAY = 10
 """Seconds after which a log must show the reader's own request."""
 LAG = 0.5
 """Seconds that the reader waits once for a log that does not show it yet."""
+START_TOLERANCE = 0.1
+"""In seconds. The start of a process is known only to a few clock ticks."""
 
 Log = collections.namedtuple("Log", ["tail", "tally", "is_current"])
+"""is_current: whether the log has a request from the last DELAY seconds."""
 
 
 class Reader(object):
-    """process: the server, as procfs.find() describes it."""
+    """Reads the usage of one running server. process: the server, as procfs.find() describes it."""
 
     has_traffic = True
     """False if a load balancer may keep clients away while the node is verified."""
@@ -42,8 +45,8 @@ class Reader(object):
     def __init__(self, process):
         # type: (Dict[str, Any]) -> None
         self.pid = process["pid"]
-        exact = procfs.process(self.pid)
-        self.started = exact.started if exact else time.time()
+        running = procfs.process(self.pid)
+        self.started = running.started if running else time.time()
         self.read_time = None  # type: Optional[float]
 
     def read(self, since):
@@ -58,7 +61,7 @@ class Reader(object):
 
     def since_start(self):
         # type: () -> Dict[str, Any]
-        """Return the usage of the running process."""
+        """Return the usage of the running process. An error becomes its gap."""
         try:
             return self.read(self.first_second())
         except FleetError as error:
@@ -67,13 +70,14 @@ class Reader(object):
     def first_second(self):
         # type: () -> int
         """Return the first time in a log that can only be the running process's."""
-        # Logs have whole seconds, and the start is known only to a few clock ticks.
-        return int(self.started + 0.1) + 1
+        # Logs have whole seconds.
+        return int(self.started + START_TOLERANCE) + 1
 
     def recent(self, period, earlier=None, for_plan=True, read_time=None):
         # type: (float, Optional[List[Dict[str, Any]]], bool, Optional[float]) -> Dict[str, Any]
-        """Return the usage of the last seconds. With the uses of an earlier reading, also find the steady writers among the counters.
+        """Return the usage of the last period seconds. An error becomes its gap.
 
+        earlier: the uses of an earlier reading, with which the steady writers among the counters are found.
         read_time: the seconds for reading the log. Only a plan gets more than the default.
         """
         self.read_time = read_time if for_plan else None
@@ -81,7 +85,9 @@ class Reader(object):
         try:
             usage = self.read(since)
             has_counters = any(is_counter(use) for use in usage["uses"])
-            if for_plan and has_counters and period <= min(counters.MAX_PERIOD, time.time() - self.started):
+            # Counters reach back to the start. Watching them limits them to a short period.
+            uptime = time.time() - self.started
+            if for_plan and has_counters and period <= min(counters.MAX_PERIOD, uptime):
                 usage["uses"] = counters.within(usage["uses"], self.counters, period)
                 usage["sources"][-1] = "the counters (watched for up to {0})".format(span(period))
             elif earlier is not None and self.has_traffic:
@@ -94,16 +100,18 @@ class Reader(object):
         # type: (Callable[[], Optional[Tail]], Callable[[Tail], Tally], bool) -> Optional[Log]
         """Return what parse finds in the server's log, or None if there is no log.
 
-        The reader must just have sent a request. is_filtered: the server's settings may keep that request out of the log.
+        The reader must just have sent a request. If the log does not show it, the log is read once more.
+        is_filtered: the server's settings may keep that request out of the log.
         """
-        asked = time.time()
+        requested_at = time.time()
         for pause in (0, LAG):
             time.sleep(pause)
             tail = open_tail()
             if not tail:
                 return None
             with contextlib.closing(tail.lines):
-                log = Log(tail, parse(tail), is_current=(tail.newest or 0) > asked - DELAY)
+                tally = parse(tail)  # also sets tail.newest
+            log = Log(tail, tally, is_current=(tail.newest or 0) > requested_at - DELAY)
             if log.is_current or is_filtered:
                 break
         return log
@@ -117,4 +125,5 @@ class Reader(object):
 def log_source(tail, since):
     # type: (Tail, float) -> str
     """Return the entry in a usage's sources for a log that has requests."""
-    return "{0} (last {1})".format(tail.name, span(time.time() - max(since, tail.oldest or since)))
+    complete_since = max(since, tail.oldest or since)
+    return "{0} (last {1})".format(tail.name, span(time.time() - complete_since))

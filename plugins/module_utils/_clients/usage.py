@@ -21,7 +21,8 @@ A *use* has:
     refusal    how the request failed, such as "HTTP 401". Empty if it succeeded
     writes     whether it stores data
     count      the number of requests
-    first, last, pause   when it was seen, and its longest recent pause. A counter has no times, and a few requests have no pause
+    first, last, pause   when it was seen, and its longest recent pause. These are None for a counter that was not
+               watched, and the pause is None for only a few requests
     volume     only for a counter: a number that rises whenever a client is served
     covers     only for a counter of several endpoints: their names
     is_partial   only for a refusal after which some of the data may be stored
@@ -48,14 +49,17 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 IDENTITY = ("endpoint", "login", "user", "address", "program", "resource", "refusal")
+FLAGS = ("is_partial", "is_trait")
 MAX_USES = 500
-"""With each multiple of this, further clients lose the next of SACRIFICES."""
-SACRIFICES = (("address",), ("program",), ("user", "resource"))
+"""With each multiple of this, further clients lose the next group of DROPPED_NAMES, so that they share uses."""
+DROPPED_NAMES = (("address",), ("program",), ("user", "resource"))
 UNKNOWN_LOGIN = "no user name"
 """The login of requests that may have had credentials that the log does not show, or none."""
 MAX_NAME = 80
 RECENT = 60
 """The number of active seconds from which a pause is taken."""
+MAX_KEPT_SECONDS = 4 * RECENT
+"""A use with more active seconds keeps only those that timing() needs: the first and the recent ones."""
 UNITS = ((86400, "day"), (3600, "hour"), (60, "minute"))
 UNSAFE = re.compile(r"[^\w .,:;/@+=()$#&!*'~-]", re.UNICODE)
 
@@ -63,7 +67,8 @@ UNSAFE = re.compile(r"[^\w .,:;/@+=()$#&!*'~-]", re.UNICODE)
 def clean(text):
     # type: (Any) -> str
     """Return a name from a log without control characters, markup or templates."""
-    return str(to_native(UNSAFE.sub("?", to_text(text, errors="replace")[:MAX_NAME])))
+    shortened = to_text(text, errors="replace")[:MAX_NAME]
+    return str(to_native(UNSAFE.sub("?", shortened)))
 
 
 def new_use(count=0, writes=False, **names):
@@ -88,7 +93,8 @@ def new_horizon(when, cause, endpoints=(), read_time=None):
     # type: (float, str, Iterable[str], Optional[float]) -> Dict[str, Any]
     """Return the record that no client was seen before a time.
 
-    endpoints: those that it concerns, if not all. read_time: the seconds after which reading ended, if that is the cause.
+    endpoints: those that it concerns, if not all.
+    read_time: the seconds after which reading ended, if that is the cause.
     """
     return {"time": when, "cause": cause, "endpoints": sorted(endpoints), "read_time": read_time}
 
@@ -107,6 +113,7 @@ def served(usage):
 
 def identity(use):
     # type: (Dict[str, Any]) -> Tuple[str, ...]
+    """Return the values that tell a use from all others, in the order of IDENTITY."""
     return tuple(use.get(name, "") for name in IDENTITY)
 
 
@@ -124,16 +131,18 @@ def endpoints_of(use):
 def is_same_program(use, other):
     # type: (Dict[str, Any], Dict[str, Any]) -> bool
     """Return whether two uses can be of one program, in any of its versions."""
-    if use["address"] and other["address"]:
+    are_both_logged = use["address"] and other["address"]
+    if are_both_logged:
+        # A program is NAME/VERSION.
         return bool(use["program"].partition("/")[0] == other["program"].partition("/")[0])
     # A counter shortens the name, and calls a browser by its brand.
-    short, full = sorted((use["program"], other["program"]), key=len)
-    return bool(short.lower() in full.lower() or full.startswith("Mozilla/"))
+    shorter, longer = sorted((use["program"], other["program"]), key=len)
+    return bool(shorter.lower() in longer.lower() or longer.startswith("Mozilla/"))
 
 
 def timing(seconds, least=4):
     # type: (Iterable[float], int) -> Dict[str, Optional[float]]
-    """Return first, last and pause for the times at which a use was seen. A pause needs at least that many."""
+    """Return first, last and pause for the times at which a use was seen. least: how many a pause needs."""
     times = sorted(seconds)
     pause = None
     if len(times) >= least:
@@ -153,42 +162,51 @@ class Tally(object):
 
     def add(self, when, writes=False, **names):
         # type: (float, bool, Any) -> None
-        """Count a request. names: those of IDENTITY, and is_partial or is_trait."""
+        """Count a request. names: those of IDENTITY and FLAGS."""
         self.count(self.key_of(writes, **names), [int(when)])
 
     def key_of(self, writes=False, **names):
         # type: (bool, Any) -> Tuple[str, ...]
-        """Return the key with which count() takes the requests of a use. It must be called at least once."""
-        for level, sacrifice in enumerate(SACRIFICES, 1):
+        """Create a use unless it exists, and return its key. count() must then be called for it at least once."""
+        for level, dropped in enumerate(DROPPED_NAMES, 1):
             if len(self._uses) >= level * MAX_USES and identity(names) not in self._uses:
-                names.update(dict.fromkeys(sacrifice, ""))
-                if "user" in sacrifice:
+                for name in dropped:
+                    names[name] = ""
+                if "user" in dropped:
                     self.gaps = ["there are too many different clients to keep their users and databases"]
         key = identity(names)
         if key not in self._uses:
-            flags = {name: True for name in ("is_partial", "is_trait") if names.get(name)}
-            self._uses[key] = dict(new_use(0, writes, **dict(zip(IDENTITY, key))), **flags)
+            use = new_use(0, writes, **dict(zip(IDENTITY, key)))
+            for flag in FLAGS:
+                if names.get(flag):
+                    use[flag] = True
+            self._uses[key] = use
             self._seconds[key] = set()
         return key
 
     def count(self, key, seconds, requests=1):
         # type: (Tuple[str, ...], Iterable[int], int) -> None
+        """Add some requests to a use, with the seconds in which they were sent."""
         self._uses[key]["count"] += requests
         self._seconds[key].update(seconds)
-        if len(self._seconds[key]) > 4 * RECENT:  # timing() needs only the first and the recent ones
+        if len(self._seconds[key]) > MAX_KEPT_SECONDS:
             times = sorted(self._seconds[key])
             self._seconds[key] = set(times[:1] + times[-RECENT:])
 
     def absorb(self, other, **names):
         # type: (Tally, Any) -> None
         """Count the requests of another tally, with some names replaced."""
-        self.gaps = self.gaps or other.gaps
-        for key, use in other._uses.items():
-            self.count(self.key_of(**dict(use, **names)), other._seconds[key], use["count"])
+        if not self.gaps:
+            self.gaps = other.gaps
+        for other_key, use in other._uses.items():
+            renamed = dict(use, **names)
+            self.count(self.key_of(**renamed), other._seconds[other_key], use["count"])
 
     def uses(self):
         # type: () -> List[Dict[str, Any]]
-        return sorted((dict(use, **timing(self._seconds[key])) for key, use in self._uses.items()), key=identity)
+        """Return the uses with their times, sorted by identity."""
+        timed = [dict(use, **timing(self._seconds[key])) for key, use in self._uses.items()]
+        return sorted(timed, key=identity)
 
 
 def span(seconds):
@@ -245,4 +263,5 @@ def client_listing(uses):
     endpoints = collections.defaultdict(list)
     for use in uses:
         endpoints[client_name(use)].append(use["endpoint"])
-    return listing("{0} ({1})".format(name, listing(used, 3)) for name, used in endpoints.items())
+    texts = ["{0} ({1})".format(name, listing(used, limit=3)) for name, used in endpoints.items()]
+    return listing(texts)

@@ -4,9 +4,11 @@
 
 """Turns a server's usage and a product's tables into the findings of a plan.
 
-A client that the change breaks is named if it was seen at any time in the period. Silence does not show that it has gone, because
-a job may return at night; nor does a similar client with a better login, because two scripts can share a proxy and a library.
-Only the operator knows, and says so with a shorter period or by accepting the finding. coverage.py reports what was not seen.
+A client that the change breaks is named if it was served at any time in the period. Silence does not show that it has
+gone, because a job may return at night; nor does a similar client with a better login, because two scripts can share a
+proxy and a library. Only the operator knows, and says so with a shorter period or by accepting the finding.
+
+Requests that are refused today are not judged. coverage.py reports what was not seen.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -24,9 +26,15 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Break = collections.namedtuple("Break", ["id", "severity", "effect", "settings"])
-"""What a version does with a use, and what the client needs instead. Uses that differ only in settings share a finding."""
-Affected = collections.namedtuple("Affected", ["use", "broken"])
+"""What a version does with a use, and the settings that the client needs instead.
 
+Uses whose Break differs only in the settings share a finding.
+"""
+Affected = collections.namedtuple("Affected", ["use", "broken"])
+GroupKey = collections.namedtuple("GroupKey", ["is_minor", "id", "effect"])
+"""What the uses of one finding have in common. is_minor, which is false for a blocker, sorts blockers first."""
+
+MAX_CLIENTS = 20
 MAX_SETTINGS = 10
 CLEARING = (
     ". To continue, add {0} to fleet_accept; or, if the clients have moved, set fleet_clients_period=60 a minute later"
@@ -35,16 +43,20 @@ CLEARING = (
 
 def findings(usage, judge, change):
     # type: (Dict[str, Any], Callable[[Dict[str, Any]], Optional[Break]], coverage.Change) -> List[Dict[str, str]]
-    """Return a finding for each way in which clients break, blockers first, and then those on what was and was not seen.
+    """Return a finding for each way in which clients break, blockers first, and then those of coverage.py.
 
     judge returns None for a use that keeps working.
     """
-    groups = collections.defaultdict(list)  # type: Dict[Any, List[Affected]]
+    groups = collections.defaultdict(list)  # type: Dict[GroupKey, List[Affected]]
     for use in usage["uses"]:
-        broken = judge(use) if is_served(use) else None
+        if not is_served(use):
+            continue
+        broken = judge(use)
         if broken:
-            groups[broken.severity != "blocker", broken.id, broken.effect].append(Affected(use, broken))
-    return [_breaking(groups[key], usage["time"]) for key in sorted(groups)] + coverage.findings(usage, change)
+            key = GroupKey(is_minor=broken.severity != "blocker", id=broken.id, effect=broken.effect)
+            groups[key].append(Affected(use, broken))
+    breaking = [_breaking(groups[key], usage["time"]) for key in sorted(groups)]
+    return breaking + coverage.findings(usage, change)
 
 
 def _seen(use, now):
@@ -59,10 +71,12 @@ def _breaking(affected, now):
     # type: (List[Affected], float) -> Dict[str, str]
     """Return the finding for the uses that break in the same way."""
     broken = affected[0].broken
-    latest = {}
-    for use in sorted((entry.use for entry in affected), key=lambda use: use["last"] or 0):
-        latest[client_name(use)] = _seen(use, now)
-    message = "{0}: {1}".format(broken.effect, listing(latest.values(), 20))
+    uses = [entry.use for entry in affected]
+    # A client with several uses is named once, with the latest of them.
+    last_seen = {}
+    for use in sorted(uses, key=lambda use: use["last"] or 0):
+        last_seen[client_name(use)] = _seen(use, now)
+    message = "{0}: {1}".format(broken.effect, listing(last_seen.values(), MAX_CLIENTS))
     remedy = _new_settings(affected)
     if broken.severity == "blocker":
         remedy += CLEARING.format(broken.id)
@@ -72,15 +86,16 @@ def _breaking(affected, now):
 def _new_settings(affected):
     # type: (List[Affected]) -> str
     """Return what the clients need instead. They are named if their needs differ."""
-    clients = collections.defaultdict(list)
+    clients_by_settings = collections.defaultdict(list)
     for use, broken in affected:
-        clients[broken.settings].append(client_name(use))
-    needs = collections.defaultdict(list)
-    for settings in sorted(clients):
-        needs[listing(clients[settings], 3)].append(settings)
-    if len(needs) == 1:
-        return "; ".join(sorted(clients))
-    steps = ["for {0}: {1}".format(names, "; ".join(needs[names])) for names in sorted(needs)]
+        clients_by_settings[broken.settings].append(client_name(use))
+    settings_by_clients = collections.defaultdict(list)
+    for settings in sorted(clients_by_settings):
+        names = listing(clients_by_settings[settings], limit=3)
+        settings_by_clients[names].append(settings)
+    if len(settings_by_clients) == 1:
+        return "; ".join(sorted(clients_by_settings))
+    steps = ["for {0}: {1}".format(names, "; ".join(needed)) for names, needed in sorted(settings_by_clients.items())]
     if len(steps) > MAX_SETTINGS:
         steps = steps[:MAX_SETTINGS] + ["likewise for the others"]
     return "; ".join(steps)

@@ -2,9 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The table of requests that two versions of InfluxDB both take, and treat differently. routes.py has those that one version lacks.
+"""The table of requests that two versions of InfluxDB both take, and treat differently.
 
-The differential test in tests/real finds these rows, and refers to their names.
+routes.py has the requests that one version lacks, and _clients/behavior.py explains the form of a row. The
+differential test in tests/real finds these rows, and refers to their names.
 """
 
 from __future__ import absolute_import, division, print_function

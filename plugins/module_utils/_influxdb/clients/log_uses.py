@@ -4,10 +4,11 @@
 
 """Turns the request log of InfluxDB 0.10 to 1.x into uses.
 
-Only names that the server knows are kept, because a misconfigured client may send its password in their place.
+Of users and databases, only names that the server knows are kept, because a misconfigured client may send its password
+in their place. The collection's own requests are left out, and so are the successes of users that have been dropped.
 
-The log has no user for a request without a login, nor for one with a token in a header. Whether the server required a login tells
-them apart. For an earlier process, that is known only if the log has the line of its start.
+The log has no user for a request without a login, nor for one with a token in a header. Whether the server required a
+login tells them apart. For an earlier process, that is known only if the log has the line of its start.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -36,8 +37,11 @@ Server = collections.namedtuple("Server", ["users", "databases", "requires_login
 """The running process. first_second: the first time in the log that can only be its own."""
 
 LOOPBACK = ("127.0.0.1", "::1")
-DISORDER = 1000
-"""A request is logged when it ends, with the time at which it began. So the period ends only after this many older ones in a row."""
+MAX_OLDER_IN_A_ROW = 1000
+"""Reading ends only after this many requests from before the period.
+
+A request is logged when it ends, with the time at which it began, so the times are not in order.
+"""
 MAX_REMEMBERED = 5000
 """Different requests whose uses are kept. Agents repeat one request, so this makes a large log several times faster."""
 
@@ -52,33 +56,38 @@ class LogUses(object):
         self._tally = Tally()
         self._undecided = Tally()  # requests with UNKNOWN_LOGIN, until the start of their process has been read
         self._remembered = {}  # type: Dict[Any, List[Tuple[Tally, Any]]]
+        """For each kind of request, the tallies and keys under which it counts."""
 
     def parse(self, tail):
         # type: (Tail) -> Tally
-        too_old = 0
+        """Count the requests of the period, and report the time of each one that is read to the tail."""
+        older_in_a_row = 0
         for entry in request_log.entries(tail.lines):
             if isinstance(entry, Start):
-                self._decide(routes.IN_HEADER if entry.requires_login else routes.FORMERLY_NO_LOGIN)
+                self._decide_logins(routes.IN_HEADER if entry.requires_login else routes.FORMERLY_NO_LOGIN)
                 continue
             tail.note_request(entry.time)
             if entry.time >= self._since:
-                too_old = 0
+                older_in_a_row = 0
                 self._count(entry)
-            elif too_old < DISORDER:
-                too_old += 1
+            elif older_in_a_row < MAX_OLDER_IN_A_ROW:
+                older_in_a_row += 1
             else:
                 break
-        self._decide(UNKNOWN_LOGIN)
+        self._decide_logins(UNKNOWN_LOGIN)
         return self._tally
 
-    def _decide(self, login):
+    def _decide_logins(self, login):
         # type: (str) -> None
+        """Count the undecided requests with a login."""
         self._tally.absorb(self._undecided, login=login)
         self._undecided = Tally()
         self._remembered = {}
 
     def _count(self, request):
         # type: (Request) -> None
+        """Count a request for each of its uses."""
+        # Requests have the same uses if they were sent to the same process, and differ only in field 0, the time.
         kind = (request.time >= self._server.first_second, request[1:])
         if kind not in self._remembered:
             if len(self._remembered) >= MAX_REMEMBERED:
@@ -100,12 +109,12 @@ class LogUses(object):
         # The log does not show whether the valid lines of such a batch were stored.
         is_partial = request.status == 400 and path in (routes.WRITE, routes.WRITE_V2) and bool(resource)
         is_served = request.status < 400 or is_partial
-        is_known = not request.user or request.user in self._server.users
-        if is_served and not is_known and self._server.requires_login:  # the user has been dropped since
+        is_user_known = not request.user or request.user in self._server.users
+        if is_served and not is_user_known and self._server.requires_login:  # the user has been dropped since
             return []
 
         client = {
-            "user": request.user if is_known else routes.UNKNOWN_USER,
+            "user": request.user if is_user_known else routes.UNKNOWN_USER,
             "address": request_log.address(request),
             "program": request.agent.partition(" (")[0],
             "login": self._login(request, path, is_served),
@@ -116,15 +125,7 @@ class LogUses(object):
             outcome["refusal"] = "HTTP {0}".format(request.status)
 
         query = parameter(request, "q") if path == routes.QUERY else ""
-        if request.method == "OPTIONS":  # a browser's question before the real request, without a login
-            endpoints = []
-        elif request.hosts in ("", "@"):
-            endpoints = [routes.SOCKET]
-        elif path == routes.QUERY:
-            endpoints = routes.endpoints_of_query(query)
-        else:
-            endpoints = [path]
-        uses = [dict(client, endpoint=endpoint, **outcome) for endpoint in endpoints]
+        uses = [dict(client, endpoint=endpoint, **outcome) for endpoint in _endpoints(request, path, query)]
         if not is_served:
             return uses
 
@@ -137,10 +138,13 @@ class LogUses(object):
             statements=routes.statements_of(query),
             has_form=bool(request.form),  # a version that logs forms writes at least a space
         )
-        return uses + [dict(client, endpoint=trait, is_trait=True) for trait in traits_of(behavior.ROWS, call)]
+        for trait in traits_of(behavior.ROWS, call):
+            uses.append(dict(client, endpoint=trait, is_trait=True))
+        return uses
 
     def _login(self, request, path, is_served):
         # type: (Request, str, bool) -> str
+        """Return how a request logged in, or "" if 2.x needs no login for it, or if it was refused without a user."""
         if routes.ROUTES[path].v2 == routes.OPEN or request.method == "OPTIONS":
             return ""
         if request.user:
@@ -149,7 +153,21 @@ class LogUses(object):
             return routes.NO_LOGIN
         if not is_served:
             return ""
-        return routes.IN_HEADER if request.time >= self._server.first_second else UNKNOWN_LOGIN
+        if request.time >= self._server.first_second:  # the running process would have refused it without a token
+            return routes.IN_HEADER
+        return UNKNOWN_LOGIN
+
+
+def _endpoints(request, path, query):
+    # type: (Request, str, str) -> List[str]
+    """Return the rows of routes.ROUTES that a request uses."""
+    if request.method == "OPTIONS":  # a browser's question before the real request, without a login
+        return []
+    if request.hosts in ("", "@"):
+        return [routes.SOCKET]
+    if path == routes.QUERY:
+        return routes.endpoints_of_query(query)
+    return [path]
 
 
 def _is_own(request, path):
@@ -163,7 +181,9 @@ def _is_own(request, path):
     # Before 0.3.0, the collection did not name itself. Its queries always set chunked, and epoch=ns.
     if path == "/ping":
         return request.hosts in LOOPBACK and not request.agent
-    if path != routes.QUERY or (request.agent and not request.agent.startswith("python-requests/")):
+    if path != routes.QUERY:
+        return False
+    if request.agent and not request.agent.startswith("python-requests/"):
         return False
     if request.uri == "/query?q=SHOW+DATABASES":
         return True
@@ -176,9 +196,11 @@ def _resource(request, path, databases):
     if path in (routes.WRITE_V2, "/api/v2/delete"):
         database, _slash, policy = parameter(request, "bucket").partition("/")
     elif path in (routes.WRITE, routes.PROM_WRITE, routes.PROM_READ):
-        database, policy = parameter(request, "db"), parameter(request, "rp")
+        database = parameter(request, "db")
+        policy = parameter(request, "rp")
     elif path == routes.QUERY:
-        database, policy = parameter(request, "db"), ""
+        database = parameter(request, "db")
+        policy = ""
     else:
         return ""
     if database not in databases and database != INTERNAL:
@@ -188,4 +210,5 @@ def _resource(request, path, databases):
 
 def resource_name(database, policy):
     # type: (str, str) -> str
+    """Return DATABASE/POLICY, or DATABASE if the policy is empty."""
     return "/".join([database, policy]).rstrip("/")

@@ -4,9 +4,9 @@
 
 """Reads how clients use InfluxDB 0.10 to 1.x, from its request log and SHOW STATS.
 
-The log has names and times. The counters have neither and begin with each start, but only they show the inputs other than HTTP.
-Whatever keeps a client out of both is a gap or a horizon of the usage. A log that is older than all of the server's data has no
-horizon, so a new server is not mistaken for one whose log was rotated away.
+The log has names and times. The counters have neither and begin with each start, but only they show the inputs other
+than HTTP. Whatever keeps a client out of both is a gap or a horizon of the usage. A log that is older than all of the
+server's data has no horizon, so a new server is not mistaken for one whose log was rotated away.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -29,7 +29,7 @@ from . import routes
 from .log_uses import LogUses, Server, resource_name
 
 try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)
 
     from ..._clients.reader import Log  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
@@ -43,6 +43,10 @@ COUNTERS = {
     "statusReq": "/status",
     "pointsWrittenOK": routes.WRITE,
 }
+"""The endpoint that each counter of httpd stands for.
+
+The counters of queries and pings include the collection's own requests, and so does that of write requests.
+"""
 INPUT_COUNTERS = ("pointsRx", "tlPointsRx", "pointsTx")
 
 
@@ -52,28 +56,37 @@ class V1Reader(Reader):
     def __init__(self, process, api, settings, has_traffic=True):
         # type: (Dict[str, Any], Any, Dict[str, str], bool) -> None
         super(V1Reader, self).__init__(process)
-        self._api, self._settings, self.has_traffic = api, settings, has_traffic
+        self._api = api
+        self._settings = settings
+        self.has_traffic = has_traffic
         self._requires_login = settings.get("[http] auth-enabled") == "true"
         self._is_filtered = bool(settings.get("[http] access-log-status-filters", "").strip("[] "))
+        self._data_dir = settings.get("[data] dir", "")
         self._server = None  # type: Optional[Server]
 
     def counters(self):
         # type: () -> List[Dict[str, Any]]
-        """The counters of queries and pings include the collection's own requests, and so does that of write requests."""
-        volumes = collections.defaultdict(int)  # type: Dict[Tuple[str, str], int]
+        """Return a use for each of COUNTERS and for each input that is above 0."""
         rows = list(self._api.query(STATS))
         if not any(row["_name"] == "httpd" for row in rows):
             raise FleetError("SHOW STATS returns no counters")
+        # By endpoint, and by the address on which an input listens.
+        volumes = collections.defaultdict(int)  # type: Dict[Tuple[str, str], int]
         for row in rows:
             if row["_name"] == "httpd":
                 for name, endpoint in COUNTERS.items():
                     volumes[endpoint, ""] = row.get(name) or 0
             elif row["_name"] in routes.INPUTS:
-                address = (row.get("_tags") or {}).get("bind", "")
-                volumes[routes.INPUTS[row["_name"]], address] += max(row.get(name) or 0 for name in INPUT_COUNTERS)
-        return [self._counted(endpoint, bind, volume) for (endpoint, bind), volume in sorted(volumes.items()) if volume]
+                endpoint = routes.INPUTS[row["_name"]]
+                tags = row.get("_tags") or {}
+                volumes[endpoint, tags.get("bind", "")] += max(row.get(name) or 0 for name in INPUT_COUNTERS)
+        uses = []
+        for (endpoint, bind), volume in sorted(volumes.items()):
+            if volume:
+                uses.append(self._counter_use(endpoint, bind, volume))
+        return uses
 
-    def _counted(self, endpoint, bind, volume):
+    def _counter_use(self, endpoint, bind, volume):
         # type: (str, str, int) -> Dict[str, Any]
         """Return the use for a counter. The login of an input is the address on which it listens."""
         writes = endpoint in routes.HTTP_WRITES or endpoint in routes.INPUTS.values()
@@ -81,7 +94,8 @@ class V1Reader(Reader):
         if endpoint == routes.WRITE:
             use["covers"] = routes.HTTP_WRITES
         for name, value in self._settings.items():
-            if name.startswith("[[") and name.endswith(" bind-address") and value == bind:
+            is_input_address = name.startswith("[[") and name.endswith(" bind-address")
+            if is_input_address and value == bind:
                 database = self._settings.get(name.replace("bind-address", "database"), "")
                 policy = self._settings.get(name.replace("bind-address", "retention-policy"), "")
                 use.update(login=value, resource=resource_name(database, policy))
@@ -89,9 +103,12 @@ class V1Reader(Reader):
 
     def read(self, since):
         # type: (float) -> Dict[str, Any]
+        """Return the usage since a time: the log's uses, and the counters for what the log may lack."""
         if not self._settings:
             raise FleetError("the server's settings cannot be read")
-        server = self._server = self._server or self._describe_server()
+        if self._server is None:
+            self._server = self._describe_server()
+        server = self._server
         counted = self.counters()
         if self._settings.get("[http] log-enabled") == "false":
             return self._usage(counted, gaps=["the request log is off ([http] log-enabled)"])
@@ -106,29 +123,31 @@ class V1Reader(Reader):
             return self._usage(counted, gaps=["the request log goes to neither a file nor the journal"])
 
         logged = log.tally.uses()
-        logs = []
+        log_sources = []
         if log.tail.newest:
-            logs.append(log_source(log.tail, since))
+            log_sources.append(log_source(log.tail, since))
         gaps = self._log_gaps(log)
         if gaps:
-            return self._usage(logged + counted, logs, gaps)
+            return self._usage(logged + counted, log_sources, gaps)
         is_log_whole = not log.tail.horizon(max(since, self.started))
         uses = logged + _needed_counters(counted, logged, is_log_whole)
-        return self._usage(uses, logs, horizons=self._horizons(log, since))
+        return self._usage(uses, log_sources, horizons=self._horizons(log, since))
 
     def _describe_server(self):
         # type: () -> Server
+        """Query the users and databases. Raises FleetError if an empty list cannot be true."""
         users = {to_native(row["user"]) for row in self._api.query("SHOW USERS")}
         if self._requires_login and not users:  # every logged user would pass for a dropped one
             raise FleetError("SHOW USERS returns nobody, although authentication is on")
         databases = {to_native(row["name"]) for row in self._api.query("SHOW DATABASES")}
-        if not databases and _first_write(self._settings.get("[data] dir", "")) < time.time():
+        if not databases and _first_write(self._data_dir) < time.time():
             raise FleetError("SHOW DATABASES returns none, although the server has data")
         return Server(users, databases, self._requires_login, self.first_second())
 
-    def _usage(self, uses, logs=(), gaps=(), horizons=()):
-        # type: (List[Dict[str, Any]], Any, Any, Any) -> Dict[str, Any]
-        usage = new_usage(uses, list(logs) + [self.counter_source()], gaps, horizons)
+    def _usage(self, uses, log_sources=(), gaps=(), horizons=()):
+        # type: (List[Dict[str, Any]], Iterable[str], Iterable[str], Iterable[Dict[str, Any]]) -> Dict[str, Any]
+        sources = list(log_sources) + [self.counter_source()]
+        usage = new_usage(uses, sources, gaps, horizons)
         return dict(usage, counts_writes=True, checks_passwords=self._requires_login)
 
     def _log_gaps(self, log):
@@ -145,11 +164,12 @@ class V1Reader(Reader):
 
     def _horizons(self, log, since):
         # type: (Log, float) -> List[Dict[str, Any]]
-        needed = max(since, _first_write(self._settings.get("[data] dir", "")))
+        """Return where the log and the counters of the inputs begin, if that is within the period."""
+        needed = max(since, _first_write(self._data_dir))
         horizons = []
-        of_log = log.tail.horizon(needed)
-        if of_log:
-            horizons.append(of_log)
+        log_horizon = log.tail.horizon(needed)
+        if log_horizon:
+            horizons.append(log_horizon)
         inputs = self._enabled_inputs()
         if inputs and self.started > needed:
             cause = "the counters of {0} begin with the server's start".format(" and ".join(inputs))
@@ -158,7 +178,7 @@ class V1Reader(Reader):
 
     def _enabled_inputs(self):
         # type: () -> List[str]
-        """An observation has the settings only of enabled inputs."""
+        """Return the endpoints of the inputs that are enabled. An observation has the settings of only those."""
         inputs = []
         for section, endpoint in sorted(routes.INPUTS.items()):
             if any(name.startswith("[[" + section) and name.endswith(" bind-address") for name in self._settings):
@@ -188,11 +208,15 @@ def _first_write(data_dir):
 
 def _needed_counters(counted, logged, is_log_whole):
     # type: (List[Dict[str, Any]], List[Dict[str, Any]], bool) -> List[Dict[str, Any]]
-    """Return the counters that add to a log, which has names and times: those of inputs, and of what precedes the log."""
+    """Return the counters that add something to a log: those of inputs, and those of what precedes the log.
+
+    is_log_whole: whether the log reaches back to the start of the period or of the process.
+    """
     logged_endpoints = {use["endpoint"] for use in logged}
     needed = []
     for use in counted:
-        is_logged = is_log_whole or logged_endpoints & endpoints_of(use)
-        if use["endpoint"] in routes.INPUTS.values() or not is_logged:
+        is_input = use["endpoint"] in routes.INPUTS.values()
+        precedes_log = not is_log_whole and logged_endpoints.isdisjoint(endpoints_of(use))
+        if is_input or precedes_log:
             needed.append(use)
     return needed

@@ -39,22 +39,26 @@ Counter = collections.namedtuple("Counter", ["endpoint", "program", "refusal"])
 
 
 class V2Reader(Reader):
+    """probe: connects to the server's HTTP API. Reading the metrics needs no token."""
+
     def __init__(self, process, probe, timeout):
         # type: (Dict[str, Any], Any, int) -> None
         super(V2Reader, self).__init__(process)
-        self._probe, self._timeout = probe, timeout
+        self._probe = probe
+        self._timeout = timeout
 
     def read(self, since):
         # type: (float) -> Dict[str, Any]
+        """Return the usage since the server's start, with a horizon if that is within the period."""
         horizons = []
         if self.started > since:
-            horizons.append(
-                new_horizon(self.started, "2.x has no request log, and its counters begin with the server's start")
-            )
+            cause = "2.x has no request log, and its counters begin with the server's start"
+            horizons.append(new_horizon(self.started, cause))
         return new_usage(self.counters(), [self.counter_source()], horizons=horizons)
 
     def counters(self):
         # type: () -> List[Dict[str, Any]]
+        """Return the uses that /metrics counts. Raises FleetError if it has no counters of requests."""
         try:
             with contextlib.closing(self._probe.connection(self._timeout)) as connection:
                 connection.request("GET", "/metrics", headers={"Connection": "close", "User-Agent": USER_AGENT})
@@ -79,19 +83,20 @@ def uses_of(lines):
         sample = SAMPLE.match(line)
         if not sample:
             continue
-        counter = _counter(collections.defaultdict(str, LABEL.findall(sample.group("labels"))))
+        labels = collections.defaultdict(str, LABEL.findall(sample.group("labels")))  # type: Dict[str, str]
+        counter = _counter(labels)
         if not counter or not counter.endpoint:
             continue
         if counter not in counts and len(counts) >= MAX_USES:
             counter = counter._replace(program="")
         counts[counter] += int(float(sample.group("value")))
-    counts[Counter("/ready", "curl", "")] -= 1  # the package's unit waits for the start
+    counts[Counter("/ready", "curl", refusal="")] -= 1  # the package's unit waits for the start
     return [_use(counter, count) for counter, count in sorted(counts.items()) if count > 0]
 
 
 def _use(counter, count):
     # type: (Counter, int) -> Dict[str, Any]
-    use = new_use(count, counter.endpoint in routes.HTTP_WRITES, **counter._asdict())
+    use = new_use(count, writes=counter.endpoint in routes.HTTP_WRITES, **counter._asdict())
     use["volume"] = count
     if counter.refusal == DISCARDED:
         use["covers"] = [routes.PROM_WRITE, routes.PROM_READ]
@@ -115,5 +120,7 @@ def _counter(labels):
     if labels["status"] != "2XX":
         return Counter(endpoint, program, "HTTP " + (labels["response_code"] or labels["status"]))
     if not endpoint or routes.ROUTES[endpoint].v2 == routes.WEB:  # the web interface hides the path
-        return Counter(routes.PROM_WRITE, program, DISCARDED) if labels["method"] == "POST" else None
+        if labels["method"] == "POST":
+            return Counter(routes.PROM_WRITE, program, DISCARDED)
+        return None
     return Counter(endpoint, program, "")

@@ -4,8 +4,8 @@
 
 """The table of what each version of InfluxDB serves, and with which logins.
 
-The rows of 1.x are the routes in services/httpd/handler.go of every tag since v0.10.0, and its other services. Those of 2.x are
-from http/platform_handler.go, the prefixes of its API, and v1/coordinator/statement_executor.go.
+The rows of 1.x are the routes in services/httpd/handler.go of every tag since v0.10.0, and its other services. Those
+of 2.x are from http/platform_handler.go, the prefixes of its API, and v1/coordinator/statement_executor.go.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -20,8 +20,12 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-QUERY, WRITE, FLUX, WRITE_V2 = "/query", "/write", "/api/v2/query", "/api/v2/write"
-PROM_WRITE, PROM_READ = "/api/v1/prom/write", "/api/v1/prom/read"
+QUERY = "/query"
+WRITE = "/write"
+FLUX = "/api/v2/query"
+WRITE_V2 = "/api/v2/write"
+PROM_WRITE = "/api/v1/prom/write"
+PROM_READ = "/api/v1/prom/read"
 MANAGEMENT = "the management API"
 SOCKET = "the Unix socket"
 INPUTS = {
@@ -34,22 +38,29 @@ HTTP_WRITES = [WRITE, WRITE_V2, PROM_WRITE]
 UNLOGGED = ("/debug/requests", "/debug/vars")
 """1.x serves these without its router, so it neither logs nor counts them."""
 
-NO_LOGIN, BASIC, IN_URL, IN_HEADER = (
-    "no login",
-    "basic authentication",
-    "u and p in the URL",
-    "Token USER:PASSWORD or a JWT",
-)
+# The ways to log in.
+NO_LOGIN = "no login"
+BASIC = "basic authentication"
+IN_URL = "u and p in the URL"
+IN_HEADER = "Token USER:PASSWORD or a JWT"
 """The log of 1.x has no user for either kind of header."""
 FORMERLY_NO_LOGIN = "no login, before authentication was turned on"
 TOKEN_HEADER_SINCE = (1, 7, 3)
 UNKNOWN_USER = "an unknown user"
 
-OPEN, LEGACY, TOKEN, WEB, ABSENT = "open", "legacy", "token", "web", "absent"
-"""How 2.x treats a route: it needs no login, a user of 1.x or a token, or a token; the web interface answers; nothing does."""
+# How 2.x treats a route.
+OPEN = "open"  # it needs no login
+LEGACY = "legacy"  # it needs a user of 1.x or a token
+TOKEN = "token"  # it needs a token
+WEB = "web"  # the web interface answers in its place
+ABSENT = "absent"  # nothing answers
 
 Route = collections.namedtuple("Route", ["since", "until", "v2", "v2_since"])
-"""since: the first version before 2.0 that has it, or None. until: the first that lacks it again."""
+"""The versions that serve an endpoint.
+
+since: the first version before 2.0 that has it, or None. until: the first that lacks it again.
+v2: how 2.x treats it. v2_since: the first version of 2.x that has it.
+"""
 
 
 def _route(since, v2, until=(2,), v2_since=(2,)):
@@ -121,10 +132,12 @@ ROUTES.update(dict.fromkeys(STATEMENTS, _route((0,), ABSENT)))
 
 _QUOTED = re.compile(r"""'(?:[^'\\]|\\.)*'?|"(?:[^"\\]|\\.)*"?|~\s*/(?:[^/\\]|\\.)*/?|--.*|/\*[\s\S]*?\*/""")
 
+"""Strings, identifiers and regular expressions, also without their end, and comments."""
+
 
 def endpoint_of(path):
     # type: (str) -> str
-    """Return the row for a request's path, or ""."""
+    """Return the row with the longest prefix of a request's path, or ""."""
     if not path.startswith("/"):
         return ""
     parts = path.split("/")
@@ -132,12 +145,14 @@ def endpoint_of(path):
         prefix = "/".join(parts[:length])
         if prefix in ROUTES:
             return str(prefix)
-    return MANAGEMENT if path.startswith(("/api/v2", "/private/")) else ""
+    if path.startswith(("/api/v2", "/private/")):
+        return MANAGEMENT
+    return ""
 
 
 def statements_of(query):
     # type: (str) -> List[str]
-    """Return the statements of a query in upper case, without quoted text and comments, and with one space after each word."""
+    """Return the statements of a query: in upper case, without quoted text and comments, a space after each word."""
     statements = []
     for statement in _QUOTED.sub(" ", query).upper().split(";"):
         if statement.strip():
@@ -147,8 +162,11 @@ def statements_of(query):
 
 def endpoints_of_query(text):
     # type: (str) -> List[str]
-    """Return the rows for the statements of a query."""
-    return sorted({_endpoint_of_statement(statement) for statement in statements_of(text)}) or [QUERY]
+    """Return the rows for the statements of a query, or QUERY if it has none."""
+    endpoints = {_endpoint_of_statement(statement) for statement in statements_of(text)}
+    if not endpoints:
+        return [QUERY]
+    return sorted(endpoints)
 
 
 def _endpoint_of_statement(statement):
@@ -163,7 +181,9 @@ def _endpoint_of_statement(statement):
 
 def is_served(endpoint, version):
     # type: (str, Sequence[int]) -> bool
-    route, numbers = ROUTES[endpoint], tuple(version)
+    """Return whether a version serves an endpoint."""
+    route = ROUTES[endpoint]
+    numbers = tuple(version)
     if numbers >= (2,):
         return route.v2 not in (WEB, ABSENT) and numbers >= route.v2_since
     return route.since is not None and route.since <= numbers < route.until
