@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""One call of influxdb_catch_up."""
+"""One call of influxdb_catch_up: makes up the scheduled work of the outages that swap.json records.
+
+Related outages form a gap (outages.py). task_runs.py handles a gap of InfluxDB 2, and continuous.py one of 1.x. Only
+one catch-up works on a node at a time. A gap is closed once its work is made up or named as missed, so an interrupted
+call is continued, and a finished one is not repeated. Stops that no swap has recorded are not seen.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -11,7 +16,6 @@ __metaclass__ = type
 import os
 
 from ..._errors import FleetError
-from ..._evidence import not_checked
 from ..._host.job import Lock
 from ..._host.paths import os_path
 from ..._host.store import read_json
@@ -51,28 +55,31 @@ def catch_up(params, check_mode):
         raise FleetError(
             "delay is {delay} and limit is {limit}".format(**params), "a delay of at least 0 and a limit of at least 1"
         )
-    state_dir, account = os_path(params["state_dir"]), Account()
-    if params["has_stopped"] and not Ledger(state_dir).recorded_outages():
-        account.unchecked.append(
-            not_checked("whether scheduled work was skipped", "swap.json does not have the time of the stop")
-        )
-    if Ledger(state_dir).gaps(0, 0):
+    state_dir = os_path(params["state_dir"])
+    ledger = Ledger(state_dir)
+    account = Account()
+    if params["has_stopped"] and not ledger.recorded_outages():
+        account.not_checked("whether scheduled work was skipped", "swap.json does not have the time of the stop")
+    # The delay and the server's start change the times of a gap, but not whether there is one.
+    if ledger.gaps(delay=0, server_start=0):
         if check_mode:
             account.changed = params["enabled"]
         else:
-            _locked(params, state_dir, account)
+            _close_gaps_under_lock(params, state_dir, account)
     return dict(
         account.sentences(), changed=account.changed, findings=account.unchecked, has_failures=account.has_failures
     )
 
 
-def _locked(params, state_dir, account):
+def _close_gaps_under_lock(params, state_dir, account):
     # type: (Dict[str, Any], str, Account) -> None
-    """The module of a killed run can still be at work on the node."""
+    # The module of a killed run can still be at work on the node.
     lock = Lock(os.path.join(state_dir, LOCK))
-    if not lock.take({"pid": os.getpid()}, params["delay"] + 2 * TIME_LIMIT):
+    patience = params["delay"] + 2 * TIME_LIMIT
+    if not lock.take({"pid": os.getpid()}, patience):
         raise FleetError("Another catch-up is still running, in process {0}".format(lock.holder().get("pid")))
     try:
+        # The ledger is read again, because that module may have added to it.
         _close_gaps(params, Ledger(state_dir), account)
     finally:
         lock.release()
@@ -80,18 +87,21 @@ def _locked(params, state_dir, account):
 
 def _close_gaps(params, ledger, account):
     # type: (Dict[str, Any], Ledger, Account) -> None
+    """Make up the work of each open gap, oldest first, and record it as dealt with."""
     policy = Policy(params["enabled"], params["limit"])
-    if params["bolt_path"]:
+    is_v2 = bool(params["bolt_path"])
+    if is_v2:
         server = TaskServer(params)  # type: Any
     else:
         server = node_client.Api(dict(params, timeout=TIME_LIMIT))  # a continuous query can take long
     gaps = ledger.gaps(params["delay"], _start_time(server, policy))
     if gaps and params["conversion"]:
         # After the rollback of a conversion, continuous queries have not run since 1.x was stopped for it.
-        gaps[-1].extend_back(read_json(params["conversion"]).get("time", policy.now()), ledger.recorded_outages())
+        converted_at = read_json(params["conversion"]).get("time", policy.now())
+        gaps[-1].extend_back(converted_at, ledger.recorded_outages())
     for gap in gaps:
         deletes = Deletes(params, gap.outages[0])
-        if params["bolt_path"]:
+        if is_v2:
             TaskCatchUp(server, gap, policy, account, deletes).run()
         else:
             QueryCatchUp(server, gap, policy, account, deletes, ledger).run()

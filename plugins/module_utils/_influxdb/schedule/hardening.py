@@ -4,8 +4,8 @@
 
 """Finds the tasks whose destination a later version refuses when hardening-enabled is set.
 
-Trying the destination would send to it, so the addresses are compared with the ranges that Flux 0.200 (InfluxDB 2.9) has added to
-the private ones. Only URLs that stand in a script are seen.
+Trying the destination would send to it, so the addresses are compared with the ranges that Flux 0.200 (InfluxDB 2.9)
+has added to the private ones. Only URLs that stand in a script are seen, and only hosts that can be resolved now.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -44,24 +44,26 @@ ADDED_RANGES = (
     "3fff::/20",
     "5f00::/16",
 )
-"""The special-purpose ranges in IANA's registries that are not globally reachable, without those that were refused before."""
+"""The special-purpose ranges in IANA's registries that are not globally reachable, and were not refused before."""
 URL_HOST = re.compile(r'"[a-z][a-z0-9+]*://(?:[^/@"\s]*@)?(?:\[([0-9A-Fa-f:.]+)\]|([\w.-]+))')
 
 
 def resolve(host):
     # type: (str) -> List[str]
+    """Return the addresses that a host has in the server's network, or none if it cannot be resolved."""
     try:
         with runtime().network():
-            return [str(entry[4][0]) for entry in socket.getaddrinfo(host, None)]
+            entries = socket.getaddrinfo(host, None)
     except (EnvironmentError, UnicodeError):
         return []
+    return [str(socket_address[0]) for _address_family, _type, _protocol, _name, socket_address in entries]
 
 
 def refusal(flux, addresses_of=resolve):
     # type: (str, Callable[[str], List[str]]) -> str
     """Return why the stricter version refuses a destination of a script, or ""."""
-    code = re.sub(r"(?m)^\s*//.*$", "", flux)
-    for address_v6, name in URL_HOST.findall(code):
+    without_comments = re.sub(r"(?m)^\s*//.*$", "", flux)
+    for address_v6, name in URL_HOST.findall(without_comments):
         host = address_v6 or name
         for address in addresses_of(host):
             for network in ADDED_RANGES:
@@ -73,12 +75,21 @@ def refusal(flux, addresses_of=resolve):
 def _contains(network, address):
     # type: (str, str) -> bool
     base, _slash, length = network.partition("/")
-    if (":" in base) != (":" in address):
+    if _family(base) != _family(address):
         return False
-    return _bits(base)[: int(length)] == _bits(address)[: int(length)]
+    prefix_length = int(length)
+    return _bits(base)[:prefix_length] == _bits(address)[:prefix_length]
+
+
+def _family(address):
+    # type: (str) -> int
+    return socket.AF_INET6 if ":" in address else socket.AF_INET
 
 
 def _bits(address):
     # type: (str) -> str
-    packed = socket.inet_pton(socket.AF_INET6 if ":" in address else socket.AF_INET, address.partition("%")[0])
-    return "{0:0{1}b}".format(int(binascii.hexlify(packed), 16), 8 * len(packed))
+    """Return an address as a text of 32 or 128 zeros and ones."""
+    without_zone = address.partition("%")[0]
+    packed = socket.inet_pton(_family(address), without_zone)
+    number = int(binascii.hexlify(packed), 16)
+    return "{0:0{1}b}".format(number, 8 * len(packed))

@@ -4,15 +4,19 @@
 
 """Whether the tasks of InfluxDB 2 still work after a change, in the terms of the service comparison.
 
-A run from before the start says nothing about the version that runs now, and the next one may be a day away. So each task also has
-a dry run before and after the change: its script without writes and notifications, for the same time. It cannot show that a
-destination accepts what the task sends. A task without any evidence keeps its state, and is listed as unchecked.
+A run from before the start says nothing about the version that runs now, and the next one may be a day away. So each
+task also has a dry run before and after the change: its script without writes and notifications, for the same time. It
+cannot show that a destination accepts what the task sends.
+
+Only a task that worked before the change is judged, and only by a run or a dry run on the running process. A task
+without such evidence keeps its state, and is listed as unchecked.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import time
 
 from ..._errors import FleetError, name_list, problem_of
@@ -35,6 +39,14 @@ UNSTEADY = 3600
 RESEND = 120
 """Seconds after a start in which a run may fail because writers have not resent yet."""
 
+DryRun = collections.namedtuple("DryRun", ["has_passed", "error"])
+NO_DRY_RUN = DryRun(has_passed=False, error="")
+"""None was possible, so it has neither passed nor failed."""
+
+
+class NoEvidence(Exception):
+    """Nothing shows whether a task works. The message says why."""
+
 
 class TaskHealth(object):
     """Observes the tasks of a running server. started: when its process began."""
@@ -49,73 +61,85 @@ class TaskHealth(object):
 
     def before(self, with_dry_runs):
         # type: (bool) -> Dict[str, Any]
-        """Return the kind jobs, and tasks: by id, what after() needs."""
-        jobs, evidence = {}, {}
+        """Return the kind jobs, and tasks: by id, what after() needs.
+
+        That is the name, the digest of the script, the time for which a dry run has passed or None, and is_steady.
+        A task that has neither run nor passed a dry run is left out.
+        """
+        jobs = {}
+        records = {}
         for task in self._server.tasks():
             moment = task.latest_success or int(self._now())
-            passes = False
+            dry_run = NO_DRY_RUN
             if with_dry_runs and not task.last_run_failed:
-                passes = self._dry_run(task, moment) == ""
+                dry_run = self._dry_run(task, moment)
             if task.last_run_failed:
                 jobs[task.name] = FAILS + task.error
-            elif task.latest_success or passes:
+            elif task.latest_success or dry_run.has_passed:
                 jobs[task.name] = RUNS
             else:
                 continue
             is_steady = bool(task.latest_success) and task.latest_failure < self._now() - UNSTEADY
-            evidence[task.id] = {
+            records[task.id] = {
                 "name": task.name,
                 "script": digest(task.flux),
-                "dry_run": moment if passes else None,
+                "dry_run": moment if dry_run.has_passed else None,
                 "is_steady": is_steady,
             }
-        return {"jobs": jobs, "tasks": evidence}
+        return {"jobs": jobs, "tasks": records}
 
     def after(self, baseline):
         # type: (Dict[str, Any]) -> Dict[str, Any]
-        """Return the kind jobs for the tasks of a baseline, and unchecked. The verification of the data finds a task that is lost."""
+        """Return the kind jobs for the tasks of a baseline, and unchecked.
+
+        A task that is lost is only unchecked here. The verification of the data finds it.
+        """
         tasks = {task.id: task for task in self._server.tasks()}
         if "tasks" not in baseline:
             if not tasks:
                 return {"unchecked": []}
             return {"unchecked": [_sentence("the tasks", "they were not recorded before the change")]}
         jobs = dict(baseline["jobs"])
-        unchecked = {}  # type: Dict[str, List[str]]
-        for task_id, known in sorted(baseline["tasks"].items()):
-            if jobs[known["name"]] != RUNS:
+        names_by_cause = collections.defaultdict(list)  # type: Dict[str, List[str]]
+        for task_id, recorded in sorted(baseline["tasks"].items()):
+            name = recorded["name"]
+            if jobs[name] != RUNS:
                 continue
             try:
-                error = self._error(tasks.get(task_id), known)
-            except NoEvidence as gap:
-                unchecked.setdefault(str(gap), []).append(known["name"])
+                error = self._error(tasks.get(task_id), recorded)
+            except NoEvidence as no_evidence:
+                names_by_cause[str(no_evidence)].append(name)
                 continue
             if error:
-                jobs[known["name"]] = FAILS + error
-        return {
-            "jobs": jobs,
-            "unchecked": [_sentence(name_list(names), why) for why, names in sorted(unchecked.items())],
-        }
+                jobs[name] = FAILS + error
+        unchecked = [_sentence(name_list(names), cause) for cause, names in sorted(names_by_cause.items())]
+        return {"jobs": jobs, "unchecked": unchecked}
 
-    def _error(self, task, known):
+    def _error(self, task, recorded):
         # type: (Optional[Task], Dict[str, Any]) -> str
-        """Return why a task that worked fails now, or "". Raises NoEvidence."""
-        if not task or digest(task.flux) != known["script"]:
+        """Return why a task that worked fails now, or "" if it works. Raises NoEvidence."""
+        if not task or digest(task.flux) != recorded["script"]:
             raise NoEvidence("edited, deactivated or deleted during the change")
         if not task.last_run_failed and task.latest_success > self._started:
             return ""
-        dry_run = self._dry_run(task, known["dry_run"]) if known["dry_run"] else None
-        if dry_run:
-            return dry_run
-        if task.last_run_failed and self._has_failed_here(task, known, dry_run == ""):
+
+        dry_run = NO_DRY_RUN
+        if recorded["dry_run"]:
+            dry_run = self._dry_run(task, recorded["dry_run"])
+        if dry_run.error:
+            return str(dry_run.error)
+        if task.last_run_failed and self._has_failed_here(task, recorded, dry_run.has_passed):
             return task.error
-        if dry_run == "" and not self._sends(task):
+        if dry_run.has_passed and not self._sends(task):
             return ""
+
         # A run that was made up does not show in latest_success, because its scheduled time is before the start.
-        if any(run.is_manual and run.succeeded and run.started >= self._started for run in self._runs(task)):
-            return ""
-        if dry_run is None:
-            raise NoEvidence(NO_RUN_YET + ", and no dry run was possible")
-        raise NoEvidence(NO_RUN_YET + ", and a dry run leaves out what is sent")
+        for run in self._runs(task):
+            if run.is_manual and run.succeeded and run.started >= self._started:
+                return ""
+        if dry_run.has_passed:
+            raise NoEvidence(NO_RUN_YET + ", and a dry run leaves out what is sent")
+        raise NoEvidence(NO_RUN_YET + ", and no dry run was possible")
 
     def _runs(self, task):
         # type: (Task) -> List[Run]
@@ -127,10 +151,14 @@ class TaskHealth(object):
                 self._histories[task.organization] = {}
         return self._histories[task.organization].get(task.id, [])
 
-    def _has_failed_here(self, task, known, passes_dry_run):
+    def _has_failed_here(self, task, recorded, passes_dry_run):
         # type: (Task, Dict[str, Any], bool) -> bool
-        """Return whether the last run is one of this process, and not one that the stop has cancelled. Raises NoEvidence."""
-        if not known["is_steady"]:
+        """Return whether the last run, which has failed, is one of this process, and not one that the stop cancelled.
+
+        Raises NoEvidence if the failure may have another cause than the change.
+        passes_dry_run: whether the dry run on the data from before the change still passes.
+        """
+        if not recorded["is_steady"]:
             raise NoEvidence("the last run has failed, but the task was not reliable before the change either")
         runs = self._runs(task)
         if not runs:
@@ -138,30 +166,42 @@ class TaskHealth(object):
         last = runs[-1]
         if last.started < self._started or last.succeeded:
             return False
-        if passes_dry_run and last.is_manual and self._dry_run(task, last.scheduled):
+        if not passes_dry_run:
+            return True
+
+        if last.is_manual:
             # Writers that do not resend leave a window without points, on which a task can fail in any version.
-            raise NoEvidence(
-                "a run that was made up fails on the data of its time, but a dry run on earlier data succeeds"
-            )
-        if passes_dry_run and not last.is_manual and last.started < self._started + RESEND:
+            if self._dry_run(task, last.scheduled).error:
+                raise NoEvidence(
+                    "a run that was made up fails on the data of its time, but a dry run on earlier data succeeds"
+                )
+        elif last.started < self._started + RESEND:
             # The catch-up repeats a run that sends nothing, and the service is compared again if that fails too.
-            if not self._sends(task) or self._dry_run(task, last.scheduled):
+            if not self._sends(task) or self._dry_run(task, last.scheduled).error:
                 raise NoEvidence("a run has failed before writers had resent, but a dry run on earlier data succeeds")
         return True
 
     def _sends(self, task):
         # type: (Task) -> bool
+        """Return whether a task has an effect other than writing points. Raises NoEvidence."""
         try:
             return self._server.script(task).sends
         except FleetError as error:
             raise NoEvidence(problem_of(error))
 
     def _dry_run(self, task, moment):
-        # type: (Task, int) -> Optional[str]
-        """Return the error of a dry run, "" if it succeeds, or None if none is possible."""
+        # type: (Task, int) -> DryRun
+        """Run a task without its effects, for a scheduled time."""
         if self._now() > self._deadline:
-            return None
-        return dry_run_error(self._server, task, moment)
+            return NO_DRY_RUN
+        try:
+            tree = self._server.script(task).dry_run()
+            if not tree:
+                return NO_DRY_RUN
+            error = self._server.query_error(task.organization, tree, moment)
+        except FleetError:
+            return NO_DRY_RUN
+        return DryRun(has_passed=not error, error=error)
 
 
 def _sentence(subject, cause):
@@ -169,23 +209,12 @@ def _sentence(subject, cause):
     return str(not_checked(subject, cause)["message"])
 
 
-class NoEvidence(Exception):
-    """Nothing shows whether a task works. The message says why."""
-
-
-def dry_run_error(server, task, moment):
-    # type: (TaskServer, Task, int) -> Optional[str]
-    """Run a task without its effects for a time. Return its error, "" if it succeeds, or None if no dry run is possible."""
-    try:
-        tree = server.script(task).dry_run()
-        return server.query_error(task.organization, tree, moment) if tree else None
-    except FleetError:
-        return None
-
-
 def failing(bolt_path, baseline):
     # type: (str, Dict[str, Any]) -> List[str]
-    """Name the tasks that have succeeded, and whose last run has failed. baseline: the observation before the last change, or {}."""
+    """Name the tasks that have succeeded once, and whose last run has failed.
+
+    baseline: the observation before the last change, or {}. A task that has been failing since then is left out.
+    """
     failed_before = {name for name, state in baseline.get("jobs", {}).items() if state != RUNS}
     regressions = []
     for task in active_tasks(bolt_path):

@@ -4,10 +4,13 @@
 
 """The stops of a server whose scheduled work is not made up yet, and the account of that work.
 
-The swap records each outage in swap.json, also across rollbacks and resumed runs. STATE_DIR/catch_up.json has format and:
+The swap records each outage in swap.json, also across rollbacks and resumed runs. STATE_DIR/catch_up.json has format
+and:
 
     done      the stop of the latest outage that was dealt with
     queries   by continuous query, the last execution that was repeated since then
+
+All times are seconds since 1970. Nothing shows when writers have really resent their points, so that time is estimated.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -18,6 +21,7 @@ import collections
 import os
 
 from ..._errors import FleetError
+from ..._evidence import not_checked
 from ..._host.store import read_json, write_json
 from ..._text import plural
 from .tasks import rfc3339
@@ -55,12 +59,16 @@ class Gap(object):
 
     def extend_back(self, moment, recorded):
         # type: (float, List[Dict[str, Any]]) -> None
-        """Add the period from a time to the last start as one outage. It begins with the recorded outage around that time."""
+        """Add the period from a time to the last start as one outage.
+
+        If the time is within a recorded outage, the period begins with that one's stop.
+        """
         for outage in recorded:
             if outage["stopped"] <= moment <= (outage["up"] or moment):
                 moment = outage["stopped"]
-        if moment < self.outages[-1].stopped:
-            self.outages.insert(0, self.outages[-1]._replace(stopped=moment))
+        last = self.outages[-1]
+        if moment < last.stopped:
+            self.outages.insert(0, Outage(stopped=moment, up=last.up, resent=last.resent))
 
     def was_down(self, moment):
         # type: (float) -> bool
@@ -79,17 +87,25 @@ class Ledger(object):
         # type: (str) -> None
         self._state_dir = state_dir
         self._path = os.path.join(state_dir, NAME)
-        self._record = read_json(self._path) or {"format": FORMAT, "done": 0, "queries": {}}  # type: Dict[str, Any]
+        self._record = read_json(self._path)
+        if not self._record:
+            self._record = {"format": FORMAT, "done": 0, "queries": {}}
         if self._record.get("format") != FORMAT:
             raise FleetError("{0} has an unknown format".format(self._path), remedy="update the collection")
 
     def recorded_outages(self):
         # type: () -> List[Dict[str, Any]]
-        return list(read_json(os.path.join(self._state_dir, "swap.json")).get("outages", []))
+        """Return stopped and up of each outage in swap.json. up is None if the swap never saw the server respond."""
+        swap = read_json(os.path.join(self._state_dir, "swap.json"))
+        return list(swap.get("outages", []))
 
     def gaps(self, delay, server_start):
         # type: (int, float) -> List[Gap]
-        """Return the outages that are left. server_start ends one whose swap was killed before the server responded."""
+        """Return the outages that are not dealt with yet, in groups of related ones.
+
+        delay: the seconds after a start that writers get at least to resend.
+        server_start: ends an outage whose swap was killed before the server responded.
+        """
         gaps = []  # type: List[Gap]
         previous_up = 0.0
         for recorded in self.recorded_outages():
@@ -100,11 +116,12 @@ class Ledger(object):
             previous_up = up
             if stopped > self._record["done"]:
                 backoff = min(up - stopped, BACKOFF_LIMIT)
-                gaps[-1].outages.append(Outage(stopped, up, up + max(delay, backoff)))
+                gaps[-1].outages.append(Outage(stopped, up, resent=up + max(delay, backoff)))
         return [gap for gap in gaps if gap.outages]
 
     def last_execution(self, query):
         # type: (str) -> int
+        """Return the time of a query's last execution that was handled for the open gap, or 0."""
         return int(self._record["queries"].get(query, 0))
 
     def record_execution(self, query, moment):
@@ -114,6 +131,7 @@ class Ledger(object):
 
     def close(self, gap):
         # type: (Gap) -> None
+        """Record that a gap is dealt with."""
         self._record.update(done=gap.outages[-1].stopped, queries={})
         write_json(self._path, self._record, durable=True)
 
@@ -123,6 +141,7 @@ class Account(object):
 
     def __init__(self):
         # type: () -> None
+        # By name, and then by remark or reason. A remark without times is a sentence of its own.
         self._made_up = collections.defaultdict(dict)  # type: Dict[str, Dict[str, List[int]]]
         self._missed = collections.defaultdict(dict)  # type: Dict[str, Dict[str, List[int]]]
         self.unchecked = []  # type: List[Dict[str, str]]
@@ -140,20 +159,22 @@ class Account(object):
         if times:
             self._missed[name].setdefault(reason, []).extend(times)
 
+    def not_checked(self, question, cause):
+        # type: (str, str) -> None
+        self.unchecked.append(not_checked(question, cause))
+
     def turned_off(self, name, times, skipped):
         # type: (str, List[int], List[int]) -> None
         """Name the times of a catch-up that is turned off. skipped: those of them that the server has not run."""
         self.missed(name, skipped, "skipped; influxdb_catch_up is false")
-        self.missed(
-            name,
-            sorted(set(times).difference(skipped)),
-            "not skipped, but may lack resent points; influxdb_catch_up is false",
-        )
+        early = sorted(set(times).difference(skipped))
+        self.missed(name, early, "not skipped, but may lack resent points; influxdb_catch_up is false")
 
     def missed_period(self, name, start, end):
         # type: (str, float, float) -> None
         """Name the runs of a period that is too long to count them."""
-        self._missed[name]["any runs from {0} to {1} (more than a day ago)".format(rfc3339(start), rfc3339(end))] = []
+        remark = "any runs from {0} to {1} (more than a day ago)".format(rfc3339(start), rfc3339(end))
+        self._missed[name][remark] = []
 
     def sentences(self):
         # type: () -> Dict[str, List[str]]
@@ -162,17 +183,23 @@ class Account(object):
 
 def _sentences(entries):
     # type: (Dict[str, Dict[str, List[int]]]) -> List[str]
+    """Return a sentence for each task or query, given its times by remark."""
     sentences = []
     for name in sorted(entries):
-        parts = []
-        for remark, times in sorted(entries[name].items()):
-            if not times:
-                parts.append(remark)
-                continue
-            part = "{0} for {1}".format(plural(len(times), "run"), _period(times))
-            parts.append("{0} ({1})".format(part, remark) if remark else part)
+        parts = [_describe_runs(times, remark) for remark, times in sorted(entries[name].items())]
         sentences.append("{0}: {1}".format(name, "; ".join(parts)))
     return sentences
+
+
+def _describe_runs(times, remark):
+    # type: (List[int], str) -> str
+    """Return a text such as "3 runs for FIRST to LAST (REMARK)", or only the remark if there are no times."""
+    if not times:
+        return remark
+    text = "{0} for {1}".format(plural(len(times), "run"), _period(times))
+    if not remark:
+        return text
+    return "{0} ({1})".format(text, remark)
 
 
 def _period(times):

@@ -25,12 +25,13 @@ MAY_COUNT_TWICE = "{0}; not repeated, because it may read its own output and cou
 SOURCE_DELETED = "not run, because clients have deleted points that it reads, and it could overwrite a complete result"
 REPEATED = "repeated after writers had resent"
 PARTIAL = "without the points that clients had deleted"
-FAILURES = 3
+MAX_FAILURES = 3
 """After this many failures, the other runs of a task or query are only named."""
+GIVEN_UP = "not tried after {0} failures".format(MAX_FAILURES)
 
 
 class Policy(object):
-    """limit: the most runs of one task or query."""
+    """The clock and the limits of a catch-up. limit: the most runs of one task or query."""
 
     def __init__(self, enabled, limit, now=time.time, sleep=time.sleep):
         # type: (bool, int, Callable[[], float], Callable[[float], None]) -> None
@@ -56,9 +57,11 @@ class Policy(object):
 
     def select(self, name, times, account):
         # type: (str, List[int], Account) -> List[int]
-        """Return the scheduled times to make up, in order, and name the others. The latest ones matter most to alerts."""
+        """Return the scheduled times to make up, in order, and account for the others as missed."""
         oldest = self.now() - MAX_AGE
-        account.missed(name, [moment for moment in times if moment < oldest], "more than a day ago")
+        too_old = [moment for moment in times if moment < oldest]
+        account.missed(name, too_old, "more than a day ago")
         recent = sorted(moment for moment in times if moment >= oldest)
+        # The latest ones matter most to alerts.
         account.missed(name, recent[: -self._limit], "beyond influxdb_catch_up_limit")
         return recent[-self._limit :]

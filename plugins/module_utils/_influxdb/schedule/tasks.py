@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The tasks of InfluxDB 2 and their runs. Checks and notification rules are tasks too, but only the bolt file lists those."""
+"""The tasks of InfluxDB 2 and their runs.
+
+Checks and notification rules are tasks too, but only the bolt file lists those. Times are seconds since 1970.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -41,6 +44,8 @@ RULES = ("http", "slack", "pagerduty", "telegram")
 LONGEST_RUN = 600
 """Seconds. The server files a run under its start, so a longer one that a stop has cancelled is not seen."""
 ERROR_LENGTH = 300
+UNRELATED_STATUSES = (401, 403, 429, 502, 503, 504)
+"""These say nothing about the query that was sent."""
 
 HISTORY = """from(bucket: "_tasks")
     |> range(start: {start})
@@ -71,16 +76,20 @@ def rfc3339(seconds):
 def _seconds(text):
     # type: (Optional[str]) -> float
     """Return a time of the server, or 0 for its zero time."""
-    return max(0.0, parse_time(text) / BILLION) if text else 0.0
+    if not text:
+        return 0.0
+    return max(0.0, parse_time(text) / BILLION)
 
 
 def short_error(text):
     # type: (Any) -> str
-    """Return the server's error on one line. The path and the query of a webhook's URL are often its secret."""
+    """Return the server's error on one line, and of each URL in it only the scheme and the host."""
     words = []
     for word in mask_logins(to_native(text)).split():
         if "://" in word:
-            word = "/".join(word.partition("?")[0].split("/")[:3])
+            # The path and the query of a webhook's URL are often its secret.
+            without_query = word.partition("?")[0]
+            word = "/".join(without_query.split("/")[:3])  # the scheme, "" and the host
         words.append(word)
     return " ".join(words)[:ERROR_LENGTH]
 
@@ -101,15 +110,17 @@ class Task(object):
         self.last_run_failed = record.get("lastRunStatus") == "failed"
         self.error = short_error(record.get("lastRunError") or "no error was recorded")
         self._record = record
-        kind = "task"
         if self.is_rule:
             kind = "notification rule"
         elif record.get("type") in CHECKS:
             kind = "check"
+        else:
+            kind = "task"
         self.name = store.name_of(kind, key, record)
 
     def timetable(self):
         # type: () -> Any
+        """Return the task's Interval or Cron. Raises FleetError if its schedule is not understood."""
         return timetable.parse(self._record.get("every", ""), self._record.get("cron", ""))
 
     def offset(self):
@@ -123,8 +134,9 @@ class Task(object):
 
 def active_tasks(bolt_path):
     # type: (str) -> List[Task]
-    """Raises FleetError if the file cannot be read. Every version creates the bucket of tasks at its first start."""
+    """Return the tasks that are not inactive. Raises FleetError if the bolt file cannot be read."""
     metadata = store.Store(bolt_path, only=[store.TASKS])
+    # Every version creates the bucket of tasks at its first start.
     if store.TASKS not in metadata.root:
         raise FleetError("The bolt file has no list of tasks")
     return [Task(key, record) for key, record in metadata.each(store.TASKS) if record.get("status") != "inactive"]
@@ -145,9 +157,12 @@ class TaskServer(Api2):
 
     def runs_tasks(self):
         # type: () -> bool
-        """Return whether the scheduler is on. Early versions do not show their settings."""
+        """Return whether the scheduler is on."""
         status, body = self._send("GET", "/api/v2/config")
-        return status == 404 or not _document(status, body).get("config", {}).get("no-tasks")
+        if status == 404:  # early versions do not show their settings
+            return True
+        config = _document(status, body).get("config", {})
+        return not config.get("no-tasks")
 
     def unfinished(self):
         # type: () -> Set[Tuple[str, int]]
@@ -157,12 +172,17 @@ class TaskServer(Api2):
         for key in metadata.root.get(UNFINISHED_RUNS, ()):
             task_id, _slash, run_id = to_native(key).partition("/")
             if len(run_id) == store.ID_LENGTH:  # other keys hold the task's progress
-                runs.add((task_id, int(_seconds(metadata.record(UNFINISHED_RUNS, key).get("scheduledFor")))))
+                record = metadata.record(UNFINISHED_RUNS, key)
+                scheduled = int(_seconds(record.get("scheduledFor")))
+                runs.add((task_id, scheduled))
         return runs
 
     def history(self, organization, since, longest=LONGEST_RUN):
         # type: (str, float, int) -> Dict[str, List[Run]]
-        """Return by task id the runs that have finished since a time, in the order of their starts."""
+        """Return by task id the runs that have finished since a time, in the order of their starts.
+
+        longest: the seconds by which a run may have started before that time.
+        """
         query = HISTORY.format(start=rfc3339(since - longest), since=rfc3339(since))
         runs = collections.defaultdict(list)  # type: Dict[str, List[Run]]
         try:
@@ -178,7 +198,9 @@ class TaskServer(Api2):
                 runs[row["taskID"]].append(run)
         except KeyError as column:
             raise FleetError("The history of the tasks lacks the column {0}".format(column))
-        return {task_id: sorted(runs[task_id], key=lambda run: run.started) for task_id in runs}
+        for task_runs in runs.values():
+            task_runs.sort(key=lambda run: run.started)
+        return dict(runs)
 
     def notified(self, organization, rule_id, since):
         # type: (str, str, int) -> Set[int]
@@ -189,9 +211,7 @@ class TaskServer(Api2):
     def start_run(self, task, scheduled):
         # type: (Task, int) -> str
         """Queue a run, and return its id."""
-        run = _document(
-            *self._send("POST", "/api/v2/tasks/{0}/runs".format(task.id), {"scheduledFor": rfc3339(scheduled)})
-        )
+        run = self._post("/api/v2/tasks/{0}/runs".format(task.id), {"scheduledFor": rfc3339(scheduled)})
         if "id" not in run:
             raise FleetError("The server's response names no run")
         return str(run["id"])
@@ -200,16 +220,17 @@ class TaskServer(Api2):
         # type: (Set[str]) -> str
         """Give an empty test server this client's token and some buckets. Return the id of its organization."""
         setup = {"username": "dbfleet", "org": "dbfleet", "bucket": "dbfleet", "token": self._token}
-        organization = str(_document(*self._send("POST", "/api/v2/setup", setup)).get("org", {}).get("id"))
+        created = self._post("/api/v2/setup", setup)
+        organization = str(created.get("org", {}).get("id"))
         for name in sorted(buckets):
-            self._send(
-                "POST", "/api/v2/buckets", {"orgID": organization, "name": name}
-            )  # a system bucket exists already
+            # The status is ignored, because a system bucket exists already.
+            self._send("POST", "/api/v2/buckets", {"orgID": organization, "name": name})
         return organization
 
     def script(self, task):
         # type: (Task) -> Script
-        tree = _document(*self._send("POST", "/api/v2/query/ast", {"query": task.flux}))
+        """Have the server parse a task's script."""
+        tree = self._post("/api/v2/query/ast", {"query": task.flux})
         try:
             return Script(tree["ast"])
         except (LookupError, TypeError):
@@ -218,39 +239,46 @@ class TaskServer(Api2):
     def query_error(self, organization, tree, now):
         # type: (str, Dict[str, Any], int) -> str
         """Execute a syntax tree without receiving its result, and return the server's error or ""."""
+        path = "/api/v2/query?orgID=" + organization
         request = {"ast": tree, "now": rfc3339(now)}
-        status, body = self._send(
-            "POST", "/api/v2/query?orgID=" + organization, request, "return-no-content-with-error"
-        )
+        status, body = self._send("POST", path, request, "return-no-content-with-error")
         if status in (200, 204) and not body.strip():
             return ""
-        if status in (401, 403, 429, 502, 503, 504):  # these say nothing about the query
-            _document(status, body)
+        if status in UNRELATED_STATUSES:
+            raise _status_error(status, body)
         return _error(body)
 
     def _rows(self, organization, request):
         # type: (str, Dict[str, Any]) -> List[Dict[str, str]]
-        status, body = self._send(
-            "POST", "/api/v2/query?orgID=" + organization, dict(request, dialect={"annotations": []})
-        )
-        lines = [line for line in to_native(body).replace("\0", "").splitlines() if line]
-        if status != 200 or any("error,reference" in line for line in lines):
+        """Send a Flux query, and return the rows of its result."""
+        path = "/api/v2/query?orgID=" + organization
+        status, body = self._send("POST", path, dict(request, dialect={"annotations": []}))
+        text = to_native(body).replace("\0", "")
+        lines = [line for line in text.splitlines() if line]
+        has_error_table = any("error,reference" in line for line in lines)
+        if status != 200 or has_error_table:
             raise FleetError(_error(body))
         if lines and not lines[0].startswith(",result,table,"):
             raise FleetError("The server's response is not a table")
         return list(csv.DictReader(lines))
 
+    def _post(self, path, document):
+        # type: (str, Dict[str, Any]) -> Dict[str, Any]
+        """Post a JSON object, and return the one in a successful response."""
+        status, body = self._send("POST", path, document)
+        return _document(status, body)
+
     def _send(self, method, path, document=None, prefer=""):
         # type: (str, str, Optional[Dict[str, Any]], str) -> Tuple[int, bytes]
+        """Send a request, and return the response's status and body, whatever the status."""
         headers = dict(self._headers)
         headers["Content-Type"] = "application/json"
         if prefer:
             headers["Prefer"] = prefer
         try:
             with contextlib.closing(self._probe.connection(self._timeout)) as connection:
-                connection.request(
-                    method, to_native(path), to_bytes(json.dumps(document)) if document else None, headers
-                )
+                body = to_bytes(json.dumps(document)) if document else None
+                connection.request(method, to_native(path), body, headers)
                 response = connection.getresponse()
                 return response.status, response.read()
         except socket.timeout:
@@ -259,10 +287,16 @@ class TaskServer(Api2):
             raise self._unreachable(str(error) or type(error).__name__)
 
 
+def _status_error(status, body):
+    # type: (int, bytes) -> FleetError
+    return FleetError("The server responded with status {0}: {1}".format(status, _error(body)))
+
+
 def _document(status, body):
     # type: (int, bytes) -> Dict[str, Any]
+    """Return the JSON object of a successful response. Raises FleetError for any other."""
     if status >= 300:
-        raise FleetError("The server responded with status {0}: {1}".format(status, _error(body)))
+        raise _status_error(status, body)
     try:
         return dict(native(json.loads(body.decode("utf-8"))))
     except (ValueError, TypeError):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The times for which InfluxDB 2 schedules a task. All times are whole seconds since 1970, and a schedule is in UTC."""
+"""The times for which InfluxDB 2 schedules a task. Times are whole seconds since 1970, and a schedule is in UTC."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -14,7 +14,7 @@ import time
 from ..._errors import FleetError
 
 try:
-    from typing import Any, List, Set  # noqa: F401 (read by type comments)
+    from typing import List, Sequence, Set, Union  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -35,15 +35,20 @@ MACROS = {
 }
 WEEKDAYS = ("sun", "mon", "tue", "wed", "thu", "fri", "sat")
 MONTHS = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
-CRON_ITEM = re.compile(r"(?:\*|(\d+)(?:-(\d+))?)(?:/([1-9]\d*))?$")
+CRON_TERM = re.compile(r"(?:\*|(\d+)(?:-(\d+))?)(?:/([1-9]\d*))?$")
+"""*, START or START-END, each with an optional /STEP."""
 
 
 def duration(text):
     # type: (str) -> int
-    """Return the seconds of a duration such as 1h30m or -5s. Raises FleetError for months and years, whose length varies."""
-    digits = text.lstrip("-")
-    parts = DURATION_PART.findall(digits)
-    if not parts or DURATION_PART.sub("", digits):
+    """Return the seconds of a duration such as 1h30m or -5s.
+
+    Raises FleetError for months and years, whose length varies, and for units below a second.
+    """
+    unsigned = text.lstrip("-")
+    parts = DURATION_PART.findall(unsigned)
+    other_text = DURATION_PART.sub("", unsigned)
+    if not parts or other_text:
         raise FleetError("{0!r} is not a duration".format(text))
     total = 0
     for count, unit in parts:
@@ -54,11 +59,12 @@ def duration(text):
 
 
 def parse(every, cron):
-    # type: (str, str) -> Any
+    # type: (str, str) -> Union[Interval, Cron]
     """Return the timetable for a task's options every and cron, of which one is set. Raises FleetError."""
     cron = cron.strip().lower()
     if cron.startswith("@every "):
-        return Interval(duration("".join(cron.split()[1:])))
+        parts = cron.split()[1:]  # as in "@every 1h 30m"
+        return Interval(duration("".join(parts)))
     if cron:
         return Cron(MACROS.get(cron, cron))
     return Interval(duration(every))
@@ -81,7 +87,10 @@ class Interval(object):
 
 
 class Cron(object):
-    """Five fields, or six with the second first, or seven with the year last. Unlike in Unix, both fields for the day must match."""
+    """The option cron: five fields, or six with the second first, or seven with the year last.
+
+    Unlike in Unix, both fields for the day must match.
+    """
 
     def __init__(self, text):
         # type: (str) -> None
@@ -92,13 +101,14 @@ class Cron(object):
             fields.append("*")
         if len(fields) != 7:
             raise FleetError("{0!r} is not a cron expression".format(text))
-        self._seconds = sorted(_values(fields[0], 0, 59))
-        self._minutes = _values(fields[1], 0, 59)
-        self._hours = _values(fields[2], 0, 23)
-        self._days = _values(fields[3], 1, 31)
-        self._months = _values(fields[4], 1, 12, MONTHS)
-        self._weekdays = _values(fields[5], 0, 6, WEEKDAYS)
-        self._years = _values(fields[6], 1970, 2099)
+        seconds, minutes, hours, days, months, weekdays, years = fields
+        self._seconds = sorted(_values(seconds, 0, 59))
+        self._minutes = _values(minutes, 0, 59)
+        self._hours = _values(hours, 0, 23)
+        self._days = _values(days, 1, 31)
+        self._months = _values(months, 1, 12, MONTHS)
+        self._weekdays = _values(weekdays, 0, 6, WEEKDAYS)
+        self._years = _values(years, 1970, 2099)
         runs_per_day = len(self._seconds) * len(self._minutes) * len(self._hours)
         self.period = SECONDS["d"] // runs_per_day
         """The mean time between two runs on a day that has any."""
@@ -107,7 +117,8 @@ class Cron(object):
         # type: (int, int) -> List[int]
         """Return the scheduled times from first to last, inclusive."""
         times = []  # type: List[int]
-        for minute in range(first - first % 60, last + 1, 60):
+        first_minute = first - first % 60
+        for minute in range(first_minute, last + 1, 60):
             if self._matches(time.gmtime(minute)):
                 times.extend(minute + second for second in self._seconds)
         return [moment for moment in times if first <= moment <= last]
@@ -126,19 +137,22 @@ class Cron(object):
 
 
 def _values(field, lowest, highest, names=()):
-    # type: (str, int, int, Any) -> Set[int]
+    # type: (str, int, int, Sequence[str]) -> Set[int]
     """Return the values of one cron field. names stand for the values from the lowest on."""
     for number, name in enumerate(names, lowest):
         field = field.replace(name, str(number))
     values = set()  # type: Set[int]
-    for item in field.split(","):
-        match = CRON_ITEM.match(item)
+    for term in field.split(","):
+        match = CRON_TERM.match(term)
         if not match:
             raise FleetError("{0!r} is not a field of a cron expression".format(field))
         start, end, step = match.groups()
         if start and not end and not step:
-            end = start
-        values.update(range(int(start or lowest), int(end or highest) + 1, int(step or 1)))
+            values.add(int(start))
+            continue
+        first = int(start or lowest)
+        last = int(end or highest)
+        values.update(range(first, last + 1, int(step or 1)))
     if not values:
         raise FleetError("the cron field {0!r} matches nothing".format(field))
     return values
