@@ -20,10 +20,12 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 KNOWN_SHARDS = 100
+"""The number of shards by which a cluster is recognized after the change."""
+DIGEST_LENGTH = 16
 
 
 class MixedClusterApi(Api):
-    """Between mixed versions, some queries fail at random."""
+    """A client that repeats a failed query. Between mixed versions, some queries fail at random."""
 
     def query(self, text, database=None):
         # type: (str, Optional[str]) -> Any
@@ -31,7 +33,7 @@ class MixedClusterApi(Api):
 
 
 class DataNodeObserver(InfluxdbObserver):
-    """Continuous queries are only parsed, because their plan depends on the other nodes."""
+    """Observes a data node. Continuous queries are only parsed, because their plan depends on the other nodes."""
 
     api_class = MixedClusterApi  # type: Any
     explains = False
@@ -39,7 +41,7 @@ class DataNodeObserver(InfluxdbObserver):
 
     def _index(self):
         # type: () -> List[int]
-        """The metadata is on the meta nodes. A meta.db is left over from before a join."""
+        """Return no index: the metadata is on the meta nodes. A meta.db is left over from before a join."""
         return []
 
     def _metadata(self):
@@ -50,18 +52,24 @@ class DataNodeObserver(InfluxdbObserver):
 
     def _shard_identities(self):
         # type: () -> List[str]
-        """Return the newest shards of the cluster. Another cluster, or a node without one, does not have the same."""
+        """Return digests of the cluster's newest shards. Another cluster, or a node without one, has other shards."""
         shards = [shard for shard in self._api.shards() if shard["database"] != INTERNAL]
-        return [digest(u"{id} {database} {policy} {start}".format(**shard))[:16] for shard in shards[-KNOWN_SHARDS:]]
+        identities = []
+        for shard in shards[-KNOWN_SHARDS:]:
+            description = u"{id} {database} {policy} {start}".format(**shard)
+            identities.append(digest(description)[:DIGEST_LENGTH])
+        return identities
 
     def _metadata_has_advanced(self, after):
         # type: (Dict[str, Any]) -> bool
-        """A data node only caches the metadata. While it belongs to the same cluster, the cluster's clients made any change."""
-        return bool(set(self.baseline.get("shards", ())).intersection(self._shard_identities()))
+        """Return whether the node still belongs to the same cluster, whose clients have then made any change."""
+        # A data node only caches the metadata.
+        earlier_shards = set(self.baseline.get("shards", ()))
+        return not earlier_shards.isdisjoint(self._shard_identities())
 
 
 class MetaNodeObserver(InfluxdbObserver):
-    """influxd-meta prints its settings as influxd does, and has no query API."""
+    """Observes a meta node. influxd-meta prints its settings as influxd does, and has no query API."""
 
     api_class = None  # type: Any
 
@@ -71,4 +79,4 @@ class MetaNodeObserver(InfluxdbObserver):
 
     def answer_source(self, observation):
         # type: (Dict[str, Any]) -> Any
-        """Clients do not read from a meta node."""
+        """Return no source of sample reads: clients do not read from a meta node."""

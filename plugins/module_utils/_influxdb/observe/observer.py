@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Observes and predicts the service of InfluxDB 0.10 to 1.x: a single server, or a data node."""
+"""Observes and predicts the service of InfluxDB 0.10 to 1.x: a single server, or a data node.
+
+An observation has the effective settings, what requests without credentials may do, the administrators, and whether the
+continuous queries and subscriptions run. _service/rule.py judges the differences. This file says which of them have
+evidence of an outside edit: what clients change needs a meta.db of the same cluster with a higher index, and the rest
+needs an edited file. So metadata that was lost or restored excuses nothing.
+
+Logins are not observed, because every version reads the bcrypt hashes of every other.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -28,13 +36,18 @@ from . import policies, scheduled
 from .reads import InfluxdbReads
 
 try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+REPORTS_SETTINGS_SINCE = [1, 3]
+"""The first version whose SHOW DIAGNOSTICS has settings."""
 START_SECONDS = 60
 START_SCRIPT = "influxd-systemd-start.sh"
 MISSING = re.compile("^fails: .*not found")
+"""The state of a continuous query that names something which the server lacks."""
+SETTING_PREFIX = "INFLUXDB_"
+"""Begins each variable that overrides a setting."""
 REQUESTS = (
     (settings.QUERY, "GET", "/query?q=SHOW+DATABASES"),
     (settings.WRITE, "POST", "/write?db=dbfleet-no-such-database"),
@@ -42,21 +55,28 @@ REQUESTS = (
     (settings.METRICS, "GET", "/metrics"),
     (settings.PROFILE, "GET", "/debug/pprof/"),
 )
+"""The name, method and path of each request that is sent without credentials."""
 
 
 class InfluxdbObserver(Observer):
-    """Every version reads the bcrypt hashes of every other, so logins are not observed."""
+    """The observer of a single server, and the base of those for the nodes of a cluster."""
 
     variables = "INFLUXD"
     api_class = Api  # type: Any
+    """The client for queries, or None for a server that takes none."""
     explains = True
+    """Whether the server plans each continuous query, besides parsing it."""
     has_traffic = True
+    """False if a load balancer may keep clients away while the node is verified."""
 
     def __init__(self, params, baseline):
         # type: (Dict[str, Any], Dict[str, Any]) -> None
         super(InfluxdbObserver, self).__init__(params, baseline)
-        self._api = self.api_class and self.api_class(params)
+        self._api = None  # type: Any
+        if self.api_class:
+            self._api = self.api_class(params)
         self._meta_dir = ""
+        """Set by _settings(), which runs before _metadata()."""
 
     def parts(self):
         # type: () -> List[Callable[[], Dict[str, Any]]]
@@ -64,15 +84,18 @@ class InfluxdbObserver(Observer):
 
     def client_reader(self, observation):
         # type: (Dict[str, Any]) -> Any
-        return self._api and V1Reader(self.processes[0], self._api, observation.get("settings", {}), self.has_traffic)
+        if not self._api:
+            return None
+        return V1Reader(self.processes[0], self._api, observation.get("settings", {}), self.has_traffic)
 
     def answer_source(self, observation):
         # type: (Dict[str, Any]) -> Any
         observed = observation.get("settings", {})
-        directories = None
+        directories = None  # type: Optional[List[str]]
         if "[data] dir" in observed and "[data] wal-dir" in observed:
             directories = [runtime().layout.host_path(observed[name]) for name in ("[data] dir", "[data] wal-dir")]
-        return InfluxdbReads(self._api, directories, self._has_advanced_by_now, bool(self.params.get("mixed_versions")))
+        is_mixed = bool(self.params.get("mixed_versions"))
+        return InfluxdbReads(self._api, directories, self._has_advanced_by_now, is_mixed)
 
     def _has_advanced_by_now(self):
         # type: () -> bool
@@ -84,17 +107,23 @@ class InfluxdbObserver(Observer):
 
     def tls_ports(self, observation):
         # type: (Dict[str, Any]) -> List[int]
+        """Return the ports of the HTTP API and of the OpenTSDB inputs."""
         ports = [self.probe.port]
         for name, address in observation.get("settings", {}).items():
-            if re.match(r"\[\[opentsdb.* bind-address$", name):
-                ports += [int(port) for port in re.findall(r":(\d+)$", address)]
+            if not re.match(r"\[\[opentsdb.* bind-address$", name):
+                continue
+            port = re.search(r":(\d+)$", address)
+            if port:
+                ports.append(int(port.group(1)))
         return ports
 
     def is_edit(self, difference, after):
         # type: (rule.Difference, Dict[str, Any]) -> bool
-        """Clients change users, policies and jobs. Everything else is in the operator's files."""
-        if difference.kind == "jobs" and None not in (difference.before, difference.after):
+        """Return whether there is evidence that a client or an operator made a difference."""
+        exists_on_both_sides = difference.before is not None and difference.after is not None
+        if difference.kind == "jobs" and exists_on_both_sides:
             return self._job_was_edited(difference, after)
+        # Clients change users, policies and jobs. Everything else is in the operator's files.
         if difference.kind in ("administrators", "jobs") or difference.name.startswith(policies.PREFIX):
             return self._metadata_has_advanced(after)
         return super(InfluxdbObserver, self).is_edit(difference, after)
@@ -102,7 +131,7 @@ class InfluxdbObserver(Observer):
     def _job_was_edited(self, difference, after):
         # type: (rule.Difference, Dict[str, Any]) -> bool
         """Return whether a client or an operator changed the state of a job that still exists."""
-        if difference.after == "not started" and self.files_were_edited(after):
+        if difference.after == scheduled.NOT_STARTED and self.files_were_edited(after):
             return True
         was_replaced = self.baseline["queries"].get(difference.name) != after["queries"].get(difference.name)
         lost_its_database = bool(MISSING.search(difference.after))
@@ -122,66 +151,80 @@ class InfluxdbObserver(Observer):
 
     def _environment(self):
         # type: () -> Dict[str, str]
+        """Return the variables of the running server that influence its settings."""
+        # Without a process, the next call fails, as /proc has no such entry.
+        pid = self.processes[0]["pid"] if self.processes else "none"
         try:
-            found = procfs.inspect(self.processes[0]["pid"] if self.processes else "none", "environ", procfs.variables)
+            variables = procfs.inspect(pid, "environ", procfs.variables)
         except EnvironmentError as error:
             raise FleetError("The environment of influxd cannot be read: {0}".format(error))
-        return {
-            name: value for name, value in found.items() if name.startswith("INFLUXDB_") or name in ("HOME", "USER")
-        }
+        relevant = {}
+        for name, value in variables.items():
+            if name.startswith(SETTING_PREFIX) or name in ("HOME", "USER"):
+                relevant[name] = value
+        return relevant
 
     def _next_environment(self):
         # type: () -> Dict[str, str]
-        """A variable that the unit lacks was removed since the start, unless a script of the operator's may set it."""
-        now = self._environment()
+        """Return what _environment() will be after the next start."""
+        environment = self._environment()
         if not self.service["exec"]:
-            return now
-        is_direct = os.path.basename(self.service["exec"].split()[0]) in (
-            os.path.basename(self.params["program"]),
-            START_SCRIPT,
-        )
-        found = {name: value for name, value in now.items() if not (is_direct and name.startswith("INFLUXDB_"))}
-        stated = unit_environment.at_next_start(self.service["unit"], run_command)
-        return dict(found, **{name: value for name, value in stated.items() if name.startswith("INFLUXDB_")})
+            return environment
+        # A variable that the unit lacks was removed since the start, unless a script of the operator's may set it.
+        command = os.path.basename(self.service["exec"].split()[0])
+        if command in (os.path.basename(self.params["program"]), START_SCRIPT):
+            environment = {name: value for name, value in environment.items() if not name.startswith(SETTING_PREFIX)}
+        for name, value in unit_environment.at_next_start(self.service["unit"], run_command).items():
+            if name.startswith(SETTING_PREFIX):
+                environment[name] = value
+        return environment
 
     def _configured(self):
         # type: () -> Dict[str, Any]
-        environ, program = self._environment(), self.params["program"]
+        """Observe the settings that the binary prints for the file and the environment, and their defaults."""
+        environ = self._environment()
+        program = self.params["program"]
         config = runtime().config_file(self.params["config"])
         return settings.read(program, config, environ, runtime().account(program, self.service))
 
     def _settings(self):
         # type: () -> Dict[str, Any]
-        found = self._configured()
-        if self._api.version >= [1, 3]:
-            settings.apply_diagnostics(found["settings"], self._api.query(u"SHOW DIAGNOSTICS"))
+        """Observe the configured settings, corrected by those that the server reports, and the write limits."""
+        observed = self._configured()
+        values = observed["settings"]
+        if self._api.version >= REPORTS_SETTINGS_SINCE:
+            settings.apply_diagnostics(values, self._api.query(u"SHOW DIAGNOSTICS"))
         if self._api.version >= WRITE_LIMITS_SINCE:
-            found["settings"].update(policies.write_limits(self._api))
-        self._meta_dir = runtime().layout.host_path(found["settings"].get("[meta] dir", ""))
-        return found
+            values.update(policies.write_limits(self._api))
+        self._meta_dir = runtime().layout.host_path(values.get("[meta] dir", ""))
+        return observed
 
     def _anonymous(self):
         # type: () -> Dict[str, Any]
-        """With profiling off, its page is not found. The database of the write is not found either, but only after the login."""
+        """Observe what requests without credentials may do."""
         access = {}
         for name, method, path in REQUESTS:
             status = self.status(method, path)
-            is_refused = status in (401, 403) or (name == settings.PROFILE and status == 404)
+            # The database of the write is not found either, but only after the login.
+            is_profiling_off = name == settings.PROFILE and status == 404
+            is_refused = status in (401, 403) or is_profiling_off
             access[name] = rule.REFUSED if is_refused else rule.ALLOWED
         return {"anonymous": access}
 
     def _metadata(self):
         # type: () -> Dict[str, Any]
         """Observe the administrators and the jobs, with the index of meta.db as the evidence for clients' changes."""
-        # The baseline's index is read before the queries and the later one after them, so that they cover a concurrent change.
+        # The baseline's index is read before the queries and the later one after them, so that they cover a concurrent
+        # change.
         index = self._index()
         queries = scheduled.continuous_queries(self._api)
+        # Queries are planned after the change only if they were before it.
         explains = self.baseline.get("explains", self.explains) and self._api.version >= scheduled.EXPLAINS_SINCE
         states, unchecked = scheduled.query_states(self._api, queries, explains)
-        administrators = {
-            to_native(row["user"]): rule.ADMINISTRATOR for row in self._api.query(u"SHOW USERS") if row["admin"]
-        }
-        jobs = dict(scheduled.subscriptions(self._api), **states)
+        users = self._api.query(u"SHOW USERS")
+        administrators = {to_native(user["user"]): rule.ADMINISTRATOR for user in users if user["admin"]}
+        jobs = scheduled.subscriptions(self._api)
+        jobs.update(states)
         if self.baseline:
             index = self._index()
         return {
@@ -195,7 +238,7 @@ class InfluxdbObserver(Observer):
 
     def _index(self):
         # type: () -> List[int]
-        """Return the cluster id and the index of meta.db, or [] without that file. Clusters, 0.10 and 0.11 have none."""
+        """Return the cluster id and the index of meta.db, or [] without that file, as in clusters, 0.10 and 0.11."""
         dirs = {"meta": self._meta_dir}
         if not self._meta_dir or not catalog.exists(dirs):
             return []
@@ -204,43 +247,51 @@ class InfluxdbObserver(Observer):
 
     def predict(self, now):
         # type: (Dict[str, Any]) -> Dict[str, Any]
-        """Ask the target's own binary for its settings, and whether it runs the continuous queries. Only single servers are started."""
+        """Return the settings that the target's own binary prints, and what follows from them.
+
+        For a single server, also start that binary to see whether it runs the continuous queries.
+        """
         target = self.params["target"]
         target_version = version_tuple(target["version"])
         user = self.processes[0]["user"]
-        is_single = now.get("metadata") or (self._api and self._api.version < [0, 12])
+        is_single = self._is_single_server(now)
         predicted = {}  # type: Dict[str, Any]
         unpacked = rehearsal.unpacked(target["package"], self.params["program"])
         with unpacked as program, rehearsal.Sandbox(program, user, self.params["service"]) as sandbox:
             config = sandbox.config(target["config"] or self.params["config"])
             environ = sandbox.variables(self._next_environment())
             if "settings" in now:
-                predicted = _with_consequences(now, settings.read(sandbox.command, config, environ, sandbox))
+                predicted = settings.read(sandbox.command, config, environ, sandbox)
+                _add_consequences(predicted, now)
                 if target_version >= WRITE_LIMITS_SINCE:
                     predicted["settings"].update(_write_limits(now["settings"]))
             if now.get("queries") and is_single and target_version >= [0, 12]:
                 predicted["jobs"] = self._predict_jobs(now, sandbox, config, environ)
         return predicted
 
+    def _is_single_server(self, observation):
+        # type: (Dict[str, Any]) -> bool
+        """Return whether the server has a meta.db, or is of a version that has none."""
+        if observation.get("metadata"):
+            return True
+        return bool(self._api and self._api.version < [0, 12])
+
     def _predict_jobs(self, now, sandbox, config, environ):
         # type: (Dict[str, Any], rehearsal.Sandbox, str, Dict[str, str]) -> Dict[str, str]
-        if sandbox.start(
-            config,
-            dict(environ, INFLUXDB_HTTP_HTTPS_ENABLED="false", INFLUXDB_HTTP_AUTH_ENABLED="false"),
-            START_SECONDS,
-        ):
-            raise FleetError(
-                "{0} does not start with this node's configuration".format(self.params["target"]["version"])
-            )
+        """Return the jobs, with the errors that their continuous queries have on an empty test server."""
+        open_environ = dict(environ, INFLUXDB_HTTP_HTTPS_ENABLED="false", INFLUXDB_HTTP_AUTH_ENABLED="false")
+        start_error = sandbox.start(config, open_environ, START_SECONDS)
+        if start_error:
+            version = self.params["target"]["version"]
+            raise FleetError("{0} does not start with this node's configuration".format(version))
         api = Api(dict(self.params, url="http://" + sandbox.address, certificate=None, username=None, password=None))
         queries = {name: to_text(text) for name, text in now["queries"].items()}
         explains = now["explains"] and api.version >= scheduled.EXPLAINS_SINCE
         if explains:
             policies.recreate(self._api, api, u" ".join(queries.values()))
+        # The comparison after the start plans the unchecked ones again.
+        states, _unchecked = scheduled.query_states(api, queries, explains)
         jobs = dict(now["jobs"])
-        states, _unchecked = scheduled.query_states(
-            api, queries, explains
-        )  # the comparison after the start plans them again
         for name, state in states.items():
             if state != rule.RUNS and not MISSING.search(state):  # the test server has no measurements
                 jobs[name] = state
@@ -252,12 +303,18 @@ def _write_limits(observed):
     return {name: value for name, value in observed.items() if name.startswith(policies.PREFIX)}
 
 
-def _with_consequences(now, predicted):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
-    """Add the listeners and the access: as observed, except where the predicted settings change them."""
+def _add_consequences(predicted, now):
+    # type: (Dict[str, Any], Dict[str, Any]) -> None
+    """Add the listeners and the access to a prediction: as observed, except where its settings change them."""
     for kind, derive in (("listeners", settings.ports), ("anonymous", settings.access)):
-        old, new = derive(now["settings"]), derive(predicted["settings"])
-        if kind in now:
-            predicted[kind] = {name: value for name, value in now[kind].items() if old.get(name) == new.get(name)}
-            predicted[kind].update((name, value) for name, value in new.items() if old.get(name) != value)
-    return predicted
+        by_old_settings = derive(now["settings"])
+        by_new_settings = derive(predicted["settings"])
+        if kind not in now:
+            continue
+        predicted[kind] = {}
+        for name, observed in now[kind].items():
+            if by_old_settings.get(name) == by_new_settings.get(name):
+                predicted[kind][name] = observed
+        for name, derived in by_new_settings.items():
+            if by_old_settings.get(name) != derived:
+                predicted[kind][name] = derived

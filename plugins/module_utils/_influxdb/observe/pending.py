@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Compares the configuration file of a running InfluxDB with what the server reports and does."""
+"""Compares the configuration file of a running InfluxDB with what the server reports and does.
+
+A restart would apply any edit that the running server has not read. The result names each reported setting that differs
+from the file, with secrets masked. For 1.x, it also compares the listeners and the access without credentials. Of the
+settings that 1.x does not report, it names those that decide who can connect or where points are stored, unless they
+have their default or the files show that they are in use.
+
+It cannot see an edit of another unreported setting, one back to its default, or a listener that moves to a host name.
+For 2.x, it does not compare lists and tables.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -21,7 +30,7 @@ from ..._service.observer import concealed
 from ..server import settings
 from ..v2 import settings as v2_settings
 from .cluster_observer import MixedClusterApi
-from .observer import InfluxdbObserver
+from .observer import REPORTS_SETTINGS_SINCE, InfluxdbObserver
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -37,8 +46,11 @@ ACCESS = {
     settings.PING: "ping-auth-enabled",
     settings.PROFILE: "pprof-enabled or pprof-auth-enabled",
 }
+"""The settings behind each request without credentials."""
 UNREPORTED = "the server does not report the settings that it runs with"
-INDEX, META = "[data] index-version", "[meta] dir"
+INDEX = "[data] index-version"
+META = "[meta] dir"
+CLOSED = "closed"
 
 
 class _Observer(InfluxdbObserver):
@@ -55,81 +67,135 @@ class _Observer(InfluxdbObserver):
     def _reported(self):
         # type: () -> Dict[str, Any]
         api = MixedClusterApi(self.params)
-        return {"reported": settings.reported(api.query(u"SHOW DIAGNOSTICS")) if api.version >= [1, 3] else {}}
+        if api.version < REPORTS_SETTINGS_SINCE:
+            return {"reported": {}}
+        return {"reported": settings.reported(api.query(u"SHOW DIAGNOSTICS"))}
 
 
 def of_v1(params):
     # type: (Dict[str, Any]) -> List[str]
     """Return what a restart of 0.10 to 1.x would change, and the settings that matter and cannot be compared."""
-    seen = _Observer(params, {}).observe()
-    if seen["errors"]:
-        raise FleetError("; ".join(seen["errors"]))
-    wanted, reported = seen["settings"], seen.get("reported", {})
-    changes = _changed(reported, wanted) + _ports(seen["listeners"], settings.ports(wanted))
-    access = settings.access(wanted)
-    for request in sorted(ACCESS):
-        if "anonymous" in seen and seen["anonymous"][request] != access[request]:
-            changes.append(
-                "[http] {0}: {1} without credentials would be {2}".format(ACCESS[request], request, access[request])
-            )
-    unknown = [name for name in sorted(wanted) if name not in reported and _is_in_doubt(name, wanted, seen["defaults"])]
+    observation = _Observer(params, {}).observe()
+    if observation["errors"]:
+        raise FleetError("; ".join(observation["errors"]))
+    configured = observation["settings"]
+    reported = observation.get("reported", {})
+
+    changes = _changed_settings(reported, configured)
+    changes += _changed_listeners(observation["listeners"], settings.ports(configured))
+    if "anonymous" in observation:
+        changes += _changed_access(observation["anonymous"], settings.access(configured))
+    unknown = []
+    for name in sorted(configured):
+        if name not in reported and _is_in_doubt(name, configured, observation["defaults"]):
+            unknown.append(name)
     if unknown:
         changes.append("the server does not report whether it runs with this " + ", ".join(unknown))
     return changes
 
 
-def _is_in_doubt(name, wanted, defaults):
+def _is_in_doubt(name, configured, defaults):
     # type: (str, Dict[str, str], Dict[str, str]) -> bool
-    """The newest shard has the index that the server creates, and a meta directory that is in use has files."""
-    on_host = runtime().layout.host_path
+    """Return whether a setting that the server does not report matters, and may differ from the one in use."""
+    host_path = runtime().layout.host_path
+    value = configured[name]
     if name == INDEX:
-        paths = glob.glob(os.path.join(on_host(wanted["[data] dir"]), "*", "*", "*"))
-        shards = [path for path in paths if re.search(r"(?<!/_series)/\d+$", path)]
-        newest = sorted(shards, key=lambda path: int(os.path.basename(path)))[-1:]
-        return any(os.path.isdir(os.path.join(path, "index")) != (wanted[name] == "tsi1") for path in newest)
+        # The newest shard has the index that the server creates.
+        shard = _newest_shard(host_path(configured["[data] dir"]))
+        if not shard:
+            return False
+        uses_tsi = os.path.isdir(os.path.join(shard, "index"))
+        return uses_tsi != (value == "tsi1")
     if name == META:
-        return not list_dir(on_host(wanted[name]))
-    return bool(MATTERS.search(name)) and wanted[name] not in ("", "[]", defaults.get(name))
+        # A meta directory that is in use has files.
+        return not list_dir(host_path(value))
+    if not MATTERS.search(name):
+        return False
+    return value not in ("", "[]", defaults.get(name))
 
 
-def _ports(now, then):
+def _newest_shard(data_dir):
+    # type: (str) -> str
+    """Return the directory of the shard with the highest id, or "" if there is none."""
+    paths = glob.glob(os.path.join(data_dir, "*", "*", "*"))
+    # The partitions of _series are numbered too.
+    shards = [path for path in paths if re.search(r"(?<!/_series)/\d+$", path)]
+    if not shards:
+        return ""
+    shards.sort(key=lambda path: int(os.path.basename(path)))
+    return shards[-1]
+
+
+def _changed_listeners(running, configured):
     # type: (Dict[str, str], Dict[str, str]) -> List[str]
-    """A host name is not resolved, and a port that the kernel chose has no setting."""
-    found = []
-    for name in sorted(one for one in set(now).union(then) if re.search(r"\b[1-9]\d*$", one)):
-        old, new = (side.get(name, "closed").replace("0.0.0.0", "::") for side in (now, then))
-        if old != new and ("closed" in (old, new) or re.match(r"[\d.]+$|.*:", new)):
-            found.append("bind-address of {0}: {1} -> {2}".format(name, old, new))
-    return found
+    """Describe the ports that would open, close or get another address. Both arguments have the addresses by port."""
+    changes = []
+    for name in sorted(set(running).union(configured)):
+        has_fixed_port = re.search(r"\b[1-9]\d*$", name)
+        if not has_fixed_port:  # a port that the kernel chose has no setting
+            continue
+        old = running.get(name, CLOSED).replace("0.0.0.0", "::")
+        new = configured.get(name, CLOSED).replace("0.0.0.0", "::")
+        if old == new:
+            continue
+        is_ip_address = re.match(r"[\d.]+$|.*:", new)  # a host name is not resolved
+        if CLOSED in (old, new) or is_ip_address:
+            changes.append("bind-address of {0}: {1} -> {2}".format(name, old, new))
+    return changes
+
+
+def _changed_access(running, configured):
+    # type: (Dict[str, str], Dict[str, str]) -> List[str]
+    """Describe the requests without credentials that would be allowed or refused, unlike now."""
+    changes = []
+    for request, setting in sorted(ACCESS.items()):
+        if running[request] != configured[request]:
+            change = "[http] {0}: {1} without credentials would be {2}".format(setting, request, configured[request])
+            changes.append(change)
+    return changes
 
 
 def of_v2(api, wanted, directory):
     # type: (Any, Dict[str, str], str) -> List[str]
-    """Return what a restart of 2.x with these settings and this working directory would change. Early versions do not report theirs."""
+    """Return what a restart of 2.x with the wanted settings and this working directory would change."""
+    # Early versions do not report their settings.
     try:
         reported = api.get("/api/v2/config").get("config", {})
     except FleetError as error:
         return ["{0}: {1}".format(UNREPORTED, problem_of(error))]
-    if not set(reported or ()).intersection(wanted):
+    if not reported or set(reported).isdisjoint(wanted):
         return [UNREPORTED]
-    texts = {
-        name: settings.text_of(value)
-        for name, value in reported.items()
-        if value is not None and not isinstance(value, (dict, list))
-    }
-    paths = {
-        name: os.path.normpath(os.path.join(directory, texts[name])) for name in v2_settings.PATHS if texts.get(name)
-    }
-    return _changed(dict(texts, **paths), wanted)
+    running = {}
+    for name, value in reported.items():
+        if value is not None and not isinstance(value, (dict, list)):
+            running[name] = settings.text_of(value)
+    for name in v2_settings.PATHS:
+        if running.get(name):
+            running[name] = os.path.normpath(os.path.join(directory, running[name]))
+    return _changed_settings(running, wanted)
 
 
-def _changed(now, then):
+def _changed_settings(running, configured):
     # type: (Dict[str, str], Dict[str, str]) -> List[str]
-    now, then = (concealed({"settings": dict(side)})["settings"] for side in (now, then))
-    names = [name for name in sorted(now) if name in then and not settings.same(now[name], then[name])]
-    return ["{0}: {1} -> {2}".format(name, _shown(now[name]), _shown(then[name])) for name in names]
+    """Describe the settings that both sides have, and whose values differ."""
+    old = _concealed_copy(running)
+    new = _concealed_copy(configured)
+    changes = []
+    for name in sorted(old):
+        if name in new and not settings.same(old[name], new[name]):
+            changes.append("{0}: {1} -> {2}".format(name, _shown(old[name]), _shown(new[name])))
+    return changes
+
+
+def _concealed_copy(values):
+    # type: (Dict[str, str]) -> Dict[str, str]
+    """Return settings in which each secret is replaced by its digest."""
+    return concealed({"settings": dict(values)})["settings"]
 
 
 def _shown(value):
     # type: (str) -> str
-    return procfs.MASK if value.startswith(rule.SECRET) else value or '""'
+    """Return a concealed value as a message shows it."""
+    if value.startswith(rule.SECRET):
+        return procfs.MASK
+    return value or '""'

@@ -8,8 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import itertools
-import operator
+import collections
 
 from ansible.module_utils.common.text.converters import to_native
 
@@ -18,7 +17,7 @@ from ..api.query import QueryFailed, quote
 from ..metastore.completeness import nanoseconds
 
 try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -26,38 +25,50 @@ PREFIX = "retention policy "
 """Begins the name of a setting that clients change by query."""
 
 
-def _listed(api):
-    # type: (Any) -> List[Tuple[str, Any]]
-    found = []
-    for database in [row["name"] for row in api.query(u"SHOW DATABASES")]:
+def _policies_by_database(api):
+    # type: (Any) -> Dict[str, List[Any]]
+    """Return the rows of SHOW RETENTION POLICIES for each database, in the server's order."""
+    databases = [row["name"] for row in api.query(u"SHOW DATABASES")]
+    policies = collections.OrderedDict()  # type: Dict[str, List[Any]]
+    for database in databases:
         try:
-            found += [(database, row) for row in api.query(u"SHOW RETENTION POLICIES ON " + quote(database), database)]
+            policies[database] = _policies_of(api, database)
         except QueryFailed as failure:
             if "not found" not in failure.error:  # a client has just dropped it
                 raise
-    return found
+    return policies
+
+
+def _policies_of(api, database):
+    # type: (Any, str) -> List[Any]
+    return list(api.query(u"SHOW RETENTION POLICIES ON " + quote(database), database))
 
 
 def write_limits(api):
     # type: (Any) -> Dict[str, str]
-    """Return the limits as settings. Versions before 1.12 ignore them, and drop them when they next save the metadata."""
-    return {
-        to_native(u'{0}"{1}" on "{2}": {3}'.format(PREFIX, row["name"], database, key)): to_native(row[column])
-        for database, row in _listed(api)
-        for key, column in WRITE_LIMITS.items()
-        if nanoseconds(row.get(column) or "0s")
-    }
+    """Return the write limits that are set, as settings.
+
+    Versions before 1.12 ignore them, and drop them when they next save the metadata.
+    """
+    limits = {}
+    for database, policies in _policies_by_database(api).items():
+        for policy in policies:
+            for key, column in WRITE_LIMITS.items():
+                if nanoseconds(policy.get(column) or "0s"):
+                    name = u'{0}"{1}" on "{2}": {3}'.format(PREFIX, policy["name"], database, key)
+                    limits[to_native(name)] = to_native(policy[column])
+    return limits
 
 
 def recreate(source, target, text):
     # type: (Any, Any, str) -> None
-    """Create on an empty server the databases and policies that a text may name."""
-    for database, listed in itertools.groupby(
-        [one for one in _listed(source) if one[0] in text], operator.itemgetter(0)
-    ):
+    """Create on an empty server, the target, the source's databases that a text may name, with their policies."""
+    for database, policies in _policies_by_database(source).items():
+        if not policies or database not in text:
+            continue
         target.query(u"CREATE DATABASE " + quote(database))
-        present = [row["name"] for row in target.query(u"SHOW RETENTION POLICIES ON " + quote(database), database)]
-        for name in [row["name"] for _database, row in listed if row["name"] not in present]:
-            target.query(
-                u"CREATE RETENTION POLICY {0} ON {1} DURATION INF REPLICATION 1".format(quote(name), quote(database))
-            )
+        existing = [policy["name"] for policy in _policies_of(target, database)]
+        for policy in policies:
+            if policy["name"] not in existing:
+                statement = u"CREATE RETENTION POLICY {0} ON {1} DURATION INF REPLICATION 1"
+                target.query(statement.format(quote(policy["name"]), quote(database)))

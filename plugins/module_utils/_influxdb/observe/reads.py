@@ -2,10 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The reads that InfluxDB 0.10 to 2.x must answer alike after a change: its databases, and a few points of a few series.
+"""The reads that InfluxDB 0.10 to 2.x must answer alike after a change: its databases, and a few points of some series.
 
-The series come from the oldest and the newest shard group of several retention policies. Each read names one series, one field
-and a closed range of time, so it costs the server almost nothing, and its answer does not depend on later writes.
+The series come from the oldest and the newest shard group of several retention policies. Each read names one series,
+one field and a closed range of time, so it costs the server almost nothing, and its answer does not depend on later
+writes. _service/answers.py compares the answers. Values are stored only as digests.
+
+explain() excuses a difference only with evidence: the shard group has expired or was dropped, or the shard's files show
+a delete, or they show a write and no point is missing. That evidence is by shard, so a delete of other points in the
+same shard excuses a loss too. The request of the list of databases is empty.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -35,22 +40,26 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-GROUPS = 6
-SERIES = 24
-"""The most shard groups and series that are read."""
-POINTS = 3
-MEASUREMENTS, ATTEMPTS = 200, 12
-"""So many measurements of a database are listed, and so many of them are searched for points in each group."""
+MAX_GROUPS = 6
+MAX_SERIES = 24
+"""In all groups together."""
+POINTS_PER_SERIES = 3
+MAX_LISTED_MEASUREMENTS = 200
+MAX_SEARCHED_MEASUREMENTS = 12
+"""So many of a database's listed measurements are searched for points in each group."""
 EXPIRY_MARGIN = 600 * BILLION
+"""A group that expires within this time is not read."""
+DIGEST_LENGTH = 16
 OWN_DATABASES = (INTERNAL, "_monitoring", "_tasks")
 
 Group = collections.namedtuple("Group", ["database", "policy", "start", "end", "expiry"])
-"""A shard group under the names by which queries reach it. The times are nanoseconds; expiry is None for infinite retention."""
+"""A shard group under the names by which queries reach it. Times are nanoseconds; expiry is None if there is none."""
 
 
 class InfluxdbReads(answers.Source):
-    """directories: the data and the WAL directory, or None if they are unknown.
+    """The reads of one server.
 
+    directories: the data and the WAL directory, or None if they are unknown.
     has_advanced returns whether the server has the earlier metadata with later changes by clients.
     is_mixed: whether the server is a data node whose peers run another version.
     """
@@ -65,13 +74,14 @@ class InfluxdbReads(answers.Source):
 
     def choose(self):
         # type: () -> Iterator[answers.Read]
+        """Yield the list of databases, and then the series. If a group cannot be sampled, raise that at the end."""
         yield answers.Read(answers.DATABASES, "database", {})
         shards = self._shards_by_group()
-        groups = answers.spread(_oldest_and_newest(list(shards)), GROUPS)
+        groups = answers.spread(_oldest_and_newest(list(shards)), MAX_GROUPS)
         failure = None
         for number, group in enumerate(groups):
             try:
-                requests = self._sample(group, number, SERIES // len(groups))
+                requests = self._sample(group, number, MAX_SERIES // len(groups))
             except QueryFailed as error:  # as with max-select-series; other groups may still be read
                 failure = error
                 continue
@@ -82,44 +92,55 @@ class InfluxdbReads(answers.Source):
 
     def _shards_by_group(self):
         # type: () -> Dict[Group, List[str]]
+        """Return the ids of the shards in each group of the users' databases that a query can name."""
         shards = collections.defaultdict(list)
         for shard in self._api.shards():
             names = self._api.names(shard["database"], shard["policy"])
-            if not names or names[0] in OWN_DATABASES or UNQUOTABLE.search(u"".join(map(to_text, names))):
+            if not names:  # a bucket of 2.x without a mapping
+                continue
+            database, policy = names
+            if database in OWN_DATABASES or UNQUOTABLE.search(to_text(database) + to_text(policy)):
                 continue
             expiry = parse_time(shard["expiry"]) if shard["expiry"] else None
-            group = Group(names[0], names[1], parse_time(shard["start"]), parse_time(shard["end"]), expiry)
+            group = Group(database, policy, parse_time(shard["start"]), parse_time(shard["end"]), expiry)
             shards[group].append(str(shard["id"]))
         return shards
 
     def _sample(self, group, number, count):
         # type: (Group, int, int) -> List[Request]
-        """Return requests for the first series of a measurement that has points in a group. Each group begins with another one."""
-        rows = self._api.query(u"SHOW MEASUREMENTS LIMIT {0}".format(MEASUREMENTS), group.database)
-        measurements = answers.spread([row["name"] for row in rows if self._survives_a_restart(row["name"])], ATTEMPTS)
+        """Return requests for the first count series of a measurement that has points in a group.
+
+        number: the group's position among the groups, so that each begins its search with another measurement.
+        """
+        listed = self._api.query(u"SHOW MEASUREMENTS LIMIT {0}".format(MAX_LISTED_MEASUREMENTS), group.database)
+        names = [row["name"] for row in listed if self._survives_a_restart(row["name"])]
+        measurements = answers.spread(names, MAX_SEARCHED_MEASUREMENTS)
         for measurement in measurements[number:] + measurements[:number]:
             text = u"SELECT * FROM {0} WHERE {1} GROUP BY * LIMIT {2} SLIMIT {3}".format(
-                quote(group.policy, measurement), _time_range(group.start, group.end - 1), POINTS, count
+                quote(group.policy, measurement), _time_range(group.start, group.end - 1), POINTS_PER_SERIES, count
             )
-            requests = [
-                _request(group, measurement, rows) for rows in _by_series(self._api.query(text, group.database))
-            ]
-            usable = [request for request in requests if request]
-            if usable:
-                return usable[:count]
+            requests = []
+            for rows in _by_series(self._api.query(text, group.database)):
+                request = _request(group, measurement, rows)
+                if request:
+                    requests.append(request)
+            if requests:
+                return requests[:count]
         return []
 
     def _survives_a_restart(self, measurement):
         # type: (str) -> bool
-        """Return whether a measurement keeps its name. After a restart, early versions hide some, or serve them under an escaped name."""
+        """Return whether a query can name a measurement, also after a restart."""
         if UNQUOTABLE.search(measurement):
             return False
+        # After a restart, early versions hide some, or serve them under an escaped name.
         if tuple(self._api.version) < NAMES_KEPT_SINCE:
             return not any(character in measurement for character in u" ,\\")
         return True
 
     def ask(self, request):
         # type: (Request) -> Dict[str, str]
+        """Return the digests of a series' values by time, or for the empty request the names of the databases."""
         if not request:
             names = [row["name"] for row in self._api.query(u"SHOW DATABASES")]
             return {name: "listed" for name in names if name not in OWN_DATABASES}
@@ -136,7 +157,7 @@ class InfluxdbReads(answers.Source):
         points = {}
         for row in rows:
             # A series with a further tag matches the conditions too.
-            if _stated(row["_tags"]) == _stated(tags):
+            if _nonempty(row["_tags"]) == _nonempty(tags):
                 points[format_time(row["time"])] = _value_digest(row["value"])
         return points
 
@@ -155,22 +176,27 @@ class InfluxdbReads(answers.Source):
 
     def explain(self, recorded, loss):
         # type: (Dict[str, Any], answers.Loss) -> str
+        """Return the cause for which an answer differs."""
         request = recorded["request"]
         if not request:
             was_dropped = not loss.error and self._has_advanced()
             return answers.BY_CLIENT if was_dropped else answers.UNEXPLAINED
         if self._was_dropped(request):
             return answers.BY_CLIENT
+        # The mark has only the shards that were on this host.
         was_all_local = len(recorded["mark"]) == len(request["shards"])
-        # Observed: InfluxDB Cluster 1.2.0 can fail to read the shards of a 1.1.2 node. The last data node compares all replicas.
+        # Observed: InfluxDB Cluster 1.2.0 can fail to read the shards of a 1.1.2 node. The last data node compares all
+        # replicas.
         if self._is_mixed and not was_all_local and self._is_listed(request):
             return answers.MIXED_VERSIONS
         if loss.error or not self._directories:
             return answers.UNEXPLAINED
+
         files = ShardFiles(*self._directories)
         activities = [files.activity(shard, sizes) for shard, sizes in recorded["mark"].items()]
         if any(activity.was_deleted_from for activity in activities):
             return answers.BY_CLIENT
+        # A write can change a value, but cannot remove a point.
         if not loss.missing and any(activity.was_written for activity in activities):
             return answers.BY_CLIENT
         # The verification of the data covers rewritten files, but not the shards that other hosts had served.
@@ -180,7 +206,7 @@ class InfluxdbReads(answers.Source):
 
     def _was_dropped(self, request):
         # type: (Request) -> bool
-        """Return whether a read's shard group has expired, or a client has dropped one of its shards or their name."""
+        """Return whether a read's group has expired, or a client has dropped one of its shards or their name."""
         if request["expiry"] is not None and request["expiry"] <= time.time() * BILLION:
             return True
         return not self._is_listed(request) and self._has_advanced()
@@ -190,7 +216,7 @@ class InfluxdbReads(answers.Source):
         """Return whether the server still lists all shards of a read under its database and policy."""
         listed = set()
         for group, shards in self._shards_by_group().items():
-            if (to_native(group.database), to_native(group.policy)) == (request["database"], request["policy"]):
+            if to_native(group.database) == request["database"] and to_native(group.policy) == request["policy"]:
                 listed.update(shards)
         return listed.issuperset(request["shards"])
 
@@ -203,7 +229,10 @@ class InfluxdbReads(answers.Source):
 
 def of_version_2(params, observed, is_converted):
     # type: (Dict[str, Any], Dict[str, str], bool) -> Optional[InfluxdbReads]
-    """Return the reads of InfluxDB 2, given node_service's options and the server's settings, or None without these or a token."""
+    """Return the reads of InfluxDB 2, or None without a token or the server's settings.
+
+    params: the options of node_service. observed: the settings. is_converted: whether the baseline is that of 1.x.
+    """
     if not params.get("token") or "bolt-path" not in observed:
         return None
     host_path = runtime().layout.host_path
@@ -212,7 +241,7 @@ def of_version_2(params, observed, is_converted):
 
     def has_advanced():
         # type: () -> bool
-        """Within 2.x, the verification of the data compares the metadata at the stop with that at the start."""
+        # Within 2.x, the verification of the data compares the metadata at the stop with that at the start.
         return not is_converted and not api.is_empty()
 
     return InfluxdbReads(api, directories, has_advanced)
@@ -220,7 +249,10 @@ def of_version_2(params, observed, is_converted):
 
 def _oldest_and_newest(groups):
     # type: (List[Group]) -> List[Group]
-    """Return two groups of each policy. Those that are about to expire are left out, and so are those made in advance."""
+    """Return the oldest and the newest group of each policy.
+
+    Those that are about to expire are left out, and so are those made in advance, unless the policy has no others.
+    """
     now = int(time.time() * BILLION)
     by_policy = collections.defaultdict(list)
     for group in sorted(groups, key=lambda group: group.start):
@@ -235,22 +267,29 @@ def _oldest_and_newest(groups):
 
 def _by_series(rows):
     # type: (List[Any]) -> List[List[Any]]
+    """Return the rows of each series, in the server's order."""
     series = collections.OrderedDict()  # type: Dict[Any, List[Any]]
     for row in rows:
-        series.setdefault(tuple(sorted(_stated(row["_tags"]).items())), []).append(row)
+        tag_set = tuple(sorted(_nonempty(row["_tags"]).items()))
+        series.setdefault(tag_set, []).append(row)
     return list(series.values())
 
 
 def _request(group, measurement, rows):
     # type: (Group, str, List[Any]) -> Optional[Request]
-    """Return the request for the first field in the rows of a series, or None if InfluxQL cannot name it without doubt."""
-    tags = rows[0]["_tags"] or {}
-    columns = [column for column in sorted(rows[0]) if column not in ("time", "_name", "_tags")]
-    fields = [column for column in columns if rows[0][column] is not None]
-    # The versions resolve a name that is both a tag and a field differently.
-    if not fields or set(tags).intersection(columns):
+    """Return the request for the first field in the rows of a series, or None if InfluxQL cannot name it safely."""
+    first_row = rows[0]
+    tags = first_row["_tags"] or {}
+    columns = [column for column in sorted(first_row) if column not in ("time", "_name", "_tags")]
+    fields = [column for column in columns if first_row[column] is not None]
+    if not fields:
         return None
-    if UNQUOTABLE.search(u"".join([fields[0]] + list(tags) + list(tags.values()))):
+    # The versions resolve a name that is both a tag and a field differently.
+    if set(tags).intersection(columns):
+        return None
+    field = fields[0]
+    to_quote = [field] + list(tags) + list(tags.values())
+    if UNQUOTABLE.search(u"".join(to_quote)):
         return None
     times = [row["time"] for row in rows]
     return {
@@ -258,7 +297,7 @@ def _request(group, measurement, rows):
         "policy": group.policy,
         "measurement": measurement,
         "tags": tags,
-        "field": fields[0],
+        "field": field,
         "first": min(times),
         "last": max(times),
     }
@@ -266,17 +305,15 @@ def _request(group, measurement, rows):
 
 def _name(request):
     # type: (Request) -> str
-    tags = [u"{0}={1}".format(key, value) for key, value in sorted(_stated(request["tags"]).items())]
+    """Return the name of a read in messages."""
+    tags = [u"{0}={1}".format(key, value) for key, value in sorted(_nonempty(request["tags"]).items())]
     series = u",".join([request["measurement"]] + tags)
-    place = quote(request["database"], request["policy"])
-    return to_native(
-        u"field {0} of {1} in {2} from {3}".format(
-            quote(request["field"]), series, place, format_time(request["first"])
-        )
-    )
+    policy = quote(request["database"], request["policy"])
+    field = quote(request["field"])
+    return to_native(u"field {0} of {1} in {2} from {3}".format(field, series, policy, format_time(request["first"])))
 
 
-def _stated(tags):
+def _nonempty(tags):
     # type: (Optional[Dict[str, str]]) -> Dict[str, str]
     """Return the tags that a series has. GROUP BY * also lists those of other series, as empty."""
     return {key: value for key, value in (tags or {}).items() if value}
@@ -284,15 +321,17 @@ def _stated(tags):
 
 def _time_range(first, last):
     # type: (int, int) -> str
-    """Versions before 0.13 would round a number to a float."""
+    """Return the condition for the times from first to last, inclusive."""
+    # The times are text, because versions before 0.13 would round a number to a float.
     return u"time >= '{0}' AND time <= '{1}'".format(format_time(first), format_time(last))
 
 
 def _value_digest(value):
     # type: (Any) -> str
-    """Users' values stay out of the state directory. The versions print the same float as 1e+06 or as 1000000."""
+    """Return a digest of a field's value, so that users' values stay out of the state directory."""
     if isinstance(value, (bool, type(u""))):
         text = to_text(value)
     else:
+        # The versions print the same float as 1e+06 or as 1000000.
         text = u"{0:.17g}".format(float(value))
-    return digest(text)[:16]
+    return digest(text)[:DIGEST_LENGTH]

@@ -23,6 +23,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 SELECT = re.compile(u" BEGIN (SELECT .*) END$", re.DOTALL)
 EXPLAINS_SINCE = [1, 4]
+NOT_STARTED = "not started"
+"""The state of a subscription that the server has not set up."""
 
 
 def continuous_queries(api):
@@ -34,26 +36,28 @@ def continuous_queries(api):
 
 def query_states(api, queries, explains):
     # type: (Any, Dict[str, str], bool) -> Tuple[Dict[str, str], List[str]]
-    """Return RUNS or the error of each continuous query, and a sentence for each that a limit kept the server from planning.
+    """Return RUNS or the error of each continuous query, and a sentence for each that is unchecked.
 
-    A query is stored as text without optional quotes, and parsed before each run. A new keyword therefore stops it.
+    explains: whether to have the server plan each query too. One is unchecked if a limit keeps the server from that.
     """
-    states, unchecked = {}, []
+    states = {}
+    unchecked = []
     for name, text in sorted(queries.items()):
         states[name] = RUNS
+        # A query is stored as text without optional quotes, and parsed before each run. So a new keyword stops it.
         error = api.parse_error(text)
         if error:
             states[name] = "does not parse: {0}".format(error)
-        elif explains:
-            try:
-                _explain(api, text)
-            except QueryFailed as failure:
-                if failure.is_limit:
-                    unchecked.append(
-                        "Could not check whether the server can execute {0}: {1}".format(name, failure.error)
-                    )
-                else:
-                    states[name] = "fails: " + failure.error
+            continue
+        if not explains:
+            continue
+        try:
+            _explain(api, text)
+        except QueryFailed as failure:
+            if failure.is_limit:
+                unchecked.append("Could not check whether the server can execute {0}: {1}".format(name, failure.error))
+            else:
+                states[name] = "fails: " + failure.error
     return states, unchecked
 
 
@@ -68,19 +72,20 @@ def _explain(api, text):
 
 def subscriptions(api):
     # type: (Any) -> Dict[str, str]
-    """From 1.0, the server has statistics for each subscription that it has set up."""
+    """Return RUNS or NOT_STARTED for each subscription, by its name in messages."""
     rows = api.query(u"SHOW SUBSCRIPTIONS")
     if not rows:
         return {}
+    # From 1.0, the server has statistics for each subscription that it has set up.
     started = set()
     for row in api.query(u"SHOW STATS FOR 'subscriber'"):
         tags = row["_tags"] or {}
         started.add((tags.get("database"), tags.get("retention_policy"), tags.get("name")))
     states = {}
     for row in rows:
-        database, policy, name = row["_name"], row["retention_policy"], row["name"]
-        runs = (database, policy, name) in started or api.version < [1, 0]
-        states[to_native(u'subscription "{0}" on "{1}"."{2}"'.format(name, database, policy))] = (
-            RUNS if runs else "not started"
-        )
+        database = row["_name"]
+        policy = row["retention_policy"]
+        is_running = (database, policy, row["name"]) in started or api.version < [1, 0]
+        name = u'subscription "{0}" on "{1}"."{2}"'.format(row["name"], database, policy)
+        states[to_native(name)] = RUNS if is_running else NOT_STARTED
     return states

@@ -22,32 +22,59 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def observe(client, databases):
     # type: (Any, List[Dict[str, Any]]) -> Dict[str, Dict[str, str]]
-    """databases: metadata of any server. Its continuous queries are among the jobs, with the state that they would have here."""
-    refused = dict.fromkeys((settings.QUERY, settings.WRITE), client.requires_authentication())
-    refused[settings.PING] = client.anonymous_status("ping") in (401, 403)
-    refused[settings.PROFILE] = client.anonymous_status("debug/pprof/") != 200
-    jobs = {
-        "the [[{0}]] input".format(row["_name"]): rule.RUNS
-        for row in client.query(writers.QUERY)
-        if row["_name"] in writers.INPUTS
+    """Return the kinds anonymous, tls, administrators and jobs.
+
+    databases: metadata of any server. Its continuous queries are among the jobs, with the state that they would have
+    on this one.
+    """
+    anonymous = _anonymous(client)
+    jobs = _inputs(client)
+    jobs.update(_continuous_queries(client, databases))
+    tls = rule.ON if client.url.startswith("https:") else rule.OFF
+    users = client.query(u"SHOW USERS")
+    administrators = {to_native(user["user"]): rule.ADMINISTRATOR for user in users if user["admin"]}
+    return {"anonymous": anonymous, "tls": {"the HTTP API": tls}, "administrators": administrators, "jobs": jobs}
+
+
+def _anonymous(client):
+    # type: (Any) -> Dict[str, str]
+    """Return what requests without credentials may do."""
+    requires_login = client.requires_authentication()
+    is_refused = {
+        settings.QUERY: requires_login,
+        settings.WRITE: requires_login,
+        settings.PING: client.anonymous_status("ping") in (401, 403),
+        settings.PROFILE: client.anonymous_status("debug/pprof/") != 200,
     }
-    queries = [(database["name"], query) for database in databases for query in database["continuous_queries"]]
-    is_off = queries and any(
-        row["_name"] == "config-cqs" and row.get("enabled") is False for row in client.query(u"SHOW DIAGNOSTICS")
-    )
-    for database, query in queries:
-        error = client.parse_error(to_text(query["query"]))
-        name = settings.query_name(query["name"], database)
-        jobs[name] = (
-            "does not parse: " + error
-            if error
-            else "disabled: [continuous_queries] enabled is false" if is_off else rule.RUNS
-        )
-    return {
-        "anonymous": {name: rule.REFUSED if value else rule.ALLOWED for name, value in refused.items()},
-        "tls": {"the HTTP API": rule.ON if client.url.startswith("https:") else rule.OFF},
-        "administrators": {
-            to_native(row["user"]): rule.ADMINISTRATOR for row in client.query(u"SHOW USERS") if row["admin"]
-        },
-        "jobs": jobs,
-    }
+    return {name: rule.REFUSED if is_refused[name] else rule.ALLOWED for name in is_refused}
+
+
+def _inputs(client):
+    # type: (Any) -> Dict[str, str]
+    """Return a job for each kind of input that has statistics."""
+    jobs = {}
+    for row in client.query(writers.QUERY):
+        if row["_name"] in writers.INPUTS:
+            jobs["the [[{0}]] input".format(row["_name"])] = rule.RUNS
+    return jobs
+
+
+def _continuous_queries(client, databases):
+    # type: (Any, List[Dict[str, Any]]) -> Dict[str, str]
+    """Return the state that each continuous query of some databases would have on a server."""
+    if not any(database["continuous_queries"] for database in databases):
+        return {}
+    diagnostics = client.query(u"SHOW DIAGNOSTICS")
+    is_disabled = any(row["_name"] == "config-cqs" and row.get("enabled") is False for row in diagnostics)
+    states = {}
+    for database in databases:
+        for query in database["continuous_queries"]:
+            error = client.parse_error(to_text(query["query"]))
+            name = settings.query_name(query["name"], database["name"])
+            if error:
+                states[name] = "does not parse: " + error
+            elif is_disabled:
+                states[name] = "disabled: [continuous_queries] enabled is false"
+            else:
+                states[name] = rule.RUNS
+    return states

@@ -4,8 +4,11 @@
 
 """What has happened to a shard since an earlier moment, as evidence for the writes and deletes of clients.
 
-InfluxDB's API does not report deletes, but each one leaves a tombstone file or an entry in the WAL. A compaction removes
-that trace, often within seconds, and then only the replaced files show that something may have happened.
+InfluxDB's API does not report deletes, but each one leaves a tombstone file or an entry in the WAL. A compaction
+removes that trace, often within seconds, and then only the replaced files show that something may have happened.
+
+The evidence is for a whole shard: it does not say which series or times were concerned. Any new or larger TSM file or
+WAL segment counts as a write. A shard that cannot be found shows no activity.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -23,7 +26,8 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-TSM, TOMBSTONE = ".tsm", ".tombstone"
+TSM = ".tsm"
+TOMBSTONE = ".tombstone"
 SUFFIXES = (TSM, TOMBSTONE, wal.SUFFIX)
 
 Activity = collections.namedtuple("Activity", ["was_written", "was_deleted_from", "was_rewritten"])
@@ -52,26 +56,40 @@ class ShardFiles(object):
         """Compare a shard with an earlier result of sizes(). A shard that has vanished shows no activity."""
         now = self.sizes(shard)
         if now is None:
-            return Activity(False, False, False)
+            return Activity(was_written=False, was_deleted_from=False, was_rewritten=False)
         grown = [name for name, size in now.items() if size > earlier.get(name, 0)]
-        segments = [name for name in grown if name.endswith(wal.SUFFIX)]
         has_tombstone = any(name.endswith(TOMBSTONE) for name in grown)
-        has_delete_entry = any(
-            _has_delete(os.path.join(self._wal[shard], name), earlier.get(name, 0)) for name in segments
-        )
+        has_delete_entry = self._has_new_delete_entry(shard, grown, earlier)
         # Writes that were flushed at once leave only a new TSM file.
         was_written = any(not name.endswith(TOMBSTONE) for name in grown)
-        return Activity(was_written, has_tombstone or has_delete_entry, _was_rewritten(earlier, now))
+        return Activity(
+            was_written=was_written,
+            was_deleted_from=has_tombstone or has_delete_entry,
+            was_rewritten=_was_rewritten(earlier, now),
+        )
+
+    def _has_new_delete_entry(self, shard, names, earlier):
+        # type: (str, List[str], Dict[str, int]) -> bool
+        """Return whether a WAL segment among some files has a delete beyond its earlier size."""
+        for name in names:
+            if name.endswith(wal.SUFFIX):
+                path = os.path.join(self._wal[shard], name)
+                if _has_delete(path, earlier.get(name, 0)):
+                    return True
+        return False
 
 
 def _was_rewritten(earlier, now):
     # type: (Dict[str, int], Dict[str, int]) -> bool
-    """Return whether a compaction may have replaced files. It leaves nothing in place of files whose values were all deleted."""
+    """Return whether a compaction may have replaced files."""
     gone = [name for name in earlier if name not in now]
+    if not gone:
+        return False
     if any(name.endswith(TSM) for name in gone):
         return True
-    has_successor = any(name.endswith(TSM) and name not in earlier for name in now)
-    return bool(gone) and (has_successor or not now)
+    has_new_tsm_file = any(name.endswith(TSM) and name not in earlier for name in now)
+    # A compaction leaves nothing in place of files whose values were all deleted.
+    return has_new_tsm_file or not now
 
 
 def _shard_directories(top):
@@ -84,7 +102,8 @@ def _shard_directories(top):
         for policy in _subdirectories(database):
             if os.path.basename(policy) == "_series":  # its partitions are numbered too
                 continue
-            directories.update((os.path.basename(shard), shard) for shard in _subdirectories(policy))
+            for shard in _subdirectories(policy):
+                directories[os.path.basename(shard)] = shard
     return directories
 
 
@@ -99,7 +118,7 @@ def _subdirectories(directory):
 
 def _file_sizes(directory):
     # type: (str) -> Dict[str, int]
-    """Empty files are left out, because each start opens a new WAL segment."""
+    """Return the sizes of the TSM, tombstone and WAL files that have content, by name."""
     sizes = {}
     for name in os.listdir(directory):
         if not name.endswith(SUFFIXES):
@@ -108,7 +127,7 @@ def _file_sizes(directory):
             size = os.path.getsize(os.path.join(directory, name))
         except OSError:  # a compaction has just removed it
             continue
-        if size:
+        if size:  # each start opens a new, empty WAL segment
             sizes[name] = size
     return sizes
 
