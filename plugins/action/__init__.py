@@ -20,6 +20,7 @@ try:
     import_module(".api", __name__)
     import_module("..plugin_utils._ansible.executor", __name__)
 except ImportError as error:
-    if (error.name or "").partition(".")[0] != "ansible":
+    missing_package = (error.name or "").partition(".")[0]
+    if missing_package != "ansible":
         raise
     raise AnsibleError(compatibility.refusal(error)) from None

@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from ..module_utils._couchdb.node.sync import ARGUMENTS
 from ..module_utils._errors import FleetError
 from ..module_utils._host.progress import Deadline
@@ -15,6 +17,13 @@ from ..plugin_utils._ansible.follower import FollowingAction
 from ..plugin_utils._ansible.in_process import can_run_in_process, execute, routed
 from ..plugin_utils._records import Result
 from ..plugin_utils._report.progress import duration
+
+
+class Backlog(NamedTuple):
+    """The number of changes that were pending at a time."""
+
+    time: float
+    pending: int
 
 
 class ActionModule(FollowingAction):
@@ -31,14 +40,16 @@ class ActionModule(FollowingAction):
         limit = 0 if self.task.check_mode else self._arguments["limit"]
         self._deadline = Deadline(self._arguments["stall_timeout"], self.clock, limit)
         self._in_process = can_run_in_process(self, self.task_vars)
-        self._previous: tuple[float, Result] | None = None
+        self._previous: Backlog | None = None
         self._requests = 0
         with routed(self, self.task_vars, self._in_process):
             begun = self.clock()
             result = self._follow(reconnect_timeout=0, deadline=self._deadline)
             if "in_sync" in result:
                 result.update(lag=result["seconds"], seconds=round(self.clock() - begun, 1), requests=self._requests)
-        return result if self.task.check_mode else fail_if_behind(result, self._deadline.describe())
+        if self.task.check_mode:
+            return result
+        return fail_if_behind(result, self._deadline.describe())
 
     def _poll(self, reconnecting: bool) -> Result:
         arguments = dict(self._arguments, limit=int(self._deadline.left()))
@@ -49,11 +60,11 @@ class ActionModule(FollowingAction):
     def _observe(self, result: Result) -> bool:
         if "in_sync" not in result:
             return False
-        now = self.clock()
-        status = progress(result, rate(self._previous, now, result))
+        backlog = Backlog(self.clock(), result["pending"])
+        status = progress(result, rate(self._previous, backlog))
         if status != self.status:
             self._show(status)
-        self._previous = now, result
+        self._previous = backlog
         self._requests += result["requests"]
         self._deadline.observe(result["pairs"]["done"], -result["pending"])
         return not result["in_sync"]
@@ -62,42 +73,42 @@ class ActionModule(FollowingAction):
         return "ansible-playbook was ended. Nothing was changed"
 
 
-def rate(before: tuple[float, Result] | None, now: float, result: Result) -> float:
+def rate(previous: Backlog | None, current: Backlog) -> float:
     """Return the net number of changes replicated per second."""
-    if before is None or now <= before[0]:
+    if previous is None or current.time <= previous.time:
         return 0.0
-    arrived: int = before[1]["pending"] - result["pending"]
-    return max(0.0, arrived / (now - before[0]))
+    replicated = previous.pending - current.pending
+    return max(0.0, replicated / (current.time - previous.time))
 
 
 def progress(result: Result, per_second: float) -> str:
     """Format a progress line."""
-    parts = [f"{result['pairs']['done']}/{result['pairs']['total']} replica pairs"]
+    pairs = f"{result['pairs']['done']}/{result['pairs']['total']} replica pairs"
     if result["in_sync"]:
-        return parts[0] + ", all have caught up"
-    if result["pending"]:
-        parts.append(f"{plural(result['pending'], 'change')} pending")
-    if result["pending"] and per_second:
-        parts += [f"{per_second:.0f}/s", f"about {duration(result['pending'] / per_second)} left"]
-    return ", ".join(parts + waiting(result))
-
-
-def waiting(result: Result) -> list[str]:
-    """Describe pending jobs and differing shard maps."""
-    jobs = sum(count or 0 for count in result["jobs"].values())
-    unknown = len(result["differing_maps"])
-    return ([f"{plural(jobs, 'change')} in internal replication jobs"] if jobs else []) + (
-        [f"{plural(unknown, 'database')} with differing shard maps"] if unknown else []
-    )
+        return pairs + ", all have caught up"
+    parts = [pairs]
+    pending = result["pending"]
+    if pending:
+        parts.append(f"{plural(pending, 'change')} pending")
+    if pending and per_second:
+        parts.append(f"{per_second:.0f}/s")
+        parts.append(f"about {duration(pending / per_second)} left")
+    changes_in_jobs = sum(count or 0 for count in result["jobs"].values())
+    if changes_in_jobs:
+        parts.append(f"{plural(changes_in_jobs, 'change')} in internal replication jobs")
+    if result["differing_maps"]:
+        parts.append(f"{plural(len(result['differing_maps']), 'database')} with differing shard maps")
+    return ", ".join(parts)
 
 
 def fail_if_behind(result: Result, waited: str) -> Result:
     """Turn a result that is not in sync into a failure."""
     if result.get("in_sync", True):
         return result
-    seen = "; ".join([progress(result, 0.0), *(describe_pair(pair) for pair in result["behind"])])
+    lagging_pairs = [describe_pair(pair) for pair in result["behind"]]
+    details = "; ".join([progress(result, per_second=0.0), *lagging_pairs])
     error = FleetError(
-        f"The shard replicas have not caught up after {waited}: {seen}",
+        f"The shard replicas have not caught up after {waited}: {details}",
         "all replicas in sync, and no internal replication jobs",
         "leave the node in maintenance mode; look for mem3_sync in the logs of the nodes; then wait again",
     )
@@ -106,7 +117,7 @@ def fail_if_behind(result: Result, waited: str) -> Result:
 
 def describe_pair(pair: Result) -> str:
     """Describe a lagging pair."""
-    place = f"{pair['database']} {pair['range']} from {pair['source']} to {pair['target']}"
+    name = f"{pair['database']} {pair['range']} from {pair['source']} to {pair['target']}"
     if pair["at"] is None:
-        return f"{place}: a replica is missing"
-    return f"{place}: at {pair['at']} of {pair['wanted']}"
+        return f"{name}: a replica is missing"
+    return f"{name}: at {pair['at']} of {pair['wanted']}"

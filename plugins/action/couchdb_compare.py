@@ -19,5 +19,6 @@ class ActionModule(ProgressAction):
     def describe(self, progress: Result) -> str:
         """Return rows of both feeds, rate and time left."""
         parts = [f"{progress['rows_done']}/{progress['rows_total']} changes read", f"{progress['rows_per_second']}/s"]
-        left = progress["seconds_left"]
-        return ", ".join(parts + ([f"about {duration(left)} left"] if left else []))
+        if progress["seconds_left"]:
+            parts.append(f"about {duration(progress['seconds_left'])} left")
+        return ", ".join(parts)

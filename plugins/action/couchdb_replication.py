@@ -18,4 +18,7 @@ class ActionModule(ProgressAction):
     def describe(self, progress: Result) -> str:
         """Return the job's cumulative document count, and its state unless it is running."""
         state = progress["state"] or "running"
-        return f"{progress['docs_read']} documents read" + (f", {state}" if state != "running" else "")
+        text = f"{progress['docs_read']} documents read"
+        if state != "running":
+            text += f", {state}"
+        return text

@@ -17,5 +17,7 @@ class ActionModule(ProgressAction):
 
     def describe(self, progress: Result) -> str:
         """Return the design document being indexed and its pending changes."""
-        left = progress["left"]
-        return progress["design"] + (f", {left} changes pending" if left is not None else "")
+        text: str = progress["design"]
+        if progress["left"] is not None:
+            text += f", {progress['left']} changes pending"
+        return text

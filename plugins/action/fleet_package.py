@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements fleet_package, which is documented in plugins/modules/fleet_package.py."""
+"""Implements fleet_package, which is documented in plugins/modules/fleet_package.py.
+
+A file or a download is read as a package only after it has matched its checksum and its signature, as far as these are
+given. A download with neither needs TLS. Of a repository or an image, only the name can be checked on the controller.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +28,6 @@ from ..plugin_utils._report.sanitize import to_builtin
 from ..plugin_utils._sources import signature
 from ..plugin_utils._sources.checksum import parse_checksum
 from ..plugin_utils._sources.download import Fetched, file_name, get, obtain
-from ..plugin_utils._sources.model import Package
 from ..plugin_utils._sources.reading import digest_of, read_package
 from ..plugin_utils._versions import same
 
@@ -65,38 +68,50 @@ class ActionModule(ControllerAction):
 
     def _run(self) -> Result:
         self.task.args["package"] = package_source(self.task.args.get("package"))
-        return _describe(to_builtin(self._validate(ARGUMENTS)), self.task_vars.get("playbook_dir", ""))
+        arguments = to_builtin(self._validate(ARGUMENTS))
+        return _describe(arguments, self.task_vars.get("playbook_dir", ""))
 
 
-def _describe(arguments: dict[str, Any], playbook_dir: str) -> dict[str, Any]:
+def _describe(arguments: dict[str, Any], playbook_dir: str) -> Result:
     """Return the task's result."""
     spec = arguments["package"]
     if spec["image"] is not None:
         return _image(spec["image"], arguments["expect_version"])
     if spec["repository"]:
         name = _package_name(spec["repository"])
-        _expect("name", name, arguments["expect_name"], name == arguments["expect_name"])
+        _expect_name(name, arguments["expect_name"])
         return {"changed": False, "source": "repository", "name": name}
-    source = "url" if spec["url"] else "file"
-    found = _obtain(spec, os.path.abspath(arguments["cache_dir"]), playbook_dir)
-    signer = _signer(spec, found.path, playbook_dir) if spec["signing_key"] else signature.Signer()
+    return _package_file(arguments, playbook_dir)
+
+
+def _package_file(arguments: dict[str, Any], playbook_dir: str) -> Result:
+    """Obtain, verify and read a package that is given as a file or a URL, and return the task's result."""
+    spec = arguments["package"]
+    cache_dir = os.path.abspath(arguments["cache_dir"])
+    fetched = _obtain(spec, cache_dir, playbook_dir)
+    signer = signature.Signer()
+    if spec["signing_key"]:
+        signer = _signer(spec, fetched.path, playbook_dir)
     if signer.expired and not arguments["allow_expired_key"]:
         raise FleetError(signer.expired, remedy="Use the vendor's current key file, or set allow_expired_key")
-    package = read_package(found.path, os.path.abspath(arguments["cache_dir"]))
-    _check(package, arguments["expect_name"], arguments["expect_version"])
-    verified = bool(spec["checksum"] or spec["sha256"])
+
+    package = read_package(fetched.path, cache_dir)
+    _expect_name(package.name, arguments["expect_name"])
+    _expect_version(package.package_version, arguments["expect_version"], shown=package.version)
     return {
-        "changed": found.downloaded,
-        "source": source,
-        "checksum_verified": verified,
+        "changed": fetched.downloaded,
+        "source": "url" if spec["url"] else "file",
+        "checksum_verified": bool(spec["checksum"] or spec["sha256"]),
         "signed_by": signer.fingerprint,
         "key_expired": signer.expired,
-        **_facts(package),
+        **asdict(package),
+        "files": list(package.files),
     }
 
 
-def _image(text: str, expected: str | None) -> dict[str, Any]:
-    """Only the nodes contact the registry. They check the version when they have pulled the image."""
+def _image(text: str, expected: str | None) -> Result:
+    """Return the task's result for an image, from its reference and the expected version."""
+    # Only the nodes contact the registry. They check the version when they have pulled the image.
     image = reference.parse(text)
     if not reference.is_valid(text):
         raise FleetError("fleet_package.image is not a valid reference", "for example influxdb:2.9.1")
@@ -105,11 +120,21 @@ def _image(text: str, expected: str | None) -> dict[str, Any]:
             f"{text} is a moving tag, whose version can change at any pull",
             remedy="Name the full version, as in influxdb:2.9.1",
         )
-    if not (version := image.version or expected):
+    version = image.version or expected
+    if not version:
         raise FleetError(f"{text} does not show its version", remedy="Set fleet_target_version")
-    _expect("version", version, expected, same(version, expected or ""))
-    known = {"version": version, "sha256": image.digest.removeprefix("sha256:"), "image": text}
-    return {"changed": False, "source": "image", "name": "", "arch": "", "size": 0, "conffiles": {}, **known}
+    _expect_version(version, expected, shown=version)
+    return {
+        "changed": False,
+        "source": "image",
+        "name": "",
+        "arch": "",
+        "size": 0,
+        "conffiles": {},
+        "version": version,
+        "sha256": image.digest.removeprefix("sha256:"),
+        "image": text,
+    }
 
 
 def _package_name(name: str) -> str:
@@ -124,37 +149,52 @@ def _package_name(name: str) -> str:
 
 def _obtain(spec: dict[str, Any], cache_dir: str, playbook_dir: str) -> Fetched:
     """Locate or download the package, and verify its checksum if there is one."""
-    url, text = spec["url"], spec["checksum"] or spec["sha256"]
-    verify = _verification(spec, playbook_dir)
+    url = spec["url"]
+    file = spec["file"] or ""
+    verify = _tls_verification(spec, playbook_dir)
 
     def read_url(address: str) -> bytes:
         return b"".join(get(address, verify, _limits.METADATA))
 
-    name = file_name(url) if url else os.path.basename(spec["file"] or "")
-    checksum = parse_checksum(text, name, read_url) if text else None
+    name = file_name(url) if url else os.path.basename(file)
+    checksum_text = spec["checksum"] or spec["sha256"]
+    checksum = parse_checksum(checksum_text, name, read_url) if checksum_text else None
     if url:
-        fetch = partial(get, verify=verify, limit=_limits.PACKAGE, require_tls=not checksum and not spec["signing_key"])
+        require_tls = not checksum and not spec["signing_key"]
+        fetch = partial(get, verify=verify, limit=_limits.PACKAGE, require_tls=require_tls)
         return obtain(url, checksum, cache_dir, fetch)
-    path = find_file(spec["file"] or "", playbook_dir)
+    path = find_file(file, playbook_dir)
     if checksum:
         checksum.verify(path, digest_of(path, checksum.algorithm))
     return Fetched(path, downloaded=False)
 
 
-def _verification(spec: dict[str, Any], playbook_dir: str) -> bool | str:
-    verify: bool | str = spec["validate_certs"] and (
-        find_file(spec["ca_path"], playbook_dir) if spec["ca_path"] else True
-    )
-    return verify
+def _tls_verification(spec: dict[str, Any], playbook_dir: str) -> bool | str:
+    """Return how to verify a server's certificate: not at all, by the default CAs, or by those in a file."""
+    if spec["validate_certs"] and spec["ca_path"]:
+        return find_file(spec["ca_path"], playbook_dir)
+    return spec["validate_certs"]
 
 
 def _signer(spec: dict[str, Any], path: str, playbook_dir: str) -> signature.Signer:
-    """Verify the signature, by default the package's location with .asc, and return its key."""
-    url = urlsplit(spec["url"] or "")
-    source = spec["signature"] or (url._replace(path=url.path + ".asc").geturl() if spec["url"] else path + ".asc")
-    fetch = partial(get, verify=_verification(spec, playbook_dir), limit=_limits.METADATA)
-    content = b"".join(fetch(source)) if "://" in source else _read(source, playbook_dir)
+    """Verify the package's signature, and return its key."""
+    location = _signature_location(spec, path)
+    verify = _tls_verification(spec, playbook_dir)
+    if "://" in location:
+        content = b"".join(get(location, verify=verify, limit=_limits.METADATA))
+    else:
+        content = _read(location, playbook_dir)
     return signature.verify(path, content, _read(spec["signing_key"], playbook_dir))
+
+
+def _signature_location(spec: dict[str, Any], path: str) -> str:
+    """Return the signature's URL or file: by default, the package's with .asc."""
+    if spec["signature"]:
+        return spec["signature"]
+    if spec["url"]:
+        url = urlsplit(spec["url"])
+        return url._replace(path=url.path + ".asc").geturl()
+    return path + ".asc"
 
 
 def _read(name: str, playbook_dir: str) -> bytes:
@@ -164,15 +204,16 @@ def _read(name: str, playbook_dir: str) -> bytes:
         raise FleetError(f"{name} cannot be read: {error.strerror}", remedy="Check signature and signing_key") from None
 
 
-def _check(package: Package, name: str | None, version: str | None) -> None:
-    _expect("name", package.name, name, package.name == name)
-    _expect("version", package.version, version, same(package.package_version, version or ""))
+def _expect_name(name: str, expected: str | None) -> None:
+    if expected and name != expected:
+        raise _unexpected("name", name, expected)
 
 
-def _expect(field: str, found: str, expected: str | None, matches: bool) -> None:
-    if expected and not matches:
-        raise FleetError(f"The package's {field} is {found}", expected, "Correct fleet_package or fleet_target_version")
+def _expect_version(version: str, expected: str | None, shown: str) -> None:
+    """Raise FleetError if another version is expected. shown: the version as the message names it."""
+    if expected and not same(version, expected):
+        raise _unexpected("version", shown, expected)
 
 
-def _facts(package: Package) -> dict[str, Any]:
-    return {**asdict(package), "files": list(package.files)}
+def _unexpected(field: str, actual: str, expected: str) -> FleetError:
+    return FleetError(f"The package's {field} is {actual}", expected, "Correct fleet_package or fleet_target_version")

@@ -55,16 +55,19 @@ class ActionModule(ControllerAction):
         """Build, print and save the plan, and return the task's result."""
         arguments = to_builtin(self._validate(ARGUMENTS))
         plan = make_plan(arguments["nodes"], arguments["options"])
-        saved, dest = arguments["saved"], arguments["dest"]
+        saved = arguments["saved"]
         if saved:
             saved = find_file(saved)
             plan = _require_match(_load(saved), plan)
         if arguments["artifact"] is not None:
-            plan = _require_match(read_plan(json.loads(unpack(arguments["artifact"], "plan"))), plan)
+            document = json.loads(unpack(arguments["artifact"], "plan"))
+            plan = _require_match(read_plan(document), plan)
         is_compact = C.DEFAULT_STDOUT_CALLBACK == "dbfleet.upgrade.fleet" and not self.display.verbosity
         # The summary explains a refusal.
         console.show(table(plan, with_reason=plan.verdict != REFUSED, is_compact=is_compact))
-        if dest and not self.task.check_mode and not _same_file(saved, dest):
+        dest = arguments["dest"]
+        # An approved plan must not be overwritten by the run that applies it.
+        if dest and not self.task.check_mode and not _is_same_file(saved, dest):
             _save(plan, dest)
         return {
             "changed": False,
@@ -76,7 +79,7 @@ class ActionModule(ControllerAction):
 
 
 def _require_match(saved: Plan, plan: Plan) -> Plan:
-    """Refuse the plan if it differs from the saved one."""
+    """Return the plan, as refused and without waves if it differs from the saved one."""
     differences = plan_differences(saved, plan)
     if not differences:
         return plan
@@ -95,9 +98,10 @@ def _load(path: str) -> Plan:
         ) from error
 
 
-def _same_file(saved: str | None, dest: str) -> bool:
-    """An approved plan must not be overwritten by the run that applies it."""
-    return bool(saved) and os.path.realpath(str(saved)) == os.path.realpath(dest)
+def _is_same_file(saved: str | None, dest: str) -> bool:
+    if not saved:
+        return False
+    return os.path.realpath(saved) == os.path.realpath(dest)
 
 
 def _save(plan: Plan, path: str) -> None:

@@ -49,10 +49,15 @@ class ActionModule(ControllerAction):
     def _run(self) -> Result:
         """Write the report, print its summary, and return the task's result."""
         arguments = to_builtin(self._validate(ARGUMENTS, **RULES))
-        source = Path(arguments["source"]).absolute() if arguments["source"] else None
         directory = Path(arguments["dest"] or Path(arguments["source"]).parent).absolute()
-        report = load(files.read(source), str(source)) if source else _build(arguments)
-        texts = files.rendered(report) if source else {**files.rendered(report), files.JSON: files.dumped(report)}
+        if arguments["source"]:  # a saved report is only rendered again
+            json_path = Path(arguments["source"]).absolute()
+            report = load(files.read(json_path), str(json_path))
+            texts = files.rendered(report)
+        else:
+            json_path = directory / files.JSON
+            report = _build(arguments)
+            texts = {**files.rendered(report), files.JSON: files.dumped(report)}
         if not self.task.check_mode:
             files.write(directory, texts)
         if not arguments["quiet"]:
@@ -65,7 +70,7 @@ class ActionModule(ControllerAction):
             "ok": report["ok"],
             "verdict": report["verdict"],
             "artifact": artifact(report, arguments["plan"]),
-            "report": str(source or directory / files.JSON),
+            "report": str(json_path),
             "html": str(directory / files.HTML),
             "markdown": str(directory / files.MARKDOWN),
             "junit": str(directory / files.JUNIT),
@@ -75,8 +80,13 @@ class ActionModule(ControllerAction):
 def _build(arguments: Facts) -> Report:
     """Return the report of this run, or the merged report of earlier jobs."""
     if arguments["merge"]:
-        return merge([report for source in arguments["merge"] for report in _load_all(source)])
-    run = arguments["run"] if isinstance(arguments["run"], dict) else {}
+        reports = []
+        for source in arguments["merge"]:
+            reports += _load_all(source)
+        return merge(reports)
+    run = arguments["run"]
+    if not isinstance(run, dict):
+        run = {}
     return build(with_defaults(run, time.time(), COLLECTION), arguments["plan"], arguments["nodes"])
 
 
@@ -84,6 +94,18 @@ def _load_all(source: Any) -> list[Report]:
     """Return the reports of a job artifact, a file, a report directory or a glob pattern."""
     if not isinstance(source, str):
         return [load(unpack(source, "report"), "A job artifact")]
-    given = Path(source).expanduser()
-    paths = [given] if given.exists() else sorted(map(Path, glob.glob(str(given)))) or [given]
-    return [load(files.read(path / files.JSON if path.is_dir() else path), str(path)) for path in paths]
+    reports = []
+    for path in _matching_paths(Path(source).expanduser()):
+        json_path = path / files.JSON if path.is_dir() else path
+        reports.append(load(files.read(json_path), str(path)))
+    return reports
+
+
+def _matching_paths(pattern: Path) -> list[Path]:
+    """Return the path itself if it exists, or else the paths that it matches as a glob pattern."""
+    if pattern.exists():
+        return [pattern]
+    matches = sorted(Path(match) for match in glob.glob(str(pattern)))
+    if not matches:
+        return [pattern]  # reading it fails with the name that was given
+    return matches

@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements fleet_step, which is documented in plugins/modules/fleet_step.py."""
+"""Implements fleet_step, which is documented in plugins/modules/fleet_step.py.
+
+Ansible sets no facts of a failed task, but a rollback depends on those that a step had set until then. They are
+therefore returned under PENDING, with an id, and the first step of the rescue section sets them. The id becomes a fact
+too, so that later steps do not set them again. They are lost with the connection, and with delegate_facts.
+"""
 
 from __future__ import annotations
 
@@ -31,57 +36,88 @@ from ..plugin_utils._records import Result
 from ..plugin_utils._steps.host import Host
 from ..plugin_utils._steps.trace import TracingExecutor, origin
 
-# ansible-playbook imports this action before it forks. Otherwise each worker would compile the actions that its step calls.
+# ansible-playbook imports this action before it forks. Otherwise each worker would compile the actions that its step
+# calls.
 for _file in Path(__file__).parent.glob("[a-z]*.py"):
     import_module(f"ansible_collections.dbfleet.upgrade.plugins.action.{_file.stem}")
 # A worker's garbage collector would visit all of that, and so copy the memory that it shares with ansible-playbook.
 gc.freeze()
 
-STEPS = {
-    f"{role.name}.{step.__name__}": (role.scope, step) for role in (FLEET, *PRODUCTS, *UTILITIES) for step in role.steps
-}
+FAILURE_ID = "__fleet_failed_step"
+"""The fact that identifies the last failed step whose facts were set."""
+
+
+def _steps_by_name() -> dict[str, tuple[Any, Any]]:
+    """Return the scope and the function of each step, by ROLE.FUNCTION."""
+    steps = {}
+    for role in (FLEET, *PRODUCTS, *UTILITIES):
+        for step in role.steps:
+            steps[f"{role.name}.{step.__name__}"] = (role.scope, step)
+    return steps
+
+
+STEPS = _steps_by_name()
 
 
 class ActionModule(Base):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
-        if missing := compatibility.missing_names(self):
+        """Run the step, and return its result with its facts."""
+        missing = compatibility.missing_names(self)
+        if missing:
             raise AnsibleActionFail(compatibility.refusal(f"it lacks {', '.join(missing)}"))
         super().run(tmp, task_vars)
-        name = self.validate_argument_spec({"step": {"type": "str", "required": True}})[1]["step"]
+        _validation, arguments = self.validate_argument_spec({"step": {"type": "str", "required": True}})
+        name = arguments["step"]
         if name not in STEPS:
             raise AnsibleActionFail(f"There is no step {name}.")
+        _scope, step = STEPS[name]
+
         variables = dict(task_vars or {})
-        executor = TracingExecutor(self, variables, STEPS[name][1])
+        executor = TracingExecutor(self, variables, step)
         host = Host(variables, executor.renderer(), executor, self.task.check_mode)
-        pending = (variables.get("ansible_failed_result") or {}).get(PENDING)
-        if (
-            pending
-            and pending["__fleet_failed_step"] != variables.get("__fleet_failed_step")
-            and not self.task.delegate_facts
-        ):
-            host.set(**pending)
-        if misuse := entry_point_error(*entry_point(self.task), Fleet(host)):
-            if self.task.no_log:
+        self._set_facts_of_failed_step(host, variables)
+        misuse = entry_point_error(*entry_point(self.task), Fleet(host))
+        if misuse:
+            if self.task.no_log:  # which hides the result
                 console.show(misuse)
             return {"msg": misuse, "failed": True}
+
+        result = self._run_with_heartbeat(name, host, executor)
+        if not result.get("failed"):
+            return executor.publish(result, host.facts)
+        pending: Result = {}
+        if not self.task.delegate_facts:
+            pending.update(host.facts)
+        pending[FAILURE_ID] = uuid.uuid4().hex
+        return {**result, **executor.result, PENDING: pending}
+
+    def _set_facts_of_failed_step(self, host: Host, variables: dict[str, Any]) -> None:
+        """Set the facts that the last failed step has left pending, unless an earlier step has done so."""
+        failed_result = variables.get("ansible_failed_result") or {}
+        pending = failed_result.get(PENDING)
+        if not pending:
+            return
+        are_set = pending[FAILURE_ID] == variables.get(FAILURE_ID)
+        if not are_set and not self.task.delegate_facts:
+            host.set(**pending)
+
+    def _run_with_heartbeat(self, name: str, host: Host, executor: TracingExecutor) -> Result:
+        """Run a step, show the elapsed time while it is silent, and close the executor."""
         label = f"{host.name}  {self.task.name or name}"
         try:
             # A little later than the heartbeat of an action that the step calls, which says more.
             with WORKER.every(HEARTBEAT + 0.5, time.monotonic(), lambda text: console.show(f"{label}: {text}")):
-                result = _run_step(name, host, executor)
+                return _run_step(name, host, executor)
         except AnsibleConnectionFailure as error:
             if self.task.delegate_to or not self.task.ignore_unreachable:
                 raise
-            result = {"msg": str(error), "failed": True}  # otherwise the next step would run without this one's facts
+            return {"msg": str(error), "failed": True}  # otherwise the next step would run without this one's facts
         finally:
             executor.close()
-        if not result.get("failed"):
-            return executor.publish(result, host.facts)
-        facts = {} if self.task.delegate_facts else host.facts
-        return {**result, **executor.result, PENDING: {**facts, "__fleet_failed_step": uuid.uuid4().hex}}
 
 
 def _run_step(name: str, host: Host, executor: TracingExecutor) -> Result:
+    """Call a step, and return its result. Any error but a lost connection becomes a failed result."""
     scope, step = STEPS[name]
     try:
         return dict(step(scope(host)) or {})

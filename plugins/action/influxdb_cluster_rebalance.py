@@ -18,5 +18,7 @@ class ActionModule(ProgressAction):
 
     def describe(self, progress: Result) -> str:
         """Return shards, bytes, rate and time left, or what is waited for."""
-        left = progress["shards_total"] - progress["shards_done"]
-        return f"waiting until more shards are cold, {left} left" if progress["waits"] else format_progress(progress)
+        if progress["waits"]:
+            shards_left = progress["shards_total"] - progress["shards_done"]
+            return f"waiting until more shards are cold, {shards_left} left"
+        return format_progress(progress)

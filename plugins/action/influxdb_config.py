@@ -2,7 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads a node's configuration, merges it on the controller, and writes the result to the node."""
+"""Reads a node's configuration, merges it on the controller, and writes the result to the node.
+
+For an upgrade, the file is merged with the target's packaged one, and the running version must accept it as it is. For
+a rollback, the operator's edits since the upgrade are carried back into the saved file, unless the current one can
+stay. The result is only staged in dest, from where the swap places it. A file that exists on the node is staged as a
+link. The diff has its secrets masked.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +17,7 @@ import hashlib
 import json
 import shlex
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 from ..module_utils._errors import FleetError
 from ..module_utils._host.command import PATH
@@ -19,13 +25,13 @@ from ..module_utils._runtime.layout import Layout
 from ..plugin_utils._ansible.action import Action
 from ..plugin_utils._products.influxdb import keys
 from ..plugin_utils._products.influxdb.config import Merge, merge
-from ..plugin_utils._products.influxdb.config_rollback import carry_back
+from ..plugin_utils._products.influxdb.config_rollback import CarryBack, carry_back
 from ..plugin_utils._records import Result
 from ..plugin_utils._toml import decode, mask
 from ..plugin_utils._versions import release
 
 LINK = 'test "$(readlink -- "$1")" = "$0" || { ln -sfT -- "$0" "$1" && echo linked; }'
-"""The module file would take most of a second."""
+"""Links $1 to $0, and prints "linked" if that is a change. The module file would take most of a second."""
 ARGUMENTS: dict[str, Any] = {
     "path": {"type": "str", "default": "/etc/influxdb/influxdb.conf"},
     "program": {"type": "str", "default": "/usr/bin/influxd"},
@@ -41,32 +47,59 @@ ARGUMENTS: dict[str, Any] = {
 }
 
 
+class Staged(NamedTuple):
+    """The configuration to stage. link is the file on the node that has this text, or "" if it must be written."""
+
+    text: str
+    link: str
+
+
 def command(argv: Sequence[str], quiet: bool = False) -> str:
-    """Return a shell command that runs influxd in a clean environment, so that no INFLUXDB_* variable alters its output.
+    """Return a shell command that runs influxd in a clean environment, where no INFLUXDB_* variable alters its output.
 
-    Without explicit directories, influxd prints nothing (up to 0.13) or paths in the user's home. 1.0 to 1.2 wrongly print the
-    admin interface as enabled (v1.2.4, NewDemoConfig).
-
-    quiet returns only stderr, which an SSH terminal would otherwise mix with stdout.
+    With quiet, it prints only stderr, which an SSH terminal would otherwise mix with stdout.
     """
+    # Without explicit directories, influxd prints nothing (up to 0.13) or paths in the user's home.
     directories = {keys.variable(place): path for place, path in keys.PATHS.items()}
     variables = {
         "PATH": PATH,
         "LC_ALL": "C",
         "HOME": "/root",
         "USER": "root",
+        # 1.0 to 1.2 wrongly print the admin interface as enabled (v1.2.4, NewDemoConfig).
         "INFLUXDB_ADMIN_ENABLED": "false",
         **directories,
     }
-    return shlex.join(["env", "-i", *map("=".join, variables.items()), *argv]) + (" 2>&1 >/dev/null" if quiet else "")
+    assignments = [f"{name}={value}" for name, value in variables.items()]
+    line = shlex.join(["env", "-i", *assignments, *argv])
+    if quiet:
+        line += " 2>&1 >/dev/null"
+    return line
 
 
-def _common(content: bytes, announced: Sequence[str]) -> dict[str, Any]:
-    names = dict.fromkeys(announced)
+def _common_result(content: bytes, announced: Sequence[str]) -> Result:
+    """Return the results of both directions: the digest of the node's file, and the settings that will change."""
+    distinct_names = dict.fromkeys(announced)
     return {
         "sha256": hashlib.sha256(content).hexdigest(),
-        "announced": [{"kind": "settings", "name": name} for name in names],
+        "announced": [{"kind": "settings", "name": name} for name in distinct_names],
     }
+
+
+def _saved_path(before: dict[str, Any], swap_dir: str, path: str) -> str:
+    """Return the swap's copy of the configuration, or the configuration itself if the swap has saved no file."""
+    for entry in before["files"]:
+        if entry["existed"]:
+            return f"{swap_dir}/{entry['copy']}"
+    return path
+
+
+def _current_file_stays(old_version: str, is_placed: bool, carried: CarryBack, before: dict[str, Any]) -> bool:
+    """Return whether a rollback keeps the current file. is_placed: it is still what the upgrade placed."""
+    can_read_it = release(old_version) >= (1, 0)
+    if not can_read_it or is_placed:
+        return False
+    return bool(carried.edits or before.get("tracks_edits"))
 
 
 class ActionModule(Action):
@@ -76,9 +109,12 @@ class ActionModule(Action):
         is_rollback = self.task.args.get("direction") == "rollback"
         needed = "backup_dir" if is_rollback else "packaged"
         options = self._validate({**ARGUMENTS, needed: {"type": "str", "required": True}})
-        return self._carry_back(options) if is_rollback else self._merge(options)
+        if is_rollback:
+            return self._carry_back(options)
+        return self._merge(options)
 
-    def _merge(self, options: dict[str, Any]) -> dict[str, Any]:
+    def _merge(self, options: dict[str, Any]) -> Result:
+        """Stage the configuration for an upgrade, and return the task's result."""
         content = self._read(options["path"])
         old = decode(content)
         defaults = self._run_config(
@@ -103,11 +139,15 @@ class ActionModule(Action):
             "fix this error and check that the service starts",
             quiet=True,
         )
-        changed = self._stage(options["dest"], merged.text, options["path"] if merged.is_kept else "")
+        link = options["path"] if merged.is_kept else ""
+        changed = self._stage(options["dest"], Staged(merged.text, link))
+        candidate = None
+        if options["dest"]:
+            candidate = self._candidate(options, merged, changed)
         return {
-            **_common(content, merged.announced),
+            **_common_result(content, merged.announced),
             "changed": changed,
-            "candidate": self._candidate(options, merged, changed) if options["dest"] else None,
+            "candidate": candidate,
             "diff": self._diff(options, old, merged.text),
             "carried": merged.carried,
             "renamed": merged.renamed,
@@ -116,52 +156,70 @@ class ActionModule(Action):
             "findings": merged.findings,
         }
 
-    def _carry_back(self, options: dict[str, Any]) -> dict[str, Any]:
-        """The file stays if the old version can read it, unless it is still what the upgrade placed."""
-        path, swap = options["path"], f"{options['backup_dir']}/swap"
-        content, before = self._read(path), json.loads(self._read(f"{swap}/before.json"))
-        entry = next((one for one in before["files"] if one["existed"]), None)
-        copy = f"{swap}/{entry['copy']}" if entry else path
-        current, saved = decode(content), decode(self._read(copy))
+    def _carry_back(self, options: dict[str, Any]) -> Result:
+        """Stage the configuration for a rollback, and return the task's result."""
+        path = options["path"]
+        swap_dir = f"{options['backup_dir']}/swap"
+        content = self._read(path)
+        before = json.loads(self._read(f"{swap_dir}/before.json"))
+        saved_path = _saved_path(before, swap_dir, path)
+        current = decode(content)
+        saved = decode(self._read(saved_path))
         printed = self._print_config(options["program"], "/dev/null")
         defaults = printed["stdout"] if printed["rc"] == 0 else ""  # a broken binary is a reason to roll back
-        is_placed = hashlib.sha256(content).hexdigest() in json.loads(self._read(f"{swap}/placed.json", b"{}")).values()
-        versions = options["from_version"], options["to_version"]
-        carried = carry_back(current, saved, defaults, *versions, options["environment"], is_placed)
-        if release(options["to_version"]) >= (1, 0) and not is_placed and (carried.edits or before.get("tracks_edits")):
-            text, link = current, path
+        placed_digests = json.loads(self._read(f"{swap_dir}/placed.json", default=b"{}"))
+        is_placed = hashlib.sha256(content).hexdigest() in placed_digests.values()
+
+        old_version = options["to_version"]
+        carried = carry_back(
+            current, saved, defaults, options["from_version"], old_version, options["environment"], is_placed
+        )
+        if _current_file_stays(old_version, is_placed, carried, before):
+            staged = Staged(current, link=path)
+        elif carried.edits:
+            staged = Staged(carried.text, link="")
         else:
-            text, link = (carried.text, "") if carried.edits else (saved, copy)
+            staged = Staged(saved, link=saved_path)
         return {
-            **_common(content, carried.announced),
-            **{key: [] for key in ("renamed", "dropped", "unchanged_defaults_that_change")},
-            "changed": self._stage(options["dest"], text, link),
-            "same_as": link,
-            "diff": self._diff(options, current, text),
+            **_common_result(content, carried.announced),
+            "renamed": [],
+            "dropped": [],
+            "unchanged_defaults_that_change": [],
+            "changed": self._stage(options["dest"], staged),
+            "same_as": staged.link,
+            "diff": self._diff(options, current, staged.text),
             "carried": [{"key": name, "value": None} for name in carried.edits],
             "findings": carried.findings,
         }
 
-    def _stage(self, dest: str | None, text: str, link: str) -> bool:
-        """Stage a file that exists on the node as a link: that keeps its bytes, and follows a later edit."""
-        if not dest or (link and self.task.check_mode):
+    def _stage(self, dest: str | None, staged: Staged) -> bool:
+        """Put a configuration at dest, if that is given, and return whether it has changed."""
+        if not dest:
             return False
-        if not link:
-            return self._write(dest, text)
-        done = self.shell(shlex.join(["sh", "-c", LINK, link, dest]))
-        if done["rc"] != 0:
-            raise FleetError(f"{dest} cannot be written: {(done['stdout'] + done['stderr']).strip()}")
-        return str(done["stdout"]).rstrip().endswith("linked")
+        if not staged.link:
+            return self._write(dest, staged.text)
+        if self.task.check_mode:
+            return False
+        # A link keeps the bytes of the node's file, and follows a later edit.
+        result = self.shell(shlex.join(["sh", "-c", LINK, staged.link, dest]))
+        if result["rc"] != 0:
+            output = result["stdout"] + result["stderr"]
+            raise FleetError(f"{dest} cannot be written: {output.strip()}")
+        return str(result["stdout"]).rstrip().endswith("linked")
 
     def _candidate(self, options: dict[str, Any], merged: Merge, changed: bool) -> dict[str, Any]:
-        """Apply the deprecated option validate_with, unless check mode left the file unwritten."""
-        program, dest = options["validate_with"], options["dest"]
-        validated = bool(program) and not (changed and self.task.check_mode)
+        """Describe the staged file, after applying the deprecated option validate_with to it."""
+        program = options["validate_with"]
+        dest = options["dest"]
+        is_unwritten = changed and self.task.check_mode
+        validated = bool(program) and not is_unwritten
         if validated:
-            advice = ("a configuration that the new version accepts", "correct the node's configuration and run again")
-            warnings = self._run_config(program, dest, *advice, quiet=True)
+            expected = "a configuration that the new version accepts"
+            remedy = "correct the node's configuration and run again"
+            warnings = self._run_config(program, dest, expected, remedy, quiet=True)
             if "deprecated" in warnings.lower():
-                raise FleetError(f"{program} reports deprecated settings in {dest}: {mask(warnings.strip())}", *advice)
+                problem = f"{program} reports deprecated settings in {dest}: {mask(warnings.strip())}"
+                raise FleetError(problem, expected, remedy)
         return {"dest": dest, "sha256": hashlib.sha256(merged.text.encode()).hexdigest(), "validated": validated}
 
     @staticmethod
@@ -175,20 +233,24 @@ class ActionModule(Action):
         }
 
     def _print_config(self, program: str, path: str, quiet: bool = False) -> Result:
+        """Run influxd config on a file, in the server's container if it has one, and return rc, stdout and stderr."""
         prefix = ""
-        if container := self.task_vars.get("fleet_runtime"):
+        container = self.task_vars.get("fleet_runtime")
+        if container:
             selection = container["selection"]
-            program, path = selection["program"], Layout.of(selection).server_path(path)
+            program = selection["program"]
+            path = Layout.of(selection).server_path(path)
             prefix = shlex.join(container["command"]) + " "
         return self.shell(prefix + command([program, "config", "-config", path], quiet))
 
     def _run_config(self, program: str, path: str, expected: str, remedy: str, quiet: bool = False) -> str:
-        """Run influxd config on a file and return the output. Unless quiet, it includes the file's secrets."""
-        done = self._print_config(program, path, quiet)
-        if done["rc"] != 0:
-            output = mask(f"{done['stdout']}{done['stderr']}".strip()) or f"exit code {done['rc']}"
-            raise FleetError(f"{program} rejects {path}: {output}", expected, remedy)
-        return str(done["stdout"])
+        """Return the output of influxd config, or raise FleetError. Unless quiet, it includes the file's secrets."""
+        result = self._print_config(program, path, quiet)
+        if result["rc"] != 0:
+            output = mask(f"{result['stdout']}{result['stderr']}".strip())
+            cause = output or f"exit code {result['rc']}"
+            raise FleetError(f"{program} rejects {path}: {cause}", expected, remedy)
+        return str(result["stdout"])
 
     def _read(self, path: str, default: bytes = b"") -> bytes:
         """Read a file on the node, also in check mode. With a default, it may be missing."""
@@ -199,7 +261,9 @@ class ActionModule(Action):
                 "a readable InfluxDB configuration",
                 "set influxdb_config_path (module option: path), or use become: true",
             )
-        return base64.b64decode(result["content"]) if "content" in result else default
+        if "content" not in result:
+            return default
+        return base64.b64decode(result["content"])
 
     def _write(self, path: str, text: str) -> bool:
         """Write a file with mode 0600, except in check mode, and return whether it differed."""

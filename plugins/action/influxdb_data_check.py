@@ -27,46 +27,62 @@ class ActionModule(ResumingAction):
     def _run(self) -> Result:
         self._checkpoint = Checkpoint(self.task.args.get("checkpoint"), f"{self.module} {self._host()}")
         self._begun = self.clock()
-        self._first_only: Result = {}
+        self._kept_results: Result = {}  # those that only the first call returns
         result = self._resume(self._checkpoint.arguments())
-        return with_alias({**self._first_only, **result}, self.task)
+        return with_alias({**self._kept_results, **result}, self.task)
 
     def _host(self) -> str:
         return self.task.delegate_to or super()._host()
 
     def _observe(self, result: Result) -> bool:
-        progress, is_running = result.get("progress", {}), "resume" in result
+        progress = result.get("progress", {})
+        is_running = "resume" in result
         if "usage" in result:
-            self._first_only = {"usage": result["usage"]}
+            self._kept_results = {"usage": result["usage"]}
         if progress.get("shards_total"):
-            before = progress.get("bytes_before", 0)
-            rate = speed(before, progress["bytes_done"], progress["bytes_total"], self.clock() - self._begun)
-            queried = (
-                f"; {progress['series_done']} series queried" if progress.get("series_done") and is_running else ""
-            )
-            self._show(format_progress({**progress, **rate}) + queried)
+            self._show(self._status_line(progress, is_running))
         if progress:
             self._checkpoint.save(result.get("resume"))
         return is_running
 
+    def _status_line(self, progress: Result, is_running: bool) -> str:
+        seconds = self.clock() - self._begun
+        rate = speed(progress.get("bytes_before", 0), progress["bytes_done"], progress["bytes_total"], seconds)
+        line = format_progress({**progress, **rate})
+        if progress.get("series_done") and is_running:
+            line += f"; {progress['series_done']} series queried"
+        return line
+
 
 class Checkpoint:
-    """The state of unfinished work, in a file on the controller. Without one, an interrupted run starts from the beginning."""
+    """The state of unfinished work, in a file on the controller.
+
+    Without a directory, or if the file cannot be used, an interrupted run starts from the beginning.
+    """
 
     def __init__(self, directory: str | None, name: str) -> None:
-        self._path = (
-            Path(directory).expanduser() / hashlib.sha256(name.encode()).hexdigest()[:32] if directory else None
-        )
+        self._path: Path | None = None
+        if directory:
+            file_name = hashlib.sha256(name.encode()).hexdigest()[:32]
+            self._path = Path(directory).expanduser() / file_name
 
     def arguments(self) -> Result:
-        with contextlib.suppress(OSError, ValueError):
-            return {"resume": EARLIER_RUN + self._path.read_text("ascii")} if self._path else {}
-        return {}
+        """Return the module's arguments that continue the saved work, if there is any."""
+        if not self._path:
+            return {}
+        try:
+            state = self._path.read_text("ascii")
+        except (OSError, ValueError):
+            return {}
+        return {"resume": EARLIER_RUN + state}
 
     def save(self, state: str | None) -> None:
+        """Save the state of the work, or remove the file if it has none left."""
+        if not self._path:
+            return
         with contextlib.suppress(OSError):
-            if self._path and state:
+            if state:
                 self._path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
                 replace(str(self._path), state.encode("ascii"))
-            elif self._path:
+            else:
                 self._path.unlink()

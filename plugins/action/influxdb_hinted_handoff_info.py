@@ -16,4 +16,7 @@ class ActionModule(ProgressAction):
     label = "hinted handoff"
 
     def describe(self, progress: Result) -> str:
-        return str(progress.get("error") or f"{progress['bytes']:,} bytes queued")
+        """Return the size of the queues, or the error that kept it from being read."""
+        if progress.get("error"):
+            return str(progress["error"])
+        return f"{progress['bytes']:,} bytes queued"

@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads the configurations of a joined host, and derives the OSS server's on the controller. No secret becomes a fact."""
+"""Reads the configurations of a joined host, and derives the OSS server's on the controller.
+
+The derived file goes only to the node, so no secret becomes a fact.
+"""
 
 from __future__ import annotations
 
@@ -26,24 +29,31 @@ class ActionModule(Action):
     """See plugins/modules/influxdb_join_rollback.py for the documentation."""
 
     def _run(self) -> Result:
-        def call(module: str, **arguments: Any) -> Result:
-            found = self._call(module, arguments)
-            if found.get("failed"):
-                raise FleetError(str(found.get("msg") or found.get("module_stderr")))
-            return found
-
         options = self._validate(ARGUMENTS)
-        join = call("dbfleet.upgrade.influxdb_join_info", state_dir=options["state_dir"])["join"]
+        state_dir = options["state_dir"]
+        join = self._call_or_fail("dbfleet.upgrade.influxdb_join_info", state_dir=state_dir)["join"]
         if not join.get("configs"):
             return {"changed": False, "join": join, "findings": [], "announced": [], "config_diff": ""}
-        texts = {
-            name: slurp_text(call("ansible.legacy.slurp", src=path), path) for name, path in join["configs"].items()
-        }
-        text, found = plan(join, texts, options)
-        rollback, changed = found.pop("rollback"), False
+        texts = {}
+        for name, path in join["configs"].items():
+            texts[name] = slurp_text(self._call_or_fail("ansible.legacy.slurp", src=path), path)
+
+        config, result = plan(join, texts, options)
+        rollback = result.pop("rollback")
+        changed = False
         if not self.task.check_mode:
-            rollback["config"] = None if text == texts["saved"] else text
-            arguments = {"state": "prepared", "state_dir": options["state_dir"], "rollback": rollback}
-            prepared = call("dbfleet.upgrade.influxdb_join", **arguments)
-            changed, found["config"] = prepared["changed"], prepared["config"]
-        return {**found, "changed": changed, "join": {**join, "context": join["context"] | rollback["context"]}}
+            # None lets the node use its saved file.
+            rollback["config"] = None if config == texts["saved"] else config
+            prepared = self._call_or_fail(
+                "dbfleet.upgrade.influxdb_join", state="prepared", state_dir=state_dir, rollback=rollback
+            )
+            changed = prepared["changed"]
+            result["config"] = prepared["config"]
+        context = join["context"] | rollback["context"]
+        return {**result, "changed": changed, "join": {**join, "context": context}}
+
+    def _call_or_fail(self, module: str, **arguments: Any) -> Result:
+        result = self._call(module, arguments)
+        if result.get("failed"):
+            raise FleetError(str(result.get("msg") or result.get("module_stderr")))
+        return result

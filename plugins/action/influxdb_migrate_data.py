@@ -14,7 +14,7 @@ from ..plugin_utils._records import Result
 from ..plugin_utils._report.progress import format_progress
 
 WAIT = 20.0
-"""Seconds that one call waits on the node, at most. The first call needs START_LIMIT to notice a migration that never began."""
+"""The most seconds that one call waits on the node. The first needs START_LIMIT to notice that nothing has begun."""
 
 
 class ActionModule(FollowingAction):
@@ -33,14 +33,14 @@ class ActionModule(FollowingAction):
     def _run(self) -> Result:
         """Return the result as if a single call had waited."""
         options = self._validate(self.spec)
+        # Only a limit that the task sets bounds the total time. Otherwise the wait ends when progress stalls.
         total = None if self.task.args.get("limit") is None else options["limit"]
-        self._deadline = Deadline(
-            options["stall_timeout" if "stall_timeout" in options else "limit"], self.clock, total
-        )
-        self._start = options[self.start_option]
+        stall_timeout = options["stall_timeout"] if "stall_timeout" in options else options["limit"]
+        self._deadline = Deadline(stall_timeout, self.clock, total)
+        self._may_start = options[self.start_option]
         self._begun = self.clock()
-        self._first: Result = {}
-        self._shown = (-1, -1)
+        self._first: Result = {}  # the first result that has progress
+        self._shown: tuple[int, int] | None = None  # the shards and bytes in the last progress line
         result = self._follow(options["reconnect_timeout"], self._deadline)
         if result.get("reason") == "limit" and "progress" in result:
             result["msg"] = str(self._timeout_error(result["progress"]))
@@ -49,31 +49,35 @@ class ActionModule(FollowingAction):
         return result
 
     def _poll(self, reconnecting: bool) -> Result:
-        limit, start = min(self.wait, self._deadline.left()), self._start and not self._first
+        limit = min(self.wait, self._deadline.left())
+        start = self._may_start and not self._first
         # Pass the raw arguments: validation expanded the paths for the controller.
         return self._call(self.module, {**self.task.args, "limit": limit, self.start_option: start})
 
     def _observe(self, result: Result) -> bool:
         if "progress" in result:
+            if not self._first:
+                self._first = result
             result.update(self._totals(result))
-            done = result["progress"]["shards_done"], result["progress"]["bytes_done"]
-            self._deadline.observe(*done)
-            if result["progress"]["shards_total"] and done != self._shown:
-                self._shown = done
-                self._show(format_progress(result["progress"]))
+            progress = result["progress"]
+            counters = (progress["shards_done"], progress["bytes_done"])
+            self._deadline.observe(*counters)
+            if progress["shards_total"] and counters != self._shown:
+                self._shown = counters
+                self._show(format_progress(progress))
         return result.get("reason") == "limit"
 
     def _totals(self, result: Result) -> Result:
         """Return the parts of a result that span all calls, such as the average speed."""
-        first = self._first = self._first or result
         seconds = self.clock() - self._begun
-        before, last = first["progress"]["bytes_before"], result["progress"]
-        progress = dict(last, bytes_before=before, **speed(before, last["bytes_done"], last["bytes_total"], seconds))
+        bytes_before = self._first["progress"]["bytes_before"]
+        latest = result["progress"]
+        rate = speed(bytes_before, latest["bytes_done"], latest["bytes_total"], seconds)
         return {
-            "changed": first["changed"],
-            "started": first["started"],
+            "changed": self._first["changed"],
+            "started": self._first["started"],
             "seconds": round(seconds, 3),
-            "progress": progress,
+            "progress": dict(latest, bytes_before=bytes_before, **rate),
         }
 
     def _timeout_error(self, progress: Result) -> FleetError:

@@ -20,8 +20,10 @@ class ActionModule(ResumingAction):
 
     def _observe(self, result: Result) -> bool:
         progress = result.pop("progress", None)
-        if "resume" in result:
-            self._show(
-                result["phase"] + (", {shards_done}/{shards_total} shards".format(**progress) if progress else "")
-            )
-        return "resume" in result
+        if "resume" not in result:
+            return False
+        status = result["phase"]
+        if progress:
+            status += ", {shards_done}/{shards_total} shards".format(**progress)
+        self._show(status)
+        return True

@@ -19,19 +19,25 @@ from ..plugin_utils._engine.results import latest_timeline
 from ..plugin_utils._records import Result
 
 COLORS = {"ok": C.COLOR_OK, "failed": C.COLOR_ERROR, "skipped": C.COLOR_SKIP, "note": C.COLOR_VERBOSE}
+MIN_SHOWN_SECONDS = 0.05
+"""A shorter duration would be shown as 0.0 s."""
 
 
 class ActionModule(Action):
     def _run(self) -> Result:
+        """Record the event, after the successful end of the former phase if one is named."""
         args = self._validate(ARGUMENTS)
         args["data"] = mask_secrets(args["data"])  # modules log their arguments on the node
-        events = [{**args, **args["former"], "state": "ok"}] if args["former"] else []
+        events = []
+        if args["former"]:
+            events.append({**args, **args["former"], "state": "ok"})
+        events.append(args)
+        host = str(self.task_vars.get("inventory_hostname", ""))
         timeline = current_timeline(self.task_vars, args["run_id"])
-        for event in [*events, args]:
-            timeline, took = advance(timeline, event, time.time())
+        for event in events:
+            timeline, seconds = advance(timeline, event, time.time())
             if event["state"] != "started":
-                reported = line(str(self.task_vars.get("inventory_hostname", "")), event, took)
-                console.show(reported, color=COLORS[event["state"]])
+                console.show(line(host, event, seconds), color=COLORS[event["state"]])
         result = {"changed": args["write"]}
         if args["write"] and not self.task.check_mode:
             result.update(self._call("dbfleet.upgrade.node_journal", args))
@@ -47,26 +53,40 @@ def current_timeline(known: Mapping[str, Any], run_id: str) -> list[dict[str, An
 def advance(timeline: list[dict[str, Any]], args: dict[str, Any], now: float) -> tuple[list[dict[str, Any]], float]:
     """Return the timeline after the event in args, and the phase's duration in seconds.
 
-    A start opens a phase, an end closes the last open one of that name, and a note does neither. Times never decrease, even if the
-    controller's clock is set back.
+    A start opens a phase, an end closes the last open one of that name, and a note does neither. An end without a start
+    adds a phase that took no time. Times never decrease, even if the controller's clock is set back.
     """
     if args["state"] == "note":
         return timeline, 0.0
-    moment = max([round(now, 3)] + [phase["ended"] or phase["started"] for phase in timeline])
-    fresh = {"run_id": args["run_id"], "phase": args["phase"], "started": moment, "ended": None}
-    output = {"status": args["state"], "detail": args["detail"]}
+    earlier_times = [phase["ended"] or phase["started"] for phase in timeline]
+    moment = max([round(now, 3), *earlier_times])
+    status = {"status": args["state"], "detail": args["detail"]}
+    new_phase = {"run_id": args["run_id"], "phase": args["phase"], "started": moment, "ended": None, **status}
     if args["state"] == "started":
-        return [*timeline, {**fresh, **output}], 0.0
-    same = [place for place, phase in enumerate(timeline) if phase["phase"] == args["phase"]]
-    opened = [place for place in same if timeline[place]["ended"] is None]
-    place = opened[-1] if opened else len(timeline)
-    closed = {**(timeline[place] if opened else fresh), **output, "ended": moment}
-    return [*timeline[:place], closed, *timeline[place + 1 :]], moment - closed["started"]
+        return [*timeline, new_phase], 0.0
+
+    position = _last_open(timeline, args["phase"])
+    if position is None:
+        return [*timeline, {**new_phase, "ended": moment}], 0.0
+    updated = list(timeline)
+    updated[position] = {**timeline[position], **status, "ended": moment}
+    return updated, moment - timeline[position]["started"]
+
+
+def _last_open(timeline: list[dict[str, Any]], name: str) -> int | None:
+    """Return the position of the last phase of a name that has not ended, or None."""
+    for position in reversed(range(len(timeline))):
+        phase = timeline[position]
+        if phase["phase"] == name and phase["ended"] is None:
+            return position
+    return None
 
 
 def line(host: str, args: dict[str, Any], took: float) -> str:
     """Format host, phase, state, duration and detail as one line."""
-    shown = f"{took:.1f} s" if took >= 0.05 else ""
+    duration = f"{took:.1f} s" if took >= MIN_SHOWN_SECONDS else ""
+    detail = args["detail"]
     # The summary prints the error. The detail of a failed preflight holds only finding ids.
-    detail = "" if args["state"] == "failed" and args["phase"] != "preflight" else args["detail"]
-    return f"{host:<16}  {args['phase']:<10}  {args['state']:<7}  {shown:>8}  {detail}".rstrip()
+    if args["state"] == "failed" and args["phase"] != "preflight":
+        detail = ""
+    return f"{host:<16}  {args['phase']:<10}  {args['state']:<7}  {duration:>8}  {detail}".rstrip()

@@ -2,7 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Identifies this run's process, and decides whether another run's lock is stale."""
+"""Identifies this run's process, and decides whether another run's lock is stale.
+
+A lock of this controller is stale exactly if its process has ended, and is never broken while that runs. The process of
+another controller cannot be seen. Its lock is stale once it has been inactive for ttl seconds, and break_lock takes it
+at any time. A lock that cannot be read needs break_lock. The takeover names the stale run, so that the module does not
+take the lock from a third run that came in between.
+"""
 
 from __future__ import annotations
 
@@ -28,17 +34,17 @@ CONTROLLER_KEYS = ("host", "boot_id", "namespace")
 
 class ActionModule(Action):
     def _run(self) -> Result:
+        """Call the module, and call it again to take over a lock that is stale."""
         args = self._validate(ARGUMENTS)
         args.update(controller=identity(), user=user(), takeover_from=None)
         result = self._call(MODULE, dict(args, break_lock=False))
-        if result.get("reason") == "lock-held":
-            try:
-                require_stale(result["held_by"], result["age"], args, start_of)
-            except FleetError as error:
-                result["msg"] = str(error)
-            else:
-                result = self._call(MODULE, dict(args, takeover_from=result["held_by"]["run_id"]))
-        return result
+        if result.get("reason") != "lock-held":
+            return result
+        try:
+            require_stale(result["held_by"], result["age"], args, start_of)
+        except FleetError as error:
+            return dict(result, msg=str(error))
+        return self._call(MODULE, dict(args, takeover_from=result["held_by"]["run_id"]))
 
 
 def require_stale(lock: dict[str, Any], age: float, args: dict[str, Any], start: Callable[[int], str | None]) -> None:
@@ -46,10 +52,14 @@ def require_stale(lock: dict[str, Any], age: float, args: dict[str, Any], start:
 
     start(pid) returns the start time of a process on this controller, or None if it does not exist.
     """
-    theirs, ours = lock.get("controller") or {}, args["controller"]
+    theirs = lock.get("controller") or {}
+    ours = args["controller"]
     expected = "no other run on this node"
-    if theirs and all(theirs.get(key) == ours[key] for key in CONTROLLER_KEYS):
-        if theirs["pid_started"] == start(theirs["pid"]):
+    is_same_controller = theirs and all(theirs.get(key) == ours[key] for key in CONTROLLER_KEYS)
+    if is_same_controller:
+        # The start time tells the holder from a later process with the same id.
+        is_running = theirs["pid_started"] == start(theirs["pid"])
+        if is_running:
             raise FleetError(
                 f"The node is locked by {holder(lock)}, which is running on this controller",
                 expected,
@@ -80,11 +90,14 @@ def identity() -> dict[str, Any]:
 
 def start_of(pid: int, proc: Path = PROC) -> str | None:
     """Return a process's start time as an opaque value, or None if it is dead or a zombie."""
-    if not (proc / "self").exists():
-        shown = subprocess.run(["ps", "-o", "lstart=", "-p", str(pid)], capture_output=True, text=True, check=False)
-        return shown.stdout.strip() or None
-    found = procfs.stat(pid, str(proc))
-    return str(found.ticks) if found and found.is_alive else None
+    has_procfs = (proc / "self").exists()
+    if not has_procfs:
+        ps = subprocess.run(["ps", "-o", "lstart=", "-p", str(pid)], capture_output=True, text=True, check=False)
+        return ps.stdout.strip() or None
+    process = procfs.stat(pid, str(proc))
+    if not process or not process.is_alive:
+        return None
+    return str(process.ticks)
 
 
 def user() -> str:

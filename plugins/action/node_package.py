@@ -24,10 +24,13 @@ class ActionModule(Action):
         if not src:
             return self._stage()
         # A shell command returns at once, whereas the module takes half a second.
-        result = self._stage(sources=["file"]) if self._has_packages() else {"reason": NOT_AVAILABLE}
-        if result.get("reason") != NOT_AVAILABLE:
-            return result
-        return self._stage(sources=["file"], path=self.upload(str(src), "package" + splitext(src)[1]))
+        if self._has_packages():
+            result = self._stage(sources=["file"])
+            if result.get("reason") != NOT_AVAILABLE:
+                return result
+        _stem, extension = splitext(src)
+        uploaded = self.upload(str(src), "package" + extension)
+        return self._stage(sources=["file"], path=uploaded)
 
     def _has_packages(self) -> bool:
         """Return whether the directory holds any package that was verified."""
@@ -35,5 +38,6 @@ class ActionModule(Action):
         return bool(self.shell(f"ls {notes}")["rc"] == 0)
 
     def _stage(self, **overrides: object) -> Result:
+        """Call the module with the task's arguments, except src, which only the controller can read."""
         arguments = {key: value for key, value in self.task.args.items() if key != "src"}
         return self._call("dbfleet.upgrade.node_package", {**arguments, **overrides})

@@ -16,6 +16,8 @@ from ..plugin_utils._records import Result
 
 STALL_TIMEOUT = 3600
 
+ROLL_FORWARD_PREFIX = "redo_"
+"""Begins the steps that return to the new version after a failed rollback."""
 STEPS = {
     "look": "inspecting the node",
     "verify": "verifying the staged package",
@@ -63,18 +65,25 @@ class ActionModule(FollowingAction):
     disconnect_note = "a swap that has begun continues by itself"
 
     def _run(self) -> Result:
-        arguments = self._arguments = dict(self.task.args)
+        """Return the swap's result, with the seconds for which the node could not be reached."""
+        arguments = dict(self.task.args)
+        self._arguments = arguments
         if self.task.check_mode or arguments.get("state") == "prepared":  # no swap to follow
             return self._call(self.module, arguments)
         arguments.setdefault("run", uuid.uuid4().hex)
         total = None if arguments.get("timeout") is None else int(arguments["timeout"])
-        self._deadline = Deadline(int(arguments.get("stall_timeout", STALL_TIMEOUT)), self.clock, total)
+        stall_timeout = int(arguments.get("stall_timeout", STALL_TIMEOUT))
+        self._deadline = Deadline(stall_timeout, self.clock, total)
         self._step = ""
-        result = self._follow(int(arguments.get("reconnect_timeout", RECONNECT_TIMEOUT)), self._deadline)
+        reconnect_timeout = int(arguments.get("reconnect_timeout", RECONNECT_TIMEOUT))
+        result = self._follow(reconnect_timeout, self._deadline)
         return dict(result, disconnected=round(self.disconnected, 1))
 
     def _poll(self, reconnecting: bool) -> Result:
-        result = self._call(self.module, dict(self._arguments, wait=0) if reconnecting else self._arguments)
+        arguments = self._arguments
+        if reconnecting:
+            arguments = dict(arguments, wait=0)
+        result = self._call(self.module, arguments)
         self._arguments["run"] = result.get("run", self._arguments["run"])
         return result
 
@@ -86,22 +95,32 @@ class ActionModule(FollowingAction):
         elif result.get("outcome") == "unchanged":  # its downtime is that of an earlier swap
             self._print(OUTCOMES["unchanged"])
         elif result.get("outcome") in OUTCOMES:
-            # If the service was down before, the swap knows only a part of the downtime.
-            downtime = boolean(self._arguments.get("serving", True), strict=False) and result.get("downtime")
-            bound = "at least " if result.get("was_down") or result.get("is_down") else ""
-            self._print(
-                OUTCOMES[result["outcome"]] + (f", it was down for {bound}{downtime:.2f} s" if downtime else "")
-            )
+            self._print(self._outcome_line(result))
         return is_running
 
+    def _outcome_line(self, result: Result) -> str:
+        """Describe how the swap ended, with the downtime if the node was serving."""
+        outcome = OUTCOMES[result["outcome"]]
+        was_serving = boolean(self._arguments.get("serving", True), strict=False)
+        downtime = result.get("downtime")
+        if not was_serving or not downtime:
+            return outcome
+        # If the service was down before, or still is, the swap knows only a part of the downtime.
+        is_partial = result.get("was_down") or result.get("is_down")
+        bound = "at least " if is_partial else ""
+        return f"{outcome}, it was down for {bound}{downtime:.2f} s"
+
     def _show_step(self, step: str) -> None:
-        if step and step != self._step and not self._step.startswith("redo_"):
-            self._step = step
-            self._show(
-                "the rollback failed: returning to the new version"
-                if step.startswith("redo_")
-                else STEPS.get(step, step)
-            )
+        """Show a step when it begins. All steps of the return to the new version share one line."""
+        if not step or step == self._step:
+            return
+        if self._step.startswith(ROLL_FORWARD_PREFIX):
+            return
+        self._step = step
+        if step.startswith(ROLL_FORWARD_PREFIX):
+            self._show("the rollback failed: returning to the new version")
+        else:
+            self._show(STEPS.get(step, step))
 
     def _timed_out(self, result: Result) -> Result:
         step = STEPS.get(result.get("step", ""), "an unknown step")

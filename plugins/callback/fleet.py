@@ -26,6 +26,7 @@ extends_documentation_fragment:
 import os
 import re
 import sys
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
@@ -40,6 +41,22 @@ PROGRESS = re.compile(r"^(\S+)  (?:swap|sync|migrate): (.*)$")
 """The progress lines of long-running actions."""
 
 DETAILS = ("stderr", "module_stderr")
+"""The results that a failure shows after its message."""
+
+
+def _failure_text(result: Mapping[str, Any], status: str) -> str:
+    """Return the distinct messages of a task, or of those items of its loop that are failed or unreachable."""
+    failures = [loop_item for loop_item in result.get("results", ()) if loop_item.get(status)]
+    if not failures:
+        failures = [result]
+    message = ""
+    for failure in failures:
+        texts = [failure.get("censored") or reason(failure)]
+        texts += [str(failure.get(key) or "").strip() for key in DETAILS]
+        for text in texts:
+            if text not in message:
+                message += f"{text}\n"
+    return message
 
 
 class CallbackModule(Callback):
@@ -49,18 +66,21 @@ class CallbackModule(Callback):
 
     def __init__(self) -> None:
         super().__init__()
-        self._others = False
-        self._reported = False
-        self._report_pending = False
-        self._rescued: list[Event] = []
-        self._screen: Screen | None = None
+        self._has_other_plays = False  # a play with the default output has run
+        self._is_reported = False  # the current play has printed the run's summary
+        self._is_report_pending = False  # the last report was quiet, so the summary is still to come
+        self._rescued: list[Event] = []  # the failures since the last report that a rescue section has handled
+        self._screen: Screen | None = None  # the status lines, only on a terminal
         self._print = self.display.display
-        self._process = os.getpid()
+        self._main_pid = os.getpid()
 
     def _is_ours(self, part: Any) -> bool:
         """Return whether a play or task belongs to this collection and gets compact output."""
-        path = str(part.get_path() or "").rpartition(":")[0]
-        return not self.display.verbosity and COLLECTION in Path(os.path.realpath(path)).parents
+        if self.display.verbosity:
+            return False
+        location = str(part.get_path() or "")  # FILE:LINE
+        path = location.rpartition(":")[0]
+        return COLLECTION in Path(os.path.realpath(path)).parents
 
     def _is_rescued(self, task: Any) -> bool:
         """Return whether a rescue section of this collection handles the task's failure, and therefore reports it."""
@@ -71,7 +91,8 @@ class CallbackModule(Callback):
 
     def v2_playbook_on_start(self, playbook: Any) -> None:
         super().v2_playbook_on_start(playbook)
-        if sys.stdout.isatty() and os.environ.get("TERM", "dumb") != "dumb" and not self.display.verbosity:
+        is_terminal = sys.stdout.isatty() and os.environ.get("TERM", "dumb") != "dumb"
+        if is_terminal and not self.display.verbosity:
             self._screen = Screen(sys.stdout)
             self.display.display = self._display_above
             self._screen.start()
@@ -82,10 +103,11 @@ class CallbackModule(Callback):
         Workers inherit this method. They forward their messages to the main process, which calls it again.
         """
         progress = PROGRESS.match(str(msg))
-        if self._screen is None or os.getpid() != self._process:
+        if self._screen is None or os.getpid() != self._main_pid:
             self._print(msg, *args, **options)
         elif progress:
-            self._screen.update(progress[1], progress[2])
+            host, status = progress.groups()
+            self._screen.update(host, status)
         else:
             with self._screen.above():
                 self._print(msg, *args, **options)
@@ -98,21 +120,24 @@ class CallbackModule(Callback):
 
     def _track_phase(self, event: Event) -> None:
         """Update a node's status line from a node_journal result."""
-        timeline = (event.result.get("ansible_facts") or {}).get("fleet_timeline")
-        if self._screen and timeline:
-            if timeline[-1]["ended"] is None:
-                self._screen.enter(event.host, timeline[-1]["phase"])
-            else:
-                self._screen.leave(event.host)
+        facts = event.result.get("ansible_facts") or {}
+        timeline = facts.get("fleet_timeline")
+        if not self._screen or not timeline:
+            return
+        latest = timeline[-1]
+        if latest["ended"] is None:
+            self._screen.enter(event.host, latest["phase"])
+        else:
+            self._screen.leave(event.host)
 
     # Task output
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
         if self._is_ours(play):
             self.enter_play(play)
-            self._reported = False
+            self._is_reported = False
         else:
-            self._others = True
+            self._has_other_plays = True
             super().v2_playbook_on_play_start(play)
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
@@ -137,15 +162,19 @@ class CallbackModule(Callback):
         self.show_warnings(event)
         self._track_phase(event)
         if "quiet" in event.result:  # the result of fleet_report
-            self._report_pending = bool(event.result.get("quiet"))
-            self._reported = not self._report_pending
+            self._is_report_pending = bool(event.result.get("quiet"))
+            self._is_reported = not self._is_report_pending
             self._rescued.clear()
         if event.task.action == "ansible.builtin.debug":
-            message = event.result.get("msg", "")
-            if isinstance(message, list):
-                prefix = "" if event.task.run_once else f"{event.host:<16}  "
-                message = "\n".join(f"{prefix}{line}" for line in message)
-            self.display.display(str(message))
+            self._print_debug_message(event)
+
+    def _print_debug_message(self, event: Event) -> None:
+        """Print a message as it is, or a list line by line, after the host's name unless the task runs once."""
+        message = event.result.get("msg", "")
+        if isinstance(message, list):
+            prefix = "" if event.task.run_once else f"{event.host:<16}  "
+            message = "\n".join(f"{prefix}{line}" for line in message)
+        self.display.display(str(message))
 
     def v2_runner_on_skipped(self, result: Any) -> None:
         if not self._is_ours(unpack(result).task):
@@ -160,7 +189,7 @@ class CallbackModule(Callback):
             super().v2_runner_on_failed(result, ignore_errors)
         else:
             self.show_warnings(event)
-            only_sets_exit_code = self._reported and event.task.action == "ansible.builtin.fail"
+            only_sets_exit_code = self._is_reported and event.task.action == "ansible.builtin.fail"
             if not ignore_errors and not only_sets_exit_code:
                 self._print_failure(event, "failed")
 
@@ -171,16 +200,12 @@ class CallbackModule(Callback):
         elif not event.task.ignore_unreachable:
             self._print_failure(event, "unreachable")
 
-    def _print_failure(self, event: Event, what: str) -> None:
-        """Print a failure in full, as text and not as JSON."""
-        name, found = event.host, event.result
+    def _print_failure(self, event: Event, status: str) -> None:
+        """Print a failure in full, as text and not as JSON. status is "failed" or "unreachable"."""
         if self._screen:
-            self._screen.leave(name)
-        message = ""
-        for item in [item for item in found.get("results", ()) if item.get(what)] or [found]:
-            for text in (item.get("censored") or reason(item), *(str(item.get(key) or "").strip() for key in DETAILS)):
-                message += "" if text in message else f"{text}\n"
-        self.display.display(f"{name:<16}  {what}: {event.task.name}", color=C.COLOR_ERROR)
+            self._screen.leave(event.host)
+        message = _failure_text(event.result, status)
+        self.display.display(f"{event.host:<16}  {status}: {event.task.name}", color=C.COLOR_ERROR)
         for line in message.splitlines():
             self.display.display(f"  {line}", color=C.COLOR_ERROR)
 
@@ -202,19 +227,20 @@ class CallbackModule(Callback):
             super().v2_runner_retry(result)
 
     def v2_playbook_on_no_hosts_matched(self) -> None:
-        """Within a run, an empty play only means that no node needs that step."""
-        if not self._report_pending or not self._is_ours(self.play):
+        # Within a run, an empty play only means that no node needs that step.
+        if not self._is_report_pending or not self._is_ours(self.play):
             super().v2_playbook_on_no_hosts_matched()
 
     def v2_playbook_on_no_hosts_remaining(self) -> None:
-        if self._others or not self._reported:
+        if self._has_other_plays or not self._is_reported:
             super().v2_playbook_on_no_hosts_remaining()
 
     def v2_playbook_on_stats(self, stats: Any) -> None:
         """Print the recap only with -v, or if the user's own plays ran."""
         if self._screen:
             self._screen.end()
-        for event in self._rescued if self._report_pending else ():  # the run ended before its summary
-            self._print_failure(event, "failed")
-        if self._others or self.display.verbosity:
+        if self._is_report_pending:  # the run ended before its summary
+            for event in self._rescued:
+                self._print_failure(event, "failed")
+        if self._has_other_plays or self.display.verbosity:
             super().v2_playbook_on_stats(stats)

@@ -46,7 +46,9 @@ from ..plugin_utils._engine.usage import check_command
 
 class LookupModule(LookupBase):
     def run(self, terms: list[Any], variables: Any = None, **_options: Any) -> list[Any]:
-        patterns = list(terms[0]) if isinstance(terms[0], list) else [str(terms[0])]
+        """Return the play's host patterns as a list, unless the command line is refused."""
+        hosts = terms[0]
+        patterns = list(hosts) if isinstance(hosts, list) else [str(hosts)]
         try:
             check_command(command_line(), lambda: has_hosts(patterns, variables))
         except FleetError as error:
