@@ -7,6 +7,7 @@
 import json
 import os
 import shutil
+import socket
 import time
 
 import pytest
@@ -65,13 +66,21 @@ class Service:
 
 
 @pytest.fixture
-def service(start_server, tmp_path, monkeypatch):
+def subscriber():
+    """The URL of a UDP socket that takes the points of a subscription."""
+    with socket.socket(type=socket.SOCK_DGRAM) as sink:
+        sink.bind(("127.0.0.1", 0))
+        yield f"udp://127.0.0.1:{sink.getsockname()[1]}"
+
+
+@pytest.fixture
+def service(subscriber, start_server, tmp_path, monkeypatch):
     monkeypatch.setattr(InfluxdbObserver, "patience", 1.0)
     server = start_server({"http": {"auth-enabled": True, "shared-secret": "first-secret"}}, credentials=ADMIN)
     server.query(f"CREATE USER {ADMIN[0]} WITH PASSWORD '{ADMIN[1]}' WITH ALL PRIVILEGES")
     server.query("CREATE DATABASE db")
     server.query(QUERY.format("rollup"))
-    server.query("""CREATE SUBSCRIPTION "feed" ON "db"."autogen" DESTINATIONS ALL 'udp://127.0.0.1:9'""")
+    server.query(f"""CREATE SUBSCRIPTION "feed" ON "db"."autogen" DESTINATIONS ALL '{subscriber}'""")
     server.restart()
     (tmp_path / "backup" / "change").mkdir(parents=True)
     return Service(server, tmp_path / "backup" / "change")

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import hashlib
+import socket
 import ssl
 import subprocess
 import threading
@@ -191,14 +192,17 @@ def test_failures_say_what_was_found(package: dict[str, Any], arguments: dict[st
         ("http://{server}/none.deb", "the server responded with 404 Not Found"),
         ("http://me:hush@{server}/none.deb?token=hush", "the server responded with 404 Not Found"),
         ("http://{server}/half.deb", "cannot be downloaded"),
-        ("http://me:hush@127.0.0.1:1/x.deb?token=hush", "Connection refused"),
+        ("http://me:hush@{closed}/x.deb?token=hush", "Connection refused"),
         ("https://{server}/x.deb?token=hush", "SSL"),
     ],
 )
 def test_a_download_that_fails_says_why_and_keeps_nothing(
     server: str, tmp_path: Path, address: str, expected: str
 ) -> None:
-    result = run({"url": address.format(server=server), "sha256": DIGEST}, cache_dir=str(tmp_path))
+    with socket.socket() as reserved:  # bound but not listening, so it refuses connections
+        reserved.bind(("127.0.0.1", 0))
+        url = address.format(server=server, closed=f"127.0.0.1:{reserved.getsockname()[1]}")
+        result = run({"url": url, "sha256": DIGEST}, cache_dir=str(tmp_path))
     assert result["failed"]
     assert expected in result["msg"]
     assert "hush" not in result["msg"]
