@@ -4,8 +4,11 @@
 
 """The keys of influxd's configuration, and the versions that read them. The section of top-level keys is "".
 
-Source: the configuration structs of influxdata/influxdb at every tag from v0.10.0 to v1.12.4, and at master-1.x for 1.13
-(cmd/influxd/run/config.go).
+TABLE says from which version to which a key is read, and where it moved. DEFAULT_CHANGES lists defaults that change.
+Nothing here knows the keys of a distribution's build, or those of a version after LAST: find() returns None for them.
+
+Source: the configuration structs of influxdata/influxdb at every tag from v0.10.0 to v1.12.4, and at master-1.x for
+1.13 (cmd/influxd/run/config.go).
 """
 
 from __future__ import annotations
@@ -36,6 +39,9 @@ FIRST: Release = (0, 10)
 LAST: Release = (1, 13)
 """The range of versions that the table covers."""
 
+LOCAL_BACKUP_SINCE: Release = (1, 3)
+"""From this version, the backup service listens only on the loopback address by default."""
+
 
 @dataclass(frozen=True)
 class Keys:
@@ -43,6 +49,7 @@ class Keys:
 
     section: str
     names: str
+    """Separated by spaces. Empty for a section of FREE_SECTIONS."""
     since: Release = FIRST
     until: Release | None = None
     gone: str = ""
@@ -209,7 +216,19 @@ TABLE = (
     Keys("http.headers", "", since=(1, 8, 1)),
 )
 
-BY_PLACE = {(row.section, name): row for row in TABLE for name in row.names.split() or [""]}
+
+def _rows_by_place() -> dict[Place, Keys]:
+    rows = {}
+    for row in TABLE:
+        if row.section in FREE_SECTIONS:
+            rows[row.section, ""] = row
+        for name in row.names.split():
+            rows[row.section, name] = row
+    return rows
+
+
+BY_PLACE = _rows_by_place()
+"""The row of each key. A section with user-defined keys has one row, under the key ""."""
 
 
 @dataclass(frozen=True)
@@ -267,43 +286,52 @@ DEFAULT_CHANGES = (
 
 
 def services(release: Release) -> dict[str, dict[Place, Any]]:
-    """Return the default listeners of 1.0 or later, by section. LISTENERS are disabled by default and left out."""
-    known = {
-        "": (True, backup_address(release)),
-        "http": (True, ":8086"),
-        "admin": (False, ":8083"),
+    """Return the defaults of enabled and bind-address for each port of 1.0 or later, by section.
+
+    LISTENERS are disabled by default and left out.
+    """
+    ports = (
+        ("", True, backup_address(release)),
+        ("http", True, ":8086"),
+        ("admin", False, ":8083"),
         # The binaries of 1.4 to 1.6 default to off, but their sample files say on.
-        "ifql": (True, ":8082"),
-    }
-    return {
-        section: {(section, "enabled"): enabled, (section, "bind-address"): address}
-        for section, (enabled, address) in known.items()
-        if BY_PLACE[section, "bind-address"].read_by(release)
-    }
+        ("ifql", True, ":8082"),
+    )
+    defaults: dict[str, dict[Place, Any]] = {}
+    for section, is_enabled, address in ports:
+        if BY_PLACE[section, "bind-address"].read_by(release):
+            defaults[section] = {(section, "enabled"): is_enabled, (section, "bind-address"): address}
+    return defaults
 
 
 def backup_address(release: Release) -> str:
     """Return a version's default bind address for backups."""
-    return ":8088" if release < (1, 3) else "127.0.0.1:8088"
+    return ":8088" if release < LOCAL_BACKUP_SINCE else "127.0.0.1:8088"
 
 
 def find(place: Place) -> Keys | None:
     """Return the table row of a key, or None."""
     section, _key = place
-    return BY_PLACE.get((section, "") if section in FREE_SECTIONS else place)
+    if section in FREE_SECTIONS:
+        return BY_PLACE.get((section, ""))
+    return BY_PLACE.get(place)
 
 
 def variable(place: Place) -> str:
-    """Return the environment variable that overrides a key."""
-    return "_".join(part for part in ("INFLUXDB", *place) if part).upper().replace("-", "_")
+    """Return the environment variable that overrides a key, such as INFLUXDB_HTTP_BIND_ADDRESS."""
+    words = [word for word in ("INFLUXDB", *place) if word]
+    return "_".join(words).upper().replace("-", "_")
 
 
 def current_key(place: Place) -> Place:
     """Return a key's section and name in 1.0 and later."""
     row = find(place)
-    return place if row is None or row.moved_to is None else (row.moved_to, place[1])
+    if row is None or row.moved_to is None:
+        return place
+    _old_section, key = place
+    return row.moved_to, key
 
 
 def default_changes(source: Release, target: Release) -> list[DefaultChange]:
     """Return the defaults that differ between two versions."""
-    return [one for one in DEFAULT_CHANGES if source < one.release <= target]
+    return [change for change in DEFAULT_CHANGES if source < change.release <= target]

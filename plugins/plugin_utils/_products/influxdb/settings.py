@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Computes the effective settings of influxd from its defaults, configuration file and environment."""
+"""Computes the effective settings of influxd from its defaults, configuration file and environment.
+
+As in influxd, a variable that is not empty overrides the file, and the case of a key does not matter. A value of the
+wrong type, or an address without a valid port, raises FleetError.
+
+Only the settings that the collection needs are read. They are those of the next start: the running process may have
+read an earlier file.
+"""
 
 from __future__ import annotations
 
@@ -21,10 +28,17 @@ from .keys import Place
 
 PACKAGED_PATH = "/etc/influxdb/influxdb.conf"
 
-_OPTION = re.compile(r"""(?:^|[\s"'])--?config(?:=|\s+)["']?(?P<path>[^\s"';]+)""")
-_VARIABLE = re.compile(r"\$(?:\{(\w+)\}|(\w+))")
+TOP_BIND_ADDRESS_SINCE: Release = (0, 12)
+"""For backups, earlier versions prefer the bind-address of [meta] (v0.10.3 cmd/influxd/run/server.go)."""
+
+MAX_PORT = 65535
+_GO_TRUE = ("1", "t", "T", "TRUE", "true", "True")
+_GO_FALSE = ("0", "f", "F", "FALSE", "false", "False")
+
+_CONFIG_OPTION = re.compile(r"""(?:^|[\s"'])--?config(?:=|\s+)["']?(?P<path>[^\s"';]+)""")
+_VARIABLE = re.compile(r"\$(?:\{(?P<braced>\w+)\}|(?P<bare>\w+))")
 _ADDRESS = re.compile(
-    r"(?:\[(?P<bare>[^\[\]]*)\]|(?P<host>[^:\[\]]*)):(?P<port>\+?\d{1,6}|[a-z][a-z0-9-]*)", re.IGNORECASE
+    r"(?:\[(?P<bracketed>[^\[\]]*)\]|(?P<host>[^:\[\]]*)):(?P<port>\+?\d{1,6}|[a-z][a-z0-9-]*)", re.IGNORECASE
 )
 
 
@@ -39,14 +53,16 @@ class Address:
     def of(cls, bind: str, what: str) -> Address:
         """Parse a bind address. ``what`` labels it in errors."""
         match = _ADDRESS.fullmatch(bind)
-        port = _port(match["port"]) if match else 0
-        if match is None or not 0 < port < 65536:
-            raise FleetError(
-                f"{what} is {bind!r}, which is not a host and port",
-                "an address such as 127.0.0.1:8086, :8086 or [::1]:8086",
-                "correct it in the configuration",
-            )
-        return cls(match["bare"] or match["host"] or "", port)
+        if match:
+            host = match["bracketed"] or match["host"]
+            port = _port(match["port"])
+            if 0 < port <= MAX_PORT:
+                return cls(host or "", port)
+        raise FleetError(
+            f"{what} is {bind!r}, which is not a host and port",
+            "an address such as 127.0.0.1:8086, :8086 or [::1]:8086",
+            "correct it in the configuration",
+        )
 
     def __str__(self) -> str:
         return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
@@ -54,7 +70,17 @@ class Address:
     @property
     def everywhere(self) -> bool:
         """Return whether this is a wildcard address. In Go, 0.0.0.0 and [::] both cover IPv4 and IPv6."""
-        return not self.host or _is(self.host, "is_unspecified")
+        if not self.host:
+            return True
+        ip_address = _ip_address(self.host)
+        return ip_address is not None and ip_address.is_unspecified
+
+    @property
+    def is_loopback(self) -> bool:
+        if self.host == "localhost":
+            return True
+        ip_address = _ip_address(self.host)
+        return ip_address is not None and ip_address.is_loopback
 
     @property
     def near(self) -> Address:
@@ -63,22 +89,25 @@ class Address:
 
     def within(self, other: Address) -> bool:
         """Return whether this address is no more exposed to the network than the other."""
-        if self.host == "localhost" or _is(self.host, "is_loopback"):
+        if self.is_loopback:
             return True
         return self.port == other.port and (other.everywhere or self.host == other.host)
 
 
-def _is(host: str, what: str) -> bool:
+def _ip_address(host: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
+    """Parse an IP address. Return None for a host name."""
     try:
-        return bool(getattr(ipaddress.ip_address(host), what))
+        return ipaddress.ip_address(host)
     except ValueError:
-        return False
+        return None
 
 
 def _port(text: str) -> int:
     """Resolve a port number or service name. Return 0 if it is unknown."""
+    if text.lstrip("+").isdigit():
+        return int(text)
     try:
-        return int(text) if text.lstrip("+").isdigit() else socket.getservbyname(text.lower(), "tcp")
+        return socket.getservbyname(text.lower(), "tcp")
     except OSError:
         return 0
 
@@ -88,25 +117,40 @@ def config_path(
 ) -> str:
     """Return the path of the configuration file that influxd reads.
 
-    The sources are the process's args (without a process, unit_exec with its variables expanded), then INFLUXDB_CONFIG_PATH, then
-    the default. As in Go, the last -config wins.
+    The sources are the process's args (without a process, unit_exec with its variables expanded), then
+    INFLUXDB_CONFIG_PATH, then the default. As in Go, the last -config wins.
     """
-    explicit = _from_args(args) if args else _from_command(unit_exec, environment)
-    return explicit or environment.get("INFLUXDB_CONFIG_PATH") or packaged
+    option_path = _path_in_args(args) if args else _path_in_command(unit_exec, environment)
+    if option_path:
+        return option_path
+    return environment.get("INFLUXDB_CONFIG_PATH") or packaged
 
 
-def _from_args(args: Sequence[str]) -> str:
-    found = ""
-    for number, arg in enumerate(args):
-        option, equals, value = arg.partition("=")
-        if option in ("-config", "--config"):
-            found = value if equals else "".join(args[number + 1 : number + 2])
-    return found
+def _path_in_args(args: Sequence[str]) -> str:
+    """Return the value of the last -config in a process's arguments, or ""."""
+    path = ""
+    for index, arg in enumerate(args):
+        option, equals_sign, value = arg.partition("=")
+        if option not in ("-config", "--config"):
+            continue
+        if equals_sign:
+            path = value
+        elif index + 1 < len(args):
+            path = args[index + 1]
+        else:
+            path = ""
+    return path
 
 
-def _from_command(command: str, environment: Mapping[str, str]) -> str:
-    known = _VARIABLE.sub(lambda match: environment.get(match[1] or match[2], ""), command)
-    return ([match["path"] for match in _OPTION.finditer(known)] or [""])[-1]
+def _path_in_command(command: str, environment: Mapping[str, str]) -> str:
+    """Return the value of the last -config in a command line with variables, or ""."""
+
+    def value_of(variable: re.Match[str]) -> str:
+        return environment.get(variable["braced"] or variable["bare"], "")
+
+    expanded = _VARIABLE.sub(value_of, command)
+    paths = [match["path"] for match in _CONFIG_OPTION.finditer(expanded)]
+    return paths[-1] if paths else ""
 
 
 def settings(
@@ -118,7 +162,7 @@ def settings(
 ) -> dict[str, Any]:
     """Return the effective settings, with addresses as a local client uses them.
 
-    text is the configuration file, and ``what`` labels it in errors. on_host translates a path.
+    text is the configuration file, and ``what`` labels it in errors. on_host turns a container's path into the host's.
     """
     lookup = Lookup(parse(text.removeprefix(MARK), what), environment, release(version))
     certificate = lookup.text(("http", "https-certificate"), "/etc/ssl/influxdb.pem")
@@ -154,46 +198,56 @@ class Lookup:
 
     def flag(self, place: Place, default: bool) -> bool:
         """Return a boolean setting."""
-        return bool(self._value(place, default, bool, _flag))
+        return bool(self._value(place, default, bool, _parse_bool))
 
-    def _value(self, place: Place, default: Any, kind: type, read: Callable[[str], Any]) -> Any:
-        section, key = place
+    def _value(self, place: Place, default: Any, kind: type, parse_variable: Callable[[str], Any]) -> Any:
+        """Return a setting of a type. Raises FleetError if the environment or the file has another type."""
         variable = keys.variable(place)
         if self._environment.get(variable):  # an empty variable overrides nothing
             try:
-                return read(self._environment[variable])
+                return parse_variable(self._environment[variable])
             except ValueError as error:
                 raise _wrong_type(f"the environment variable {variable}", kind) from error
-        value = _fold(_fold(self._document).get(section, {}) if section else self._document).get(key, default)
+
+        section, key = place
+        table = _with_lower_case_keys(self._document)
+        if section:
+            table = _with_lower_case_keys(table.get(section, {}))
+        value = table.get(key, default)
         if not isinstance(value, kind):
             raise _wrong_type(f"[{section}] {key}" if section else key, kind)
         return value
 
 
-def _fold(table: Any) -> dict[str, Any]:
-    """Lower-case the keys of a table, because influxd ignores their case."""
-    return {str(key).lower(): unwrap(value) for key, value in table.items()} if isinstance(table, Mapping) else {}
+def _with_lower_case_keys(table: Any) -> dict[str, Any]:
+    """Return a table's Python values by lower-case key, because influxd ignores case. {} for anything but a table."""
+    if not isinstance(table, Mapping):
+        return {}
+    return {str(key).lower(): unwrap(value) for key, value in table.items()}
 
 
-def _flag(value: str) -> bool:
+def _parse_bool(value: str) -> bool:
     """Read a boolean as Go's strconv.ParseBool does."""
-    words = {"1": True, "t": True, "T": True, "TRUE": True, "true": True, "True": True}
-    words.update({"0": False, "f": False, "F": False, "FALSE": False, "false": False, "False": False})
-    if value not in words:
-        raise ValueError(value)
-    return words[value]
+    if value in _GO_TRUE:
+        return True
+    if value in _GO_FALSE:
+        return False
+    raise ValueError(value)
 
 
 def _rpc_bind(lookup: Lookup) -> str:
-    """Return the bind address of the backup service. 0.10 and 0.11 prefer that of [meta] (v0.10.3 cmd/influxd/run/server.go)."""
-    old = lookup.text(("meta", "bind-address"), ":8088") if lookup.release < (0, 12) else ""
-    return old or lookup.text(("", "bind-address"), keys.backup_address(lookup.release))
+    """Return the bind address of the backup service."""
+    if lookup.release < TOP_BIND_ADDRESS_SINCE:
+        meta_address = lookup.text(("meta", "bind-address"), ":8088")
+        if meta_address:
+            return meta_address
+    return lookup.text(("", "bind-address"), keys.backup_address(lookup.release))
 
 
 def reached(bind: str, what: str) -> dict[str, Any]:
     """Return host, port and host:port for a local client of a bind address."""
-    near = Address.of(bind, what).near
-    return {"host": near.host, "port": near.port, "address": str(near)}
+    local = Address.of(bind, what).near
+    return {"host": local.host, "port": local.port, "address": str(local)}
 
 
 def _wrong_type(what: str, kind: type) -> FleetError:
