@@ -6,36 +6,48 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
+from ....module_utils._influxdb.api.metadata import INTERNAL
 from ..._records import Facts
-from ..._versions import release
+from ..._versions import Release, release
 from .records import InfluxNode, Server
 from .unit import WRAPPER
 from .verification import local_url
 
+SERIES_FILES_SINCE: Release = (1, 5)
+"""Earlier versions mistake partitions 00 to 07 of a series file for shards 0 to 7, which hides those shards."""
+
+
+class Addition(NamedTuple):
+    """Files that a version adds, and that earlier versions silently misread."""
+
+    since: Release
+    directory_setting: str
+    pattern: str
+
+
 ADDITIONS = (
-    ((1, 5), "data_dir", "*/_series"),
-    ((1, 5), "wal_dir", "*/_series"),
+    Addition(SERIES_FILES_SINCE, "data_dir", "*/_series"),
+    Addition(SERIES_FILES_SINCE, "wal_dir", "*/_series"),
 )
-"""Files that earlier versions silently misread: first version, directory, pattern.
-
-Up to 1.4, partitions 00 to 07 of a series file are mistaken for shards 0 to 7 and hide them. It is rebuilt from the data.
-For tsi1 and field indexes, see indexes.py.
-"""
-
+"""A series file can be moved aside, because it is rebuilt from the data. For tsi1 and field indexes, see indexes.py."""
 
 SERVICE_FOLDERS = ("/var/log/influxdb",)
 """Directories besides the data whose owner the package's scripts change."""
 
 
 def metastore(node: InfluxNode, note: Facts, folder: str, program: str) -> dict[str, str]:
-    """Return the metastore option of node_swap. note is the backup's verified.json."""
-    settings, service = node["settings"], node["service"]
+    """Return the metastore option of node_swap. note is the verified.json of the backup in folder."""
+    settings = node["settings"]
+    service = node["service"]
     return {
-        **{name: settings[name] for name in ("meta_dir", "data_dir", "wal_dir")},
+        "meta_dir": settings["meta_dir"],
+        "data_dir": settings["data_dir"],
+        "wal_dir": settings["wal_dir"],
         "backup": f"{folder}/{note['attempt']}/{note['file']}",
-        **{name: note[name] for name in ("sha256", "raft_sha256")},
+        "sha256": note["sha256"],
+        "raft_sha256": note["raft_sha256"],
         "program": program,
         "owner": str(service["user"]),
         "group": str(service["group"]),
@@ -43,38 +55,42 @@ def metastore(node: InfluxNode, note: Facts, folder: str, program: str) -> dict[
 
 
 def conversion(node: InfluxNode, program: str) -> dict[str, str]:
-    """Return the shards option of node_swap."""
+    """Return the shards option of node_swap, which converts b1 and bz1 shards with program."""
     return {"data_dir": node["settings"]["data_dir"], "wal_dir": node["settings"]["wal_dir"], "program": program}
 
 
 def expected_shards(node: InfluxNode) -> list[dict[str, Any]]:
-    """Return the shards that a full backup must contain: those on disk, except _internal."""
-    on_disk = {shard["id"] for shard in node["shards"]["shards"]}
-    return [
-        {"database": shard["database"], "policy": shard["policy"], "id": shard["id"]}
-        for shard in node["server"]["shards"]
-        if shard["database"] != "_internal" and shard["id"] in on_disk
-    ]
+    """Return the shards that a full backup must contain: those that are listed and on disk, except of _internal."""
+    ids_on_disk = {shard["id"] for shard in node["shards"]["shards"]}
+    expected = []
+    for shard in node["server"]["shards"]:
+        if shard["database"] != INTERNAL and shard["id"] in ids_on_disk:
+            expected.append({"database": shard["database"], "policy": shard["policy"], "id": shard["id"]})
+    return expected
 
 
 def databases(node: InfluxNode) -> list[str]:
     """Return the names of the databases to back up."""
-    return [one["name"] for one in node["server"]["metadata"]["databases"] if one["name"] != "_internal"]
+    return [database["name"] for database in node["server"]["metadata"]["databases"] if database["name"] != INTERNAL]
 
 
 def left_by_new(node: Server, old: str, new: str) -> list[dict[str, str]]:
     """Return the files that node_swap moves aside in a rollback from new to old."""
-    passed = [(folder, pattern) for since, folder, pattern in ADDITIONS if release(old) < since <= release(new)]
-    return [{"folder": node["settings"][folder], "pattern": pattern} for folder, pattern in dict.fromkeys(passed)]
+    files = []
+    for addition in ADDITIONS:
+        if release(old) < addition.since <= release(new):
+            files.append({"folder": node["settings"][addition.directory_setting], "pattern": addition.pattern})
+    return files
 
 
 def folders(node: Server) -> list[str]:
     """Return the directories whose owner and mode must survive a package installation."""
-    return [*(node["settings"][name] for name in ("meta_dir", "data_dir", "wal_dir")), *SERVICE_FOLDERS]
+    settings = node["settings"]
+    return [settings["meta_dir"], settings["data_dir"], settings["wal_dir"], *SERVICE_FOLDERS]
 
 
 def files_of_service(node: Server) -> list[str]:
-    """Return the configuration, meta directory and service files to copy before an upgrade."""
+    """Return the configuration, meta directory and service files to copy before an upgrade, each once."""
     service = node["service"]
     paths = [
         node["config_path"],
@@ -82,8 +98,10 @@ def files_of_service(node: Server) -> list[str]:
         *service["environment_files"],
         *service["unit_files"],
         *service["scripts"],
-        *(word for word in (service.get("exec") or "").split()[:1] if WRAPPER in word),
     ]
+    command = (service.get("exec") or "").split()
+    if command and WRAPPER in command[0]:
+        paths.append(command[0])
     return list(dict.fromkeys(paths))
 
 
@@ -91,4 +109,6 @@ def ready(node: Server, version: str, timeout: int) -> dict[str, Any]:
     """Return the readiness probe of node_swap for a version."""
     http = node["settings"]["http"]
     probe = {"url": f"{local_url(node)}/ping", "version": version, "timeout": timeout}
-    return {**probe, "certificate": http["certificate"]} if http["https"] else probe
+    if http["https"]:
+        probe["certificate"] = http["certificate"]
+    return probe

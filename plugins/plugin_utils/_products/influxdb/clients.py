@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Decides what another version does with each use of a server, and which settings the client then needs."""
+"""Decides what another version does with each use of a server, and which settings the client then needs.
+
+A use is one kind of request by one client, as the server's log or counters show it. It breaks if the target lacks its
+endpoint or statement, refuses its login, or treats it differently; differences.py picks those rows. A break is usually
+a blocker, but never if an operator seems to have sent the requests by hand from a shell or a browser.
+
+2.x does not show how its clients log in. A rollback to 1.x therefore assumes an API token, unless the same program
+worked with 1.x before the conversion. Clients that were not seen at all are judged by _clients/coverage.py.
+"""
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
@@ -22,13 +30,18 @@ from ..._versions import release
 from . import differences
 from .differences import V2
 
-LONG = 600
-"""Seconds over which requests must be spread to be a program's, and not an operator's."""
+RECURRING_COUNT = 3
+RECURRING_SECONDS = 600
+"""So many requests, spread over so many seconds, are a program's and not an operator's."""
 WITH_PASSWORD = (routes.BASIC, routes.IN_URL)
 INTERACTIVE = ("InfluxDBShell", "influx", "Chrome", "Edge", "Firefox", "Safari")
 """The vendor's shells, and the browsers in which operators open the web interface of 2.x."""
+USE_BASIC_LOGIN = "send the user and password by basic authentication"
+USE_PING = "request /ping, which answers 204"
 INSTEAD = {
-    **dict.fromkeys(("/status", "/health", "/ready"), "request /ping, which answers 204"),
+    "/status": USE_PING,
+    "/health": USE_PING,
+    "/ready": USE_PING,
     "/debug/vars": "read /metrics",
     "/metrics": "read /debug/vars",
     "/api/v2/delete": "send DELETE to /query",
@@ -38,6 +51,7 @@ INSTEAD = {
     routes.PROM_READ: "remove remote_read from Prometheus",
     routes.SOCKET: "connect over TCP",
 }
+"""What a client can do in place of an endpoint that the target lacks."""
 TELEGRAF = {
     routes.PROM_WRITE: "inputs.http_listener_v2 with data_format prometheusremotewrite and metric_version 1",
     routes.INPUTS["collectd"]: "inputs.socket_listener with data_format collectd",
@@ -78,67 +92,78 @@ class Move:
     source: str
     target: str
     url: str
+    """The server's URL, as the advice to clients names it."""
     org: str = ""
+    """The organization that a conversion creates."""
     buckets: Mapping[str, str] = field(default_factory=dict)
     """The bucket that a conversion makes of each DATABASE/POLICY, and of each DATABASE's default policy."""
     requires_login: bool = True
-    """Whether the 1.x to which a rollback returns does."""
+    """Whether the 1.x to which a rollback returns requires a login."""
     is_serving: bool = True
     """False for a server that is down. A change cannot take anything from its clients."""
 
     def findings(self, usage: Facts) -> list[Finding]:
-        earlier = usage.get("before_upgrade", {}).get("uses", [])
-        results = verdict.findings(dict(usage), partial(self.judge, before_upgrade=earlier), self._change())
-        return self._untested_passwords(usage) + cast(list[Finding], results)
+        """Return the findings for the clients that were seen, and for those that may not have been."""
+        earlier_uses = usage.get("before_upgrade", {}).get("uses", [])
+        judge = partial(self.judge, before_upgrade=earlier_uses)
+        client_findings = verdict.findings(dict(usage), judge, self._risk_to_unseen_clients())
+        return self._untested_passwords(usage) + cast(list[Finding], client_findings)
 
     def judge(self, use: Facts, before_upgrade: Sequence[Facts] = ()) -> Break | None:
-        """Return None if the use keeps working, or is that of a version before the source."""
+        """Return how a use breaks; None if it keeps working, or is that of a version before the source.
+
+        before_upgrade: for a rollback, the uses that were recorded before the upgrade.
+        """
         broken = self._break(use, before_upgrade)
         if broken and _is_manual(use):
             return broken._replace(severity="warning")
         return broken
 
     @cached_property
-    def _lost(self) -> list[str]:
+    def _lost_endpoints(self) -> list[str]:
         return differences.lost_endpoints(self.source, self.target)
 
     @cached_property
-    def _rows(self) -> list[Row]:
+    def _behavior_rows(self) -> list[Row]:
         return differences.behavior_rows(self.source, self.target)
 
     @cached_property
-    def _converts(self) -> bool:
+    def _is_conversion(self) -> bool:
         return release(self.source) < V2 <= release(self.target)
 
-    def _change(self) -> coverage.Change:
+    def _risk_to_unseen_clients(self) -> coverage.Change:
         """Return what is at stake for clients that were not seen."""
-        breaks = set()
-        unseen = []
-        for endpoint in self._lost:
+        breaking_endpoints = set()
+        for endpoint in self._lost_endpoints:
             # Nodes of a cluster sent each other the requests to /data.
             if endpoint not in routes.UNLOGGED and not endpoint.startswith("/data/"):
-                breaks.add(endpoint)
+                breaking_endpoints.add(endpoint)
         if differences.login_rows(self.source, self.target):
-            breaks.update((routes.QUERY, routes.WRITE))
-        if unlogged := [endpoint for endpoint in routes.UNLOGGED if endpoint in self._lost]:
-            remedy = ""
-            if "/debug/vars" in unlogged:
-                remedy = (
-                    "if Telegraf's inputs.influxdb polls /debug/vars, replace it with inputs.prometheus on /metrics"
-                )
-            unseen.append(coverage.Unseen(f"does not serve {' or '.join(unlogged)}", (), remedy))
+            breaking_endpoints.update((routes.QUERY, routes.WRITE))
+
         is_exempt = not self.is_serving or coverage.is_routine(release(self.source), release(self.target))
-        return coverage.with_rows(coverage.Change(self.target, breaks, is_exempt, unseen), self._rows)
+        change = coverage.Change(self.target, breaking_endpoints, is_exempt, self._unlogged_losses())
+        return coverage.with_rows(change, self._behavior_rows)
+
+    def _unlogged_losses(self) -> list[coverage.Unseen]:
+        """Return the note on lost endpoints whose clients no log shows, if there are any."""
+        endpoints = [endpoint for endpoint in routes.UNLOGGED if endpoint in self._lost_endpoints]
+        if not endpoints:
+            return []
+        remedy = ""
+        if "/debug/vars" in endpoints:
+            remedy = "if Telegraf's inputs.influxdb polls /debug/vars, replace it with inputs.prometheus on /metrics"
+        return [coverage.Unseen(f"does not serve {' or '.join(endpoints)}", (), remedy)]
 
     def _untested_passwords(self, usage: Facts) -> list[Finding]:
-        """Without authentication, 1.x logs the user that a client sends, and takes any password."""
-        if not self._converts or usage.get("checks_passwords"):
+        """Return a blocker for a conversion whose clients send passwords that 1.x has never checked."""
+        if not self._is_conversion or usage.get("checks_passwords"):
             return []
-        clients = [
-            client_name(use)
-            for use in served(dict(usage))
-            if use["login"] in WITH_PASSWORD and use["user"] != routes.UNKNOWN_USER
-        ]
+        # Without authentication, 1.x logs the user that a client sends, and takes any password.
+        clients = []
+        for use in served(dict(usage)):
+            if use["login"] in WITH_PASSWORD and use["user"] != routes.UNKNOWN_USER:
+                clients.append(client_name(use))
         if not clients:
             return []
         question = f"whether {self.target} accepts the passwords of {listing(clients)}"
@@ -149,69 +174,86 @@ class Move:
         return [unknown("passwords-unchecked", question, "authentication is off, so 1.x takes any password", remedy)]
 
     def _break(self, use: Facts, before_upgrade: Sequence[Facts]) -> Break | None:
-        source, target, endpoint = release(self.source), release(self.target), use["endpoint"]
-        if endpoint not in routes.ROUTES:
-            return self._trait(use)
+        """Return how a use breaks, whoever sent it."""
+        source, target = release(self.source), release(self.target)
+        endpoint = use["endpoint"]
+        if endpoint not in routes.ROUTES:  # it is the name of a behavior row
+            return self._changed_behavior(use)
         if not routes.is_served(endpoint, source):
             return None
-        if endpoint in self._lost:
-            return _statement(use) if endpoint in routes.STATEMENTS else self._missing(use)
-        if self._converts:
+        if endpoint in self._lost_endpoints:
+            return _lost_statement(use) if endpoint in routes.STATEMENTS else self._lost_endpoint(use)
+        if self._is_conversion:
             return self._login_to_v2(use)
         if target < V2 <= source:
             return self._login_to_v1(use, before_upgrade)
-        if target < routes.TOKEN_HEADER_SINCE <= source and endpoint in (routes.QUERY, routes.WRITE):
+
+        loses_token_header = target < routes.TOKEN_HEADER_SINCE <= source
+        if loses_token_header and endpoint in (routes.QUERY, routes.WRITE):
             if use["login"] in (routes.IN_HEADER, UNKNOWN_LOGIN):
-                return self._header("Token USER:PASSWORD")
+                return self._refused_login("Token USER:PASSWORD")
         return None
 
-    def _trait(self, use: Facts) -> Break | None:
-        for row in self._rows:
+    def _changed_behavior(self, use: Facts) -> Break | None:
+        for row in self._behavior_rows:
             if row.name != use["endpoint"]:
                 continue
             if row.only_with == behavior.SEVERAL_POLICIES and not self._may_have_several_policies(use["resource"]):
                 continue
-            severity = _severity(use) if row.severity == RECURRING else row.severity
+            severity = _severity_by_recurrence(use) if row.severity == RECURRING else row.severity
             return Break(row.finding, severity, f"{self.target} {row.effect}", row.remedy)
         return None
 
     def _may_have_several_policies(self, resource: str) -> bool:
-        """Return whether a client's database has, or any database if the client names it only in its statements."""
-        policies = Counter(key.partition("/")[0] for key in self.buckets if "/" in key)
+        """Return whether the database of a resource (DATABASE or DATABASE/POLICY) has several retention policies."""
+        policy_counts = Counter(name.partition("/")[0] for name in self.buckets if "/" in name)
         if resource:
-            return policies[resource.partition("/")[0]] > 1
-        return any(count > 1 for count in policies.values())
+            database = resource.partition("/")[0]
+            return policy_counts[database] > 1
+        # The client names its database only in its statements, so it may be any.
+        return any(count > 1 for count in policy_counts.values())
 
-    def _missing(self, use: Facts) -> Break:
+    def _lost_endpoint(self, use: Facts) -> Break:
         endpoint = use["endpoint"]
         is_input = endpoint in routes.INPUTS.values()
         effect = f"{self.target} does not serve {endpoint}"
-        if is_input and use["login"]:
+        if is_input and use["login"]:  # for an input, this field has the address
             effect += f" on {use['login']}"
         if release(self.target) >= V2 and routes.ROUTES[endpoint].v2 == routes.WEB:
             effect += "; its web interface answers 200 and discards the request"
-        settings = self._relay(use) if endpoint in TELEGRAF else INSTEAD.get(endpoint, "stop these requests")
-        if endpoint == routes.MANAGEMENT or (endpoint == "/api/v2/buckets" and release(self.source) >= V2):
+
+        manages_v2_buckets = endpoint == "/api/v2/buckets" and release(self.source) >= V2
+        if endpoint == routes.MANAGEMENT or manages_v2_buckets:
             # The counters cannot tell a program from an operator who once created a token.
             return Break("clients-management", "warning", effect, INSTEAD["/api/v2/buckets"])
-        id_ = "inputs-unsupported" if is_input or endpoint == routes.SOCKET else "clients-endpoint"
-        return Break(id_, "blocker", effect, settings)
 
-    def _relay(self, use: Facts) -> str:
-        """Both relays write to either version, so the client can move first, and stay after a rollback."""
-        database, _slash, policy = (use["resource"] or "DATABASE").partition("/")
-        policy = policy or self.buckets.get(database, "/POLICY").partition("/")[2]
+        if endpoint in TELEGRAF:
+            advice = self._relay_advice(use)
+        else:
+            advice = INSTEAD.get(endpoint, "stop these requests")
+        if is_input or endpoint == routes.SOCKET:
+            return Break("inputs-unsupported", "blocker", effect, advice)
+        return Break("clients-endpoint", "blocker", effect, advice)
+
+    def _relay_advice(self, use: Facts) -> str:
+        """Describe two relays that can receive a protocol in the server's place."""
+        resource = use["resource"] or "DATABASE"
+        database, _slash, policy = resource.partition("/")
+        if not policy:
+            default_bucket = self.buckets.get(database, "DATABASE/POLICY")
+            _database, _slash, policy = default_bucket.partition("/")
+        # Both relays write to either version, so the client can move first, and stay after a rollback.
         return (
             f'send to Telegraf ({TELEGRAF[use["endpoint"]]}; outputs.influxdb with {self.url} and database "{database}"),'
             f' or to a small 1.x server with CREATE SUBSCRIPTION relay ON "{database}"."{policy}" DESTINATIONS ALL \'{self.url}\''
             " (add a writer's login to that URL)"
         )
 
-    def _header(self, kind: str) -> Break:
-        effect = f"{self.target} refuses a login with {kind}"
-        return Break("clients-login", "blocker", effect, "send the user and password by basic authentication")
+    def _refused_login(self, kind: str) -> Break:
+        return Break("clients-login", "blocker", f"{self.target} refuses a login with {kind}", USE_BASIC_LOGIN)
 
     def _login_to_v2(self, use: Facts) -> Break | None:
+        """Return how a conversion breaks a use of a route that both versions serve."""
         row = differences.login_to_v2(use)
         if row == "login-api-v2":
             bucket = self.buckets.get(use["resource"], "DATABASE/POLICY")
@@ -225,45 +267,56 @@ class Move:
             settings = (
                 "create users with grants and passwords of at least 8 characters in 1.x, and give each client its login"
             )
-            return Break(
-                "anonymous-clients", "blocker", "2.x refuses these clients, which have no valid login", settings
-            )
+            effect = "2.x refuses these clients, which have no valid login"
+            return Break("anonymous-clients", "blocker", effect, settings)
         if row == "login-header":
             if use["login"] == routes.IN_HEADER:
-                return self._header(routes.IN_HEADER)
+                return self._refused_login(routes.IN_HEADER)
             effect = (
                 f"{self.target} needs a user name. Before the server's last start, these clients sent no login,"
                 f" or {routes.IN_HEADER}"
             )
-            return Break("clients-login", "blocker", effect, "send the user and password by basic authentication")
+            return Break("clients-login", "blocker", effect, USE_BASIC_LOGIN)
         if use["login"] == routes.FORMERLY_NO_LOGIN:
             effect = "These clients sent no login before authentication was turned on, so 1.x already refuses them"
             return Break("clients-ended", "warning", effect, "check that each has a login now")
         if row == "internal-database":
-            return Break("clients-endpoint", _severity(use), f"2.x has no database {INTERNAL}", "read /metrics")
+            effect = f"2.x has no database {INTERNAL}"
+            return Break("clients-endpoint", _severity_by_recurrence(use), effect, "read /metrics")
         return None
 
     def _login_to_v1(self, use: Facts, before_upgrade: Sequence[Facts]) -> Break | None:
-        needs, endpoint = routes.ROUTES[use["endpoint"]].v2, use["endpoint"]
-        if needs == routes.TOKEN:
-            settings = f'after the change, set url "{self.url}", org "-", bucket "DATABASE/POLICY" and token "USER:PASSWORD" of 1.x'
-            settings += ", which needs [http] flux-enabled = true" if endpoint == routes.FLUX else ""
-            blocks = endpoint == routes.FLUX or (self.requires_login and endpoint != "/api/v2/buckets")
-            effect = f"{self.target} knows no API tokens or bucket ids on {endpoint}"
-            return Break("clients-login", "blocker" if blocks else "warning", effect, settings)
-        refused = {}
-        if needs == routes.LEGACY and self.requires_login:
-            refused["API tokens"] = "the name and password of a user of 1.x"
+        """Return how a rollback to 1.x may break a use of a route that both versions serve."""
+        endpoint = use["endpoint"]
+        login_in_v2 = routes.ROUTES[endpoint].v2
+        if login_in_v2 == routes.TOKEN:
+            return self._api_token_to_v1(endpoint)
+
+        replacements = {}  # for each thing that 1.x refuses
+        if login_in_v2 == routes.LEGACY and self.requires_login:
+            replacements["API tokens"] = "the name and password of a user of 1.x"
         if endpoint == routes.WRITE:
-            refused["the precision us"] = "the precision s, ms or ns"
-        if not refused:
+            replacements["the precision us"] = "the precision s, ms or ns"
+        if not replacements:
             return None
-        effect = f"{self.target} refuses {' and '.join(refused)} on {endpoint}, and 2.x does not show what these clients send"
-        remedy = f"give them {', and '.join(refused.values())}"
+        refused = " and ".join(replacements)
+        effect = f"{self.target} refuses {refused} on {endpoint}, and 2.x does not show what these clients send"
+        remedy = f"give them {', and '.join(replacements.values())}"
         if self._worked_with_v1(use, before_upgrade):
             effect += ". Clients of the same programs worked with 1.x"
             return Break("clients-tokens", "warning", effect, remedy)
         return Break("clients-tokens", "blocker", effect, remedy)
+
+    def _api_token_to_v1(self, endpoint: str) -> Break:
+        """Return the break on a route that 2.x serves only with an API token, and 1.x with a user and password."""
+        effect = f"{self.target} knows no API tokens or bucket ids on {endpoint}"
+        settings = f'after the change, set url "{self.url}", org "-", bucket "DATABASE/POLICY" and token "USER:PASSWORD" of 1.x'
+        if endpoint == routes.FLUX:
+            settings += ", which needs [http] flux-enabled = true"
+            return Break("clients-login", "blocker", effect, settings)
+        if self.requires_login and endpoint != "/api/v2/buckets":
+            return Break("clients-login", "blocker", effect, settings)
+        return Break("clients-login", "warning", effect, settings)
 
     def _worked_with_v1(self, use: Facts, before_upgrade: Sequence[Facts]) -> bool:
         """Return whether the program used /query or /write before the conversion, with a login that it could keep."""
@@ -272,7 +325,9 @@ class Move:
             if earlier["endpoint"] not in (routes.QUERY, routes.WRITE) or earlier["login"] == routes.FORMERLY_NO_LOGIN:
                 continue
             # An empty name is a part of every other.
-            if bool(earlier["program"]) == bool(use["program"]) and is_same_program(earlier, dict(use)):
+            if bool(earlier["program"]) != bool(use["program"]):
+                continue
+            if is_same_program(earlier, dict(use)):
                 logins.append(earlier["login"])
         if not logins:
             return False
@@ -281,42 +336,54 @@ class Move:
 
 def _recurs(use: Facts) -> bool:
     """Return whether a program sends the requests. What an operator once typed does not block."""
-    return bool(use["count"] > 2 and use["last"] is not None and use["last"] - use["first"] >= LONG)
+    if use["count"] < RECURRING_COUNT or use["last"] is None:
+        return False
+    return use["last"] - use["first"] >= RECURRING_SECONDS
 
 
 def _is_manual(use: Facts) -> bool:
     """Return whether an operator sent the requests from a shell or a browser. A job can run the shell too."""
-    if use["program"].partition("/")[0] not in INTERACTIVE or use["writes"]:
+    program, _slash, _version = use["program"].partition("/")
+    if program not in INTERACTIVE or use["writes"]:
         return False
     is_administration = use["endpoint"] in routes.STATEMENTS and use["endpoint"] != routes.SELECT_INTO
     return is_administration or not _recurs(use)
 
 
-def _severity(use: Facts) -> str:
-    return "blocker" if _recurs(use) or use["endpoint"] == routes.SELECT_INTO else "warning"
+def _severity_by_recurrence(use: Facts) -> str:
+    """Return blocker for requests that recur and for any SELECT INTO, and warning for the rest."""
+    if _recurs(use) or use["endpoint"] == routes.SELECT_INTO:
+        return "blocker"
+    return "warning"
 
 
-def _statement(use: Facts) -> Break:
+def _lost_statement(use: Facts) -> Break:
     """Return what a client needs in place of a statement that 2.x lacks."""
-    name, program = use["endpoint"], use["program"]
-    lacks = f"2.x does not implement {name}"
-    if name.endswith(" CARDINALITY"):  # dashboards send it, and configuration management does not
-        severity = "blocker" if use["count"] > 2 else "warning"
-        exact = name.replace(" CARDINALITY", " EXACT CARDINALITY")
-        return Break("clients-statement", severity, lacks, f"send {exact}, and add up its rows")
-    if program.startswith("Kapacitor") and "SUBSCRIPTION" in name:
+    statement = use["endpoint"]
+    program = use["program"]
+    not_implemented = f"2.x does not implement {statement}"
+    no_management = "2.x has no statements that manage the server, its databases or users. These clients sent some"
+
+    if statement.endswith(" CARDINALITY"):  # dashboards send it, and configuration management does not
+        severity = "blocker" if use["count"] >= RECURRING_COUNT else "warning"
+        exact = statement.replace(" CARDINALITY", " EXACT CARDINALITY")
+        return Break("clients-statement", severity, not_implemented, f"send {exact}, and add up its rows")
+    if program.startswith("Kapacitor") and "SUBSCRIPTION" in statement:
+        effect = "2.x has no subscriptions, from which Kapacitor gets its points"
         remedy = (
             "set disable-subscriptions = true in Kapacitor's [[influxdb]] section."
             " Its stream tasks then get only the points that clients also write to Kapacitor"
         )
-        return Break(
-            "clients-statement", "blocker", "2.x has no subscriptions, from which Kapacitor gets its points", remedy
-        )
+        return Break("clients-statement", "blocker", effect, remedy)
+    # Telegraf sends this at every start, and only logs a failure.
+    if program.startswith("Telegraf") and statement == "CREATE DATABASE":
+        remedy = "set skip_database_creation = true in outputs.influxdb"
+        return Break("clients-management", "warning", no_management, remedy)
 
-    manages = "2.x has no statements that manage the server, its databases or users. These clients sent some"
-    if program.startswith("Telegraf") and name == "CREATE DATABASE":  # sent at every start; a failure is only logged
-        return Break("clients-management", "warning", manages, "set skip_database_creation = true in outputs.influxdb")
-    remedy = f"in place of {name}, use {COMMANDS[name]}" if name in COMMANDS else f"stop sending {name}"
-    if _severity(use) == "blocker":
-        return Break("clients-statement", "blocker", lacks, remedy)
-    return Break("clients-management", "warning", manages, remedy)
+    if statement in COMMANDS:
+        remedy = f"in place of {statement}, use {COMMANDS[statement]}"
+    else:
+        remedy = f"stop sending {statement}"
+    if _severity_by_recurrence(use) == "blocker":
+        return Break("clients-statement", "blocker", not_implemented, remedy)
+    return Break("clients-management", "warning", no_management, remedy)

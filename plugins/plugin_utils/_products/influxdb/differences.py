@@ -4,7 +4,8 @@
 
 """Picks the rows of the client tables that apply to a change between two versions of InfluxDB.
 
-A row is an endpoint that the target lacks (routes.py), a behavior (behavior.py), or a way to log in, which clients.py judges.
+A row is an endpoint that the target lacks (routes.py), a behavior (behavior.py), or a way to log in, which clients.py
+judges.
 """
 
 from ....module_utils._clients.behavior import Row
@@ -15,6 +16,7 @@ from ..._records import Facts
 from ..._versions import release
 
 V2 = (2,)
+"""2.x always requires a login, and has other kinds of login than 1.x. Clients notice a change across it either way."""
 LOGINS_TO_V2 = ("login-none", "login-header", "login-api-v2", "internal-database")
 LOGINS_TO_V1 = ("login-api-token", "precision-us")
 
@@ -26,15 +28,18 @@ def row_names(source: str, target: str) -> set[str]:
 
 
 def lost_endpoints(source: str, target: str) -> list[str]:
+    """Return the routes and statements that the source serves and the target does not."""
     old, new = release(source), release(target)
     return [name for name in routes.ROUTES if routes.is_served(name, old) and not routes.is_served(name, new)]
 
 
 def behavior_rows(source: str, target: str) -> list[Row]:
+    """Return the rows for requests that the target treats differently."""
     return [row for row in behavior.ROWS if row.applies(release(source), release(target))]
 
 
 def login_rows(source: str, target: str) -> tuple[str, ...]:
+    """Return the names of the rows for logins and requests that the target may refuse."""
     old, new = release(source), release(target)
     if old < V2 <= new:
         return LOGINS_TO_V2
@@ -47,10 +52,10 @@ def login_rows(source: str, target: str) -> tuple[str, ...]:
 
 def login_to_v2(use: Facts) -> str:
     """Return the row for which 2.x refuses a use of 1.x on a route that both serve, or ""."""
-    needs = routes.ROUTES[use["endpoint"]].v2
-    if needs == routes.TOKEN:
+    required_login = routes.ROUTES[use["endpoint"]].v2
+    if required_login == routes.TOKEN:
         return "login-api-v2"
-    if needs == routes.OPEN:
+    if required_login == routes.OPEN:
         return ""
     if use["login"] == routes.NO_LOGIN or use["user"] == routes.UNKNOWN_USER:
         return "login-none"
@@ -62,7 +67,7 @@ def login_to_v2(use: Facts) -> str:
 
 
 def rows_of(use: Facts, source: str, target: str) -> set[str]:
-    """Return the names of the rows that a use matches. The differential test asks this, and only for upgrades."""
+    """Return the names of the rows that a use matches. Only the differential test of upgrades needs this."""
     endpoint = use["endpoint"]
     matches = {endpoint}
     if endpoint in routes.ROUTES:

@@ -2,58 +2,172 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Effects of an upgrade or rollback on series files and indexes: the option for node_swap, and the findings for the plan."""
+"""The effects of an upgrade or rollback on series files and indexes: the option for node_swap, and the plan's findings.
+
+An upgrade rebuilds no index. Its rollback rebuilds those that the old version cannot read: every tsi1 index if the tsi1
+format differs between the versions, and the indexes of databases whose series file a start script has compacted. The
+findings announce that, and warn of databases that already have a mixed or compacted index.
+
+Only one finding blocks: a rollback that must rebuild a shard which stores a field in two types. It needs the result of
+influxdb_data_check. Without the fact shards, no index is known.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ....module_utils._influxdb.api.metadata import INTERNAL
 from ....module_utils._influxdb.formats.series_file import COMPACTS_SINCE
 from ....module_utils._influxdb.storage.reindex import INMEM2TSI_SINCE, tsi_format_changes
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding, Recovery, Severity
 from ..._versions import release, same
-from .check_runner import (
-    fact,
-)
+from .check_runner import fact
 from .records import Server
 
 
 def storage(node: Server, old: str, new: str, guard: bool = True) -> dict[str, Any]:
     """Return the storage option of node_swap for an upgrade from old to new, or for its rollback."""
-    settings = {name: node["settings"][name] for name in ("data_dir", "wal_dir", "index_version")}
-    return {**settings, "from_version": old, "to_version": new, **({} if guard else {"compaction_guard": False})}
+    settings = node["settings"]
+    option = {
+        "data_dir": settings["data_dir"],
+        "wal_dir": settings["wal_dir"],
+        "index_version": settings["index_version"],
+        "from_version": old,
+        "to_version": new,
+    }
+    if not guard:
+        option["compaction_guard"] = False
+    return option
 
 
 def index_findings(node: Server, target: str) -> list[Finding]:
     """Return the findings for an upgrade to target, which the node may run already."""
-    found = _mixed(node) + _compacted(node)
-    if same(node["version"], target):
-        return found
-    return found + _rebuild(node, node["version"], target, "info")
+    findings = _mixed_index_findings(node) + _compaction_findings(node)
+    if not same(node["version"], target):
+        findings += _rebuild_findings(node, node["version"], target, "info")
+    return findings
 
 
 def rollback_index_findings(
     node: Server, recovery: Recovery, direction: str, check: Facts | None = None
 ) -> list[Finding]:
-    """Return the findings for a rollback or recovery. check is the result of influxdb_data_check, without which none blocks it."""
-    change = recovery["unfinished"] or (recovery["last"] if direction == "rollback" else None)
+    """Return the findings for a rollback or recovery. check is the result of influxdb_data_check, if that has run."""
+    change = recovery["unfinished"]
+    if not change and direction == "rollback":
+        change = recovery["last"]
     if not change:
         return []
     old, new = change["source"], change["target"]
-    return (
-        _mixed(node)
-        + _rebuild(node, old, new, "warning")
-        + _failing_rebuild(node, old, new, (check or {}).get("conflicts", {}))
-    )
+    findings = _mixed_index_findings(node)
+    findings += _rebuild_findings(node, old, new, "warning")
+    if check:
+        findings += _failing_rebuild_findings(node, old, new, check.get("conflicts", {}))
+    return findings
 
 
-def _failing_rebuild(node: Server, old: str, new: str, conflicts: Facts) -> list[Finding]:
-    compacted = (fact(node, "shards.compacted") or ()) if release(new) >= COMPACTS_SINCE else ()
-    is_all = tsi_format_changes(release(old), release(new))
-    lost = [
-        f"{shard} ({why})" for shard, why in sorted(conflicts.items()) if is_all or shard.split("/")[0] in compacted
+def _index_types(node: Server) -> dict[str, set[str]]:
+    """Return the index types in use, by database."""
+    types: dict[str, set[str]] = {}
+    for shard in fact(node, "shards.shards") or ():
+        if shard.get("index"):
+            types.setdefault(shard["database"], set()).add(shard["index"])
+    return types
+
+
+def _compacted_databases(node: Server) -> Sequence[str]:
+    """Return the databases whose series file was compacted."""
+    return fact(node, "shards.compacted") or ()
+
+
+def _compacted_by(node: Server, version: str) -> Sequence[str]:
+    """Return the databases with a compacted series file, if the start scripts of a version compact them."""
+    if release(version) < COMPACTS_SINCE:
+        return ()
+    return _compacted_databases(node)
+
+
+def _mixed_index_findings(node: Server) -> list[Finding]:
+    configured = fact(node, "settings.index_version")
+    types = {database: used for database, used in _index_types(node).items() if database != INTERNAL}
+    mixed = [database for database, used in types.items() if len(used) > 1]
+    mixed_soon = [database for database, used in types.items() if configured not in used]
+
+    sentences = []
+    if mixed:
+        sentences.append(f"Databases with both inmem and tsi1 shards: {some(mixed)}")
+    if mixed_soon:
+        sentences.append(
+            f"Databases that become mixed with their next shard (index-version is {configured}): {some(mixed_soon)}"
+        )
+    if not sentences:
+        return []
+    return [
+        finding(
+            "index-mixed",
+            "warning",
+            f"{'. '.join(sentences)}. InfluxDB refuses DELETE and DROP SERIES in a database with mixed index types",
+            "choose one type in [data] index-version and stop the service; for tsi1, run influx_inspect buildtsi as the"
+            " service user; for inmem, remove the index directory of every shard",
+        )
     ]
+
+
+def _compaction_findings(node: Server) -> list[Finding]:
+    types = _index_types(node)
+    databases = [database for database in _compacted_databases(node) if "tsi1" in types.get(database, ())]
+    if not databases:
+        return []
+    return [
+        finding(
+            "series-compacted",
+            "warning",
+            f"Databases with a tsi1 index and a compacted series file: {some(databases)}. If series were dropped before the"
+            " compaction, tag filters can select the wrong series, in DROP SERIES too",
+            "rebuild the index and disable the compaction at startup: see 'Repairing a node' in docs/influxdb_indexes.md",
+        )
+    ]
+
+
+def _rebuild_findings(node: Server, old: str, new: str, severity: Severity) -> list[Finding]:
+    """Return the finding that says which indexes a rollback from new to old rebuilds, if any."""
+    types = _index_types(node)
+    unreadable_tsi1 = []
+    if tsi_format_changes(release(old), release(new)):
+        unreadable_tsi1 = [database for database, used in types.items() if "tsi1" in used]
+
+    if unreadable_tsi1 and release(old) < INMEM2TSI_SINCE:
+        message = (
+            f"A rollback to {old} changes the index of {some(unreadable_tsi1)} from tsi1 to inmem:"
+            f" {old} cannot build tsi1 from existing data"
+        )
+        remedy = 'check that the node has enough memory, and set index-version = "inmem" after the rollback'
+        return [finding("index-rollback-inmem", "warning", message, remedy)]
+
+    rebuilt = []
+    if compacted := _compacted_by(node, new):
+        rebuilt.append(f"the compacted series files and the indexes of {some(compacted)}")
+    if unreadable_tsi1:
+        rebuilt.append(f"the tsi1 indexes of {some(unreadable_tsi1)}")
+    if not rebuilt:
+        return []
+    message = f"A rollback to {old} rebuilds {', and '.join(rebuilt)}. Each database keeps its index type"
+    if any(len(used) > 1 for used in types.values()):
+        message += f"; a mixed one whose index is rebuilt becomes {node['settings']['index_version']}"
+    remedy = "the rebuild adds to the rollback's downtime; with millions of series, plan for a longer rollback"
+    return [finding("index-rebuild", severity, message, remedy)]
+
+
+def _failing_rebuild_findings(node: Server, old: str, new: str, conflicts: Mapping[str, str]) -> list[Finding]:
+    """Return a blocker for the shards that a rebuild would not open. conflicts: the field conflict of each shard."""
+    compacted = _compacted_by(node, new)
+    rebuilds_all = tsi_format_changes(release(old), release(new))
+    lost = []
+    for shard, conflict in sorted(conflicts.items()):
+        database = shard.split("/")[0]
+        if rebuilds_all or database in compacted:
+            lost.append(f"{shard} ({conflict})")
     if not lost:
         return []
     message = (
@@ -61,79 +175,3 @@ def _failing_rebuild(node: Server, old: str, new: str, conflicts: Facts) -> list
     )
     remedy = "drop the series that have the wrong type, or copy the shard's data out by query and drop it"
     return [finding("index-rebuild-fails", "blocker", message, remedy)]
-
-
-def _types(node: Server) -> dict[str, set[str]]:
-    """Return the index types in use, by database."""
-    found: dict[str, set[str]] = {}
-    for shard in fact(node, "shards.shards") or ():
-        if shard.get("index"):
-            found.setdefault(shard["database"], set()).add(shard["index"])
-    return found
-
-
-def _mixed(node: Server) -> list[Finding]:
-    configured = fact(node, "settings.index_version")
-    types = {name: used for name, used in _types(node).items() if name != "_internal"}
-    mixed = [name for name, used in types.items() if len(used) > 1]
-    soon = [name for name, used in types.items() if configured not in used]
-    parts = [f"Databases with both inmem and tsi1 shards: {some(mixed)}"] if mixed else []
-    if soon:
-        parts.append(f"Databases that become mixed with their next shard (index-version is {configured}): {some(soon)}")
-    if not parts:
-        return []
-    return [
-        finding(
-            "index-mixed",
-            "warning",
-            f"{'. '.join(parts)}. InfluxDB refuses DELETE and DROP SERIES in a database with mixed index types",
-            "choose one type in [data] index-version and stop the service; for tsi1, run influx_inspect buildtsi as the"
-            " service user; for inmem, remove the index directory of every shard",
-        )
-    ]
-
-
-def _compacted(node: Server) -> list[Finding]:
-    types = _types(node)
-    names = [name for name in fact(node, "shards.compacted") or () if "tsi1" in types.get(name, ())]
-    if not names:
-        return []
-    return [
-        finding(
-            "series-compacted",
-            "warning",
-            f"Databases with a tsi1 index and a compacted series file: {some(names)}. If series were dropped before the"
-            " compaction, tag filters can select the wrong series, in DROP SERIES too",
-            "rebuild the index and disable the compaction at startup: see 'Repairing a node' in docs/influxdb_indexes.md",
-        )
-    ]
-
-
-def _rebuild(node: Server, old: str, new: str, severity: Severity) -> list[Finding]:
-    before, after = release(old), release(new)
-    tsi1 = [name for name, used in _types(node).items() if "tsi1" in used]
-    compacted = fact(node, "shards.compacted") if after >= COMPACTS_SINCE else []
-    if tsi1 and tsi_format_changes(before, after) and before < INMEM2TSI_SINCE:
-        return [
-            finding(
-                "index-rollback-inmem",
-                "warning",
-                f"A rollback to {old} changes the index of {some(tsi1)} from tsi1 to inmem: {old} cannot build tsi1 from existing data",
-                'check that the node has enough memory, and set index-version = "inmem" after the rollback',
-            )
-        ]
-    parts = [f"the compacted series files and the indexes of {some(compacted)}"] if compacted else []
-    if tsi1 and tsi_format_changes(before, after):
-        parts.append(f"the tsi1 indexes of {some(tsi1)}")
-    if not parts:
-        return []
-    mixed = any(len(used) > 1 for used in _types(node).values())
-    exception = f"; a mixed one whose index is rebuilt becomes {node['settings']['index_version']}" if mixed else ""
-    return [
-        finding(
-            "index-rebuild",
-            severity,
-            f"A rollback to {old} rebuilds {', and '.join(parts)}. Each database keeps its index type{exception}",
-            "the rebuild adds to the rollback's downtime; with millions of series, plan for a longer rollback",
-        )
-    ]

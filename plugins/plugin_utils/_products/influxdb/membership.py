@@ -4,11 +4,12 @@
 
 """Decides whether a server is standalone.
 
-The members of a cluster each hold a part of the shards, and the metadata of all of them. A later version starts on such a node, and
-serves that part as if it were everything. The verification passes, because no file is lost.
+The members of a cluster each hold a part of the shards, and the metadata of all of them. A later version starts on such
+a node, and serves that part as if it were everything. The verification passes, because no file is lost.
 
-A server of 0.10 or 0.11 is therefore standalone only if it says so itself. Its files cannot show that: 0.11 writes no peers.json. If it
-does not say, the result is unknown, and the swap still refuses a metastore backup that lists several nodes.
+A server of 0.10 or 0.11 is therefore standalone only if it says so itself. Its files cannot show that: 0.11 writes no
+peers.json. If it does not say, the result is unknown, and the swap still refuses a metastore backup that lists several
+nodes.
 """
 
 from __future__ import annotations
@@ -44,7 +45,8 @@ def cluster_problem(node: InfluxNode, target: Target) -> str | None:
 
 def membership_findings(node: InfluxNode) -> list[Finding]:
     """Return a finding for a data node, and for a server of 0.10 or 0.11 that did not list its members."""
-    server, version = node.get("server"), parse(node.get("version") or "")
+    server = node.get("server")
+    version = parse(node.get("version") or "")
     if not server or not version:  # other findings say why
         return []
     if version.enterprise:

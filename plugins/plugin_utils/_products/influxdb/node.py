@@ -18,7 +18,7 @@ from . import settings as influxdb_settings
 from .records import InfluxNode, Server
 from .unit import keeps_unit
 
-UNKNOWN = "1.8.10"
+ASSUMED_VERSION = "1.8.10"
 """The version whose defaults apply until the package or the server reports one."""
 
 
@@ -38,22 +38,25 @@ REVIVAL = "revive-"
 
 
 RAFT_BEFORE = (0, 12)
-"""The first version that uses meta.db instead of raft.db."""
+"""The first version that keeps its metadata in meta.db. It does not start on the raft.db of earlier ones."""
 
 
 def config_path(info: NodeInfo, packaged: str = influxdb_settings.PACKAGED_PATH) -> str:
     """Return the path of the service's configuration, given the result of node_info and the default path."""
-    served = [process["args"] for process in info["processes"] if process["service"]]
-    return influxdb_settings.config_path(
-        served[0] if served else [], info["service"].get("exec") or "", info["environment"], packaged
-    )
+    args = []
+    for process in info["processes"]:
+        if process["service"]:
+            args = process["args"]
+            break
+    unit_command = info["service"].get("exec") or ""
+    return influxdb_settings.config_path(args, unit_command, info["environment"], packaged)
 
 
 def configured(info: InfluxNode, config: Facts, path: str, on_host: Callable[[str], str] = str) -> InfluxNode:
-    """Add the effective settings to the result of node_info. config is a slurp result.
+    """Add the effective settings to the result of node_info. config is the slurp result of the file at path.
 
-    If the file is unusable, settings is None and config_error has the reason. version is the package's, or the source version of
-    an interrupted swap.
+    If the file is unusable, settings is None and config_error has the reason. version is the package's, or the source
+    version of an interrupted swap.
     """
     resume = unfinished(info, SWAP_ID)
     version = info["package"].get("upstream") or ""
@@ -67,51 +70,60 @@ def configured(info: InfluxNode, config: Facts, path: str, on_host: Callable[[st
         "resume": resume,
         "version": version,
     }
+    defaults_version = version if parse(version) else ASSUMED_VERSION
     try:
-        known = version if parse(version) else UNKNOWN
-        node["settings"] = influxdb_settings.settings(
-            slurp_text(config, path), info["environment"], known, path, on_host
-        )
+        text = slurp_text(config, path)
+        node["settings"] = influxdb_settings.settings(text, info["environment"], defaults_version, path, on_host)
     except FleetError as error:
         return {**node, "config_error": str(error)}
     return {**node, "directories": package_directories(node), "keeps_unit": keeps_unit(node)}
 
 
 def package_directories(node: Server) -> list[str]:
-    """Return the directories in which root writes. The package's script follows links in the first two (chown -R -L)."""
-    own = [node["settings"][name] for name in ("meta_dir", "data_dir", "wal_dir") if name in node["settings"]]
-    return ["/var/lib/influxdb", "/var/log/influxdb", *own]
+    """Return the directories in which root writes."""
+    # The package's script follows links in these two (chown -R -L).
+    directories = ["/var/lib/influxdb", "/var/log/influxdb"]
+    settings = node["settings"]
+    directories += [settings[name] for name in ("meta_dir", "data_dir", "wal_dir") if name in settings]
+    return directories
 
 
 def served_from(node: InfluxNode, folders: Facts, info: Facts) -> bool:
-    """Return whether the directory scan of influxdb_node_info can be reused.
+    """Return whether folders, the directory scan of influxdb_node_info, can be reused. info is from influxdb_info.
 
-    It must cover the configured directories, and must not predate the server's first shard.
+    The scan must cover the configured directories, and must not predate the server's first shard.
     """
-    named = {part: node["settings"][f"{part}_dir"] for part in ("meta", "data", "wal")}
-    seen = {part: owner["path"] for part, owner in folders.get("owners", {}).items()}
-    return seen == named and bool(folders["shards"] or not info.get("shards"))
+    configured_paths = {part: node["settings"][f"{part}_dir"] for part in ("meta", "data", "wal")}
+    scanned_paths = {part: owner["path"] for part, owner in folders.get("owners", {}).items()}
+    if scanned_paths != configured_paths:
+        return False
+    predates_first_shard = not folders["shards"] and info.get("shards")
+    return not predates_first_shard
 
 
 def add_server_info(node: InfluxNode, info: Facts | None, shards: Facts | None, old: str, options: Facts) -> InfluxNode:
-    """Add the results of influxdb_info and influxdb_shard_info to the node. Either may be None or a failure.
+    """Return the node with the results of influxdb_info and influxdb_shard_info. Either may be None or a failure.
 
     old is the version of fleet_rollback_package, or "". options holds backup_kind and convert_shards.
     """
-    server = info if info and "version" in info else None
-    files = (shards or {}).get("metastore") or {"raft": False, "meta": False, "peers": []}
+    info = info or {}
+    shards = shards or {}
+    server = info if "version" in info else None
+    api = {"reached": bool(server), "reason": info.get("reason"), "message": info.get("msg")}
+    if info.get("running"):
+        api["version"] = info["running"]
+    metastore_files = shards.get("metastore") or {"raft": False, "meta": False, "peers": []}
     node = {
         **node,
         "backup_kind": options["backup_kind"],
         "convert_shards": options["convert_shards"],
         "server": server,
-        "api": {"reached": bool(server), "reason": (info or {}).get("reason"), "message": (info or {}).get("msg")},
-        "raft_db": files["raft"],
-        "meta_db": files["meta"],
-        "peers": files["peers"],
+        "api": api,
+        "raft_db": metastore_files["raft"],
+        "meta_db": metastore_files["meta"],
+        "peers": metastore_files["peers"],
     }
-    if info and info.get("running"):
-        node["api"] = {**node["api"], "version": info["running"]}
+
     if server:
         node["installed_over_raft"] = {}
         if not node["resume"]:  # an interrupted change is planned from its source
@@ -120,17 +132,22 @@ def add_server_info(node: InfluxNode, info: Facts | None, shards: Facts | None, 
         node["installed_over_raft"] = _installed_over_raft(node, old)
         if node["installed_over_raft"]:
             node["version"] = old
-    node["trap"] = node["installed_over_raft"]
-    if shards and shards.get("formats"):
-        node["shards"] = {
-            **{key: shards[key] for key in SHARDS},
-            "data_free": shards["disk"][node["settings"]["data_dir"]]["free"],
-            "compacted": shards.get("compacted", []),
-        }
+    node["trap"] = node["installed_over_raft"]  # its released name
+
+    if shards.get("formats"):
+        node["shards"] = _shard_facts(shards, node["settings"]["data_dir"])
         node["owners"] = shards["owners"]
-    elif shards and "msg" in shards:
+    elif "msg" in shards:
         node["folders_error"] = shards["msg"]
     return node
+
+
+def _shard_facts(shard_info: Facts, data_dir: str) -> Facts:
+    """Return the node's fact shards, from a result of influxdb_shard_info."""
+    facts = {key: shard_info[key] for key in SHARDS}
+    facts["data_free"] = shard_info["disk"][data_dir]["free"]
+    facts["compacted"] = shard_info.get("compacted", [])
+    return facts
 
 
 def _installed_over_raft(node: InfluxNode, old: str) -> dict[str, str]:
@@ -139,22 +156,26 @@ def _installed_over_raft(node: InfluxNode, old: str) -> dict[str, str]:
     An interrupted reinstallation of the old version counts too.
     """
     swap = node["state"].get("swap") or {}
-    begun = str(swap.get("id") or "").startswith(REVIVAL) and swap.get("outcome") != "swapped"
-    blocked = (
-        node["raft_db"] and not node["meta_db"] and bool(node["version"]) and (begun or not has_raft(node["version"]))
-    )
-    if blocked and has_raft(old):
-        return {"installed": node["version"], "swap": f"{REVIVAL}{old}"}
-    return {}
+    is_revival = str(swap.get("id") or "").startswith(REVIVAL)
+    is_revival_unfinished = is_revival and swap.get("outcome") != "swapped"
+
+    has_only_raft_db = node["raft_db"] and not node["meta_db"]
+    if not has_only_raft_db or not node["version"]:
+        return {}
+    if not is_revival_unfinished and has_raft(node["version"]):  # the installed version reads raft.db
+        return {}
+    if not has_raft(old):
+        return {}
+    return {"installed": node["version"], "swap": f"{REVIVAL}{old}"}
 
 
 def extra_queries(node: InfluxNode) -> list[str]:
     """Return the gather items of influxdb_info that only old versions need."""
     # The module skips the members by the version that runs, which need not be the package's.
     queries = ["members"]
-    is_old = bool(node["version"]) and release(node["version"]) < NAMES_KEPT_SINCE
-    was_replaced = any(process.get("deleted") for process in node.get("processes", ()))
-    if is_old or was_replaced:
+    hides_measurements = bool(node["version"]) and release(node["version"]) < NAMES_KEPT_SINCE
+    runs_replaced_binary = any(process.get("deleted") for process in node.get("processes", ()))
+    if hides_measurements or runs_replaced_binary:
         queries.append("measurements")
     return queries
 
@@ -163,8 +184,9 @@ def version_mismatch(info: Facts, wanted: str) -> str:
     """Return an error unless the result of influxdb_info reports the wanted version; otherwise ""."""
     if "version" not in info:
         return f"The server does not respond correctly: {info.get('msg') or 'no reason was given'}"
-    found = info["version"]
-    return "" if found == wanted else f"The server reports version {found}. Expected: {wanted}."
+    if info["version"] != wanted:
+        return f"The server reports version {info['version']}. Expected: {wanted}."
+    return ""
 
 
 def has_raft(version: str) -> bool:

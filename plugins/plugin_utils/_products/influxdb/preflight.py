@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Collects the preflight findings of an InfluxDB node."""
+"""Chooses the preflight checks for the situation of an InfluxDB node, and collects their findings.
+
+A normal upgrade gets all checks. Fewer apply to a node that already runs the target, to one whose version is unknown,
+and to a rollback, for which a server that is down is no obstacle. An interrupted change gets none, because its service
+may be down: an upgrade then only has to have the same target.
+
+Nothing here contacts the node. steps/preflight.py runs the modules, and adds the checks of the data and the clients.
+"""
 
 from __future__ import annotations
 
@@ -28,8 +35,11 @@ VERSION_INDEPENDENT = ("api", "service", "process", "package", "config")
 """Id prefixes of the checks that do not depend on the version."""
 
 
-LOST = "metastore-lost"
+METASTORE_LOST = "metastore-lost"
+COPIES_SHOWN = 5
 
+INSTALLED_OVER_RAFT = ("metastore-trap", "metastore-raft")
+"""Findings of a newer version that was installed over raft.db."""
 
 SYMPTOMS = (
     "service-not-running",
@@ -47,74 +57,96 @@ def node_findings(
 ) -> list[Finding]:
     """Return all findings for a node.
 
-    candidate describes the new package, rollback_package the old one, and merged is the result of influxdb_config. An interrupted
-    change skips the checks, because its service may be down.
+    candidate describes the new package, rollback_package the old one, and merged is the result of influxdb_config.
     """
     if direction != "upgrade":
-        return [] if node["resume"] else _rollback_findings(node)
+        return _rollback_findings(node)
     if node["resume"]:
         return resumable(node["resume"], target)
     if node["installed_over_raft"]:
-        facts: InfluxNode = {**node, "rollback": rollback_source(node, rollback_package), "config_findings": []}
-        return _without_symptoms(check(facts, target))
+        # The configuration is merged once the old version runs again.
+        unmerged: InfluxNode = {**node, "rollback": rollback_source(node, rollback_package), "config_findings": []}
+        return _without_symptoms(check(unmerged, target))
     if parse(node["version"]) is None:  # the planner refuses an unknown version
         return _without_symptoms(check(node, target, VERSION_INDEPENDENT))
     if is_current(node, target, candidate):
-        return (
-            _without_symptoms(check(node, target, AT_TARGET)) + index_findings(node, target) + reverted_findings(node)
-        )
-    known: InfluxNode = {**node, "rollback": rollback_source(node, rollback_package)}
-    if "findings" in merged:
-        known["config_findings"] = merged["findings"]
-    elif merged.get("skipped"):
-        known["config_findings"] = []
-    else:
-        known["config_error"] = node["config_error"] or merged.get("msg")
+        health_findings = _without_symptoms(check(node, target, AT_TARGET))
+        return health_findings + index_findings(node, target) + reverted_findings(node)
+
+    complete = _with_preflight_facts(node, merged, rollback_package)
     return [
         *of_repositories(candidate),
         *of_restart(node["service"]),
         *restart_findings(node),
-        *_without_symptoms(check(known, target)),
+        *_without_symptoms(check(complete, target)),
         *index_findings(node, target),
         *reverted_findings(node),
     ]
 
 
+def _with_preflight_facts(node: InfluxNode, merged: Facts, rollback_package: Facts) -> InfluxNode:
+    """Return the node with the facts about its rollback package and its configuration merge."""
+    complete: InfluxNode = {**node, "rollback": rollback_source(node, rollback_package)}
+    if "findings" in merged:
+        complete["config_findings"] = merged["findings"]
+    elif merged.get("skipped"):
+        complete["config_findings"] = []
+    else:
+        complete["config_error"] = node["config_error"] or merged.get("msg")
+    return complete
+
+
 def _rollback_findings(node: InfluxNode) -> list[Finding]:
-    """A server that is down or hangs is a reason to roll back, and so may be one that rejects the credentials."""
-    found = [
-        one for one in check(node, node["version"], ("api", "process", "config")) if one["id"] != "api-unreachable"
-    ]
-    acceptable: list[Finding] = [
-        {**one, "severity": "blocker"} if one["id"].startswith("api-") else one for one in found
-    ]
-    return [*of_restart(node["service"]), *acceptable]
+    """Return the findings of the few checks that a rollback needs."""
+    if node["resume"]:
+        return []
+    check_findings = check(node, node["version"], ("api", "process", "config"))
+    findings = of_restart(node["service"])
+    for entry in check_findings:
+        # A server that is down or hangs is a reason to roll back, and so may be one that rejects the credentials.
+        if entry["id"] == "api-unreachable":
+            continue
+        if entry["id"].startswith("api-"):
+            findings.append({**entry, "severity": "blocker"})
+        else:
+            findings.append(entry)
+    return findings
 
 
 def _without_symptoms(findings: list[Finding]) -> list[Finding]:
     """Drop the findings that are only symptoms of a newer version installed over raft.db."""
-    if not {"metastore-trap", "metastore-raft"} & {one["id"] for one in findings}:
-        return findings
-    return [one for one in findings if one["id"] not in SYMPTOMS]
+    if any(entry["id"] in INSTALLED_OVER_RAFT for entry in findings):
+        return [entry for entry in findings if entry["id"] not in SYMPTOMS]
+    return findings
 
 
 def with_copies(findings: Sequence[Finding], found: Facts) -> list[Finding]:
-    """Add possible copies of the metastore, a result of find, to the finding metastore-lost."""
-    paths = [one["path"] for one in found["files"]]
-    copies = (
-        f". Possible copies of the metadata: {', '.join(paths[:5])}" if paths else ". No copy was found on this node"
-    )
-    return [{**one, "message": one["message"] + copies} if one["id"] == LOST else one for one in findings]
+    """Add possible copies of the metastore to the finding metastore-lost. found is a result of the module find."""
+    paths = [file["path"] for file in found["files"]]
+    if paths:
+        copies = f". Possible copies of the metadata: {', '.join(paths[:COPIES_SHOWN])}"
+    else:
+        copies = ". No copy was found on this node"
+
+    extended: list[Finding] = []
+    for entry in findings:
+        if entry["id"] == METASTORE_LOST:
+            entry = {**entry, "message": entry["message"] + copies}
+        extended.append(entry)
+    return extended
 
 
 def rehearsed(start: Facts) -> str:
     """Return the error or deprecation from influxdb_rehearsal with secrets masked, or ""."""
-    return mask(start.get("problem") or start.get("deprecated") or "")
+    if start.get("problem"):
+        return mask(start["problem"])
+    return mask(start.get("deprecated") or "")
 
 
 def restart_findings(node: InfluxNode) -> list[Finding]:
     """Return a finding if the test start of the running version failed."""
-    problem = mask((node.get("rehearsal") or {}).get("problem") or "")
+    test_start = node.get("rehearsal") or {}
+    problem = mask(test_start.get("problem") or "")
     if not problem:
         return []
     return [
@@ -145,7 +177,8 @@ def rollback_source(node: InfluxNode, package: Facts) -> dict[str, Any]:
     """Return the fact rollback, given the rollback package or the error."""
     if "source" not in package:
         return {"available": False, "reason": str(package.get("msg") or "")}
-    if not same(str(package.get("version") or ""), node["version"]):
+    package_version = str(package.get("version") or "")
+    if not same(package_version, node["version"]):
         reason = f"fleet_rollback_package holds {package.get('version')}, the node runs {node['version']}"
         return {"available": False, "reason": reason}
     return {"available": True}

@@ -45,7 +45,7 @@ class InfluxNode(Server, total=False):
 
 
 class EnterpriseNode(Server, total=False):
-    """The fact influxdb_enterprise_node, which _influxdb_enterprise/node.py builds."""
+    """The fact influxdb_enterprise_node, which influxdb_enterprise/node.py builds."""
 
     kind: str  # meta or data
     instance: str  # fleet_instance

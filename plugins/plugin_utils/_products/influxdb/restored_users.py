@@ -4,7 +4,11 @@
 
 """Findings for a rollback that restores earlier users on a server that requires a login.
 
-then and now are metadata with users and databases: what the rollback restores, and what it replaces.
+then and now are metadata with users and databases: what the rollback restores, and what it replaces. A server that
+would have no administrator is an error. Privileges that return, and passwords that stop working, are blockers.
+
+Privileges that the rollback takes away are not reported here. Passwords are compared by their digests, so they are
+never known.
 """
 
 from __future__ import annotations
@@ -25,6 +29,7 @@ WITHOUT_LOGIN = (
 
 
 def administrators(metadata: Facts) -> set[str]:
+    """Return the names of the administrators."""
     return {user["name"] for user in metadata["users"] if user["admin"]}
 
 
@@ -40,48 +45,58 @@ def unchecked(cause: str) -> Finding:
 
 
 def missing_administrator(then: Facts, remedy: str = WITHOUT_LOGIN) -> Iterator[Finding]:
-    """InfluxDB accepts the creation of an administrator without a login, but only while it has no user at all."""
-    if not administrators(then):
-        effect = "it would refuse every request" if then["users"] else "anyone could create the first one"
-        yield finding(
-            "admin-missing",
-            "error",
-            f"The server will require a login and has no administrator, so {effect}",
-            remedy,
-        )
+    """Yield an error if the restored metadata has no administrator."""
+    if administrators(then):
+        return
+    # InfluxDB accepts the creation of an administrator without a login, but only while it has no user at all.
+    effect = "it would refuse every request" if then["users"] else "anyone could create the first one"
+    message = f"The server will require a login and has no administrator, so {effect}"
+    yield finding("admin-missing", "error", message, remedy)
 
 
 def wider_access(then: Facts, now: Facts) -> Iterator[Finding]:
-    """Name the privileges that were revoked since."""
+    """Yield blockers for the administrators and the privileges that were revoked since, and would return."""
     if promoted := sorted(administrators(then) - administrators(now)):
-        yield _access("access-administrators", f"These users become administrators again: {name_list(promoted)}")
-    grants = {user["name"]: user["grants"] for user in now["users"]}
-    databases = {one["name"] for one in then["databases"]} - {INTERNAL}
-    regained = [
-        f"{user['name']} ({right} on {database})"
-        for user in then["users"]
-        if user["name"] not in administrators(now)
-        for database, right in sorted(user["grants"].items())
-        if database in databases
-        and right != NONE
-        and grants.get(user["name"], {}).get(database) not in (right, "ALL PRIVILEGES")
-    ]
-    if regained:
-        yield _access("access-privileges", f"These users get privileges back: {name_list(regained)}")
+        yield _access_blocker(
+            "access-administrators", f"These users become administrators again: {name_list(promoted)}"
+        )
+    if regained := _regained_privileges(then, now):
+        yield _access_blocker("access-privileges", f"These users get privileges back: {name_list(regained)}")
 
 
-def _access(id_: str, message: str) -> Finding:
-    return finding(id_, "blocker", message, f"add {id_} to fleet_accept, and revoke them again afterwards")
+def _regained_privileges(then: Facts, now: Facts) -> list[str]:
+    """Describe each restored privilege on a restored database that its user does not have now."""
+    current_administrators = administrators(now)
+    current_grants = {user["name"]: user["grants"] for user in now["users"]}
+    restored_databases = {database["name"] for database in then["databases"]} - {INTERNAL}
+    regained = []
+    for user in then["users"]:
+        name = user["name"]
+        if name in current_administrators:
+            continue
+        for database, privilege in sorted(user["grants"].items()):
+            if database not in restored_databases or privilege == NONE:
+                continue
+            current_privilege = current_grants.get(name, {}).get(database)
+            if current_privilege not in (privilege, "ALL PRIVILEGES"):
+                regained.append(f"{name} ({privilege} on {database})")
+    return regained
+
+
+def _access_blocker(finding_id: str, message: str) -> Finding:
+    remedy = f"add {finding_id} to fleet_accept, and revoke them again afterwards"
+    return finding(finding_id, "blocker", message, remedy)
 
 
 def lost_logins(then: Facts, now: Facts) -> Iterator[Finding]:
-    """Name the users whose current password stops working. Both sides need password_digests."""
-    earlier = then["password_digests"]
-    lost = [
-        f"{user} ({'gets the earlier password' if user in earlier else 'created since'})"
-        for user, digest in sorted(now["password_digests"].items())
-        if earlier.get(user) != digest
-    ]
+    """Yield a blocker for the users whose current password stops working. Both sides need password_digests."""
+    restored_digests = then["password_digests"]
+    lost = []
+    for user, digest in sorted(now["password_digests"].items()):
+        if restored_digests.get(user) == digest:
+            continue
+        reason = "gets the earlier password" if user in restored_digests else "created since"
+        lost.append(f"{user} ({reason})")
     if lost:
         yield finding(
             "logins-lost",

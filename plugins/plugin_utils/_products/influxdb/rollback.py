@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Determines which changes of an InfluxDB node can be rolled back or are unverified, and what a rollback loses."""
+"""Determines which changes of an InfluxDB node can be rolled back or are unverified, and what a rollback loses.
+
+The node's state directory lists its backups, and the changes that never got a verdict. Such a change is not forgotten:
+a later run compares the data with its baseline, unless that run resumes or undoes a change, or the server is down.
+
+A rollback to 0.10 or 0.11 restores the metadata from before the upgrade, so what was created or removed since is a
+blocker. Objects are compared by name: a retention policy or continuous query that was only altered is not noticed.
+"""
 
 from __future__ import annotations
 
@@ -10,121 +17,160 @@ import re
 from typing import Any
 
 from ....module_utils._errors import name_list
+from ....module_utils._influxdb.api.metadata import INTERNAL
 from ..._node.changes import is_at, recovery
 from ..._node.checks import finding
-from ..._records import Facts, Finding, Recovery
+from ..._records import Facts, Finding, Recovery, Severity
 from ..._versions import parse, release
 from . import keys, restored_users
 from .node import SWAP_ID
 from .records import InfluxNode
 
 GUARDS_ACCESS = re.compile(r"auth|https|secret|bind", re.IGNORECASE)
+"""Matches the settings that decide who can reach the server."""
+
+OBJECTS_SHOWN = 5
 
 
 def rollback_state(node: InfluxNode, restores: bool = False, ids: re.Pattern[str] = SWAP_ID) -> Recovery:
-    """Return the changes that a rollback or recovery can undo.
-
-    Repeating a rollback that was not verified verifies it, or restores the snapshot. It does not undo the upgrade before.
-    """
-    found = recovery(node, ids)
-    change = {} if found["unfinished"] else _unverified(node, ids)
-    if change and is_at(node, change, "source", node["version"]):
-        found["last"] = None
+    """Return the changes that a rollback or recovery can undo. restores: this run restores the snapshot."""
+    undoable = recovery(node, ids)
+    if undoable["unfinished"]:
+        return undoable
+    change = _oldest_unverified(node, ids)
+    was_rolled_back = change and is_at(node, change, "source", node["version"])
+    if was_rolled_back:
+        # Repeating a rollback that was not verified verifies it, or restores the snapshot. It does not undo the upgrade
+        # before.
+        undoable["last"] = None
         if restores:
-            found["unfinished"] = {"id": change["id"], "source": change["source"], "target": change["target"]}
-    return found
+            undoable["unfinished"] = {"id": change["id"], "source": change["source"], "target": change["target"]}
+    return undoable
 
 
 def unverified_change(
     node: InfluxNode, direction: str, restores: bool = False, ids: re.Pattern[str] = SWAP_ID
 ) -> dict[str, Any]:
-    """Return the oldest change that was never verified: id, since, source and target; {} if there is none.
+    """Return the oldest change without a verdict: id, since, source and target; {} if this run has none to verify.
 
-    A change that this run finishes or rolls back is verified as part of that.
+    A change that this run finishes or rolls back is verified as part of that. A server that is down cannot be verified.
     """
-    change = _unverified(node, ids)
-    is_undone = change and direction == "rollback" and (restores or is_at(node, change, "target", node["version"]))
-    return {} if node["resume"] or not node.get("server") or is_undone else change
+    change = _oldest_unverified(node, ids)
+    if not change or node["resume"] or not node.get("server"):
+        return {}
+    if direction == "rollback" and (restores or is_at(node, change, "target", node["version"])):
+        return {}
+    return change
 
 
-def _unverified(node: InfluxNode, ids: re.Pattern[str]) -> dict[str, Any]:
-    changes = ({**one, **match.groupdict()} for one in node["state"]["unproved"] if (match := ids.match(one["id"])))
-    return next(changes, {})
+def _oldest_unverified(node: InfluxNode, ids: re.Pattern[str]) -> dict[str, Any]:
+    """Return the first unverified change whose id matches, with the source and target from that id; or {}."""
+    for change in node["state"]["unproved"]:
+        if match := ids.match(change["id"]):
+            return {**change, **match.groupdict()}
+    return {}
 
 
 def reverted_findings(node: InfluxNode) -> list[Finding]:
-    """Return a finding for the settings that a rollback by an earlier release undid. What a merge adds is not the operator's."""
-    lost = {
-        one["key"] if one["section"] == "environment" else f"[{one['section']}] {one['key']}": one["copy"]
-        for one in node.get("reverted", ())
-        if one["section"] == "environment" or _is_operators((one["section"], one["key"]), node["version"])
-    }
-    if not lost:
+    """Return a finding for the operator's settings that a rollback by an earlier release of the collection undid."""
+    copy_by_setting = {}
+    for setting in node.get("reverted", ()):
+        section, key = setting["section"], setting["key"]
+        if section == "environment":
+            copy_by_setting[key] = setting["copy"]
+        elif _is_set_by_operator(section, key, node["version"]):
+            copy_by_setting[f"[{section}] {key}"] = setting["copy"]
+    if not copy_by_setting:
         return []
-    return [
-        finding(
-            "config-reverted",
-            "blocker" if any(GUARDS_ACCESS.search(name) for name in lost) else "warning",
-            f"An earlier rollback undid settings that had been made after the upgrade: {', '.join(lost)}",
-            f"set them again from {', '.join(sorted(set(lost.values())))} and restart the service, or remove that copy",
-        )
-    ]
+
+    affects_access = any(GUARDS_ACCESS.search(name) for name in copy_by_setting)
+    severity: Severity = "blocker" if affects_access else "warning"
+    copies = sorted(set(copy_by_setting.values()))
+    message = f"An earlier rollback undid settings that had been made after the upgrade: {', '.join(copy_by_setting)}"
+    remedy = f"set them again from {', '.join(copies)} and restart the service, or remove that copy"
+    return [finding("config-reverted", severity, message, remedy)]
 
 
-def _is_operators(place: keys.Place, version: str) -> bool:
-    row = keys.find(place)
-    return bool(row and parse(version) and row.read_by(release(version)) and place[0] not in ("", "ifql"))
+def _is_set_by_operator(section: str, key: str, version: str) -> bool:
+    """Return whether a version reads a key, and the key is not one that the configuration merge adds."""
+    row = keys.find((section, key))
+    if row is None or not parse(version):
+        return False
+    # What a merge adds is not the operator's: it pins the backup address, usage reporting and the port of [ifql].
+    if section in ("", "ifql"):
+        return False
+    return row.read_by(release(version))
 
 
 def metadata_loss_findings(before: Facts, now: Facts, source: str, requires_login: bool = False) -> list[Finding]:
-    """Return the findings for the metadata that a rollback loses. before and now are results of influxdb_metastore_info."""
-    old, new = _objects(before), _objects(now)
-    digests = before.get("password_digests", {})
-    changes = {
-        "Created since the upgrade": [item for item in new if item not in old],
-        "Removed since the upgrade": [item for item in old if item not in new and not item.startswith("shard ")],
-        "Passwords set since the upgrade": [
-            user for user, digest in now.get("password_digests", {}).items() if digests.get(user, digest) != digest
-        ],
-    }
-    sentences = [f"{heading}: {name_list(items, 5)}" for heading, items in changes.items() if items]
+    """Return the findings for the metadata that a rollback to the version source loses.
+
+    before and now are results of influxdb_metastore_info.
+    """
+    old_objects = _objects(before)
+    new_objects = _objects(now)
+    created = [name for name in new_objects if name not in old_objects]
+    removed = [name for name in old_objects if name not in new_objects and not name.startswith("shard ")]
+    new_passwords = _users_with_new_password(before, now)
+
+    sentences = []
+    if created:
+        sentences.append(f"Created since the upgrade: {name_list(created, OBJECTS_SHOWN)}")
+    if removed:
+        sentences.append(f"Removed since the upgrade: {name_list(removed, OBJECTS_SHOWN)}")
+    if new_passwords:
+        sentences.append(f"Passwords set since the upgrade: {name_list(new_passwords, OBJECTS_SHOWN)}")
     if not sentences:
         return []
-    return [
-        finding(
-            "metadata-since",
-            "blocker",
-            f"{'. '.join(sentences)}. A rollback to {source} restores the earlier metadata",
-            "export what you need, for example with influx_inspect export, then add metadata-since to fleet_accept."
-            " New shards are moved beside the data directory (.dbfleet-aside)",
-        ),
-        *(restored_users.missing_administrator(before) if requires_login else ()),
-        *(restored_users.wider_access(before, now) if requires_login else ()),
-    ]
+
+    message = f"{'. '.join(sentences)}. A rollback to {source} restores the earlier metadata"
+    remedy = (
+        "export what you need, for example with influx_inspect export, then add metadata-since to fleet_accept."
+        " New shards are moved beside the data directory (.dbfleet-aside)"
+    )
+    findings = [finding("metadata-since", "blocker", message, remedy)]
+    if requires_login:
+        findings += restored_users.missing_administrator(before)
+        findings += restored_users.wider_access(before, now)
+    return findings
+
+
+def _users_with_new_password(before: Facts, now: Facts) -> list[str]:
+    """Return the users of both sides whose password has changed."""
+    old_digests = before.get("password_digests", {})
+    new_digests = now.get("password_digests", {})
+    return [user for user, digest in new_digests.items() if user in old_digests and old_digests[user] != digest]
 
 
 def _objects(metadata: Facts) -> list[str]:
-    """List the objects in a metastore, except those of _internal."""
-    found = [f"user {user['name']}" for user in metadata["users"]]
+    """Name the objects in a metastore, except the database _internal and its contents."""
+    objects = [f"user {user['name']}" for user in metadata["users"]]
     for user in metadata["users"]:
-        privileges = {"all databases": "admin" if user.get("admin") else "", **user.get("grants", {})}
-        found += [
-            f"privilege {privilege} of {user['name']} on {name}"
-            for name, privilege in privileges.items()
-            if privilege not in ("", "NO PRIVILEGES")
-        ]
+        objects += _privileges(user)
     for database in metadata["databases"]:
-        name = database["name"]
-        if name == "_internal":
-            continue
-        found.append(f"database {name}")
-        found += [f"continuous query {name}.{query['name']}" for query in database["continuous_queries"]]
-        for policy in database["retention_policies"]:
-            found.append(f"retention policy {name}.{policy['name']}")
-            found += [f"subscription {name}.{policy['name']}.{one['name']}" for one in policy["subscriptions"]]
-            found += [
-                f"shard {shard} of {name}.{policy['name']}"
-                for group in policy["shard_groups"]
-                for shard in group["shards"]
-            ]
-    return found
+        if database["name"] != INTERNAL:
+            objects += _database_objects(database)
+    return objects
+
+
+def _privileges(user: Facts) -> list[str]:
+    admin_privilege = "admin" if user.get("admin") else "NO PRIVILEGES"
+    privilege_by_database = {"all databases": admin_privilege, **user.get("grants", {})}
+    privileges = []
+    for database, privilege in privilege_by_database.items():
+        if privilege not in ("", "NO PRIVILEGES"):
+            privileges.append(f"privilege {privilege} of {user['name']} on {database}")
+    return privileges
+
+
+def _database_objects(database: Facts) -> list[str]:
+    name = database["name"]
+    objects = [f"database {name}"]
+    objects += [f"continuous query {name}.{query['name']}" for query in database["continuous_queries"]]
+    for policy in database["retention_policies"]:
+        policy_name = f"{name}.{policy['name']}"
+        objects.append(f"retention policy {policy_name}")
+        objects += [f"subscription {policy_name}.{subscription['name']}" for subscription in policy["subscriptions"]]
+        for group in policy["shard_groups"]:
+            objects += [f"shard {shard} of {policy_name}" for shard in group["shards"]]
+    return objects

@@ -66,6 +66,7 @@ class InfluxServer(ProductScope):
 
     @property
     def login(self) -> Facts:
+        """The options username, password and timeout of a module that queries the server."""
         return {"username": self.admin_user or None, "password": self.admin_password or None, "timeout": self.timeout}
 
     @property
@@ -85,6 +86,7 @@ class InfluxServer(ProductScope):
 
     @property
     def directories(self) -> Facts:
+        """The options that name the server's data and metadata."""
         return paths_of(self.node["settings"])
 
     @property
@@ -124,8 +126,8 @@ class InfluxDB(InfluxServer):
     tries = Fact(False)  # a trial precedes the restart
     backup_plan = Fact[Result]({})  # the options of the tasks in backup.yml
     metastore = Fact[Facts | None](None)  # that option of node_swap
-    attempt = Fact(1)
-    retries = Fact(False)
+    attempt = Fact(1)  # counts the backups and swaps of this run
+    retries = Fact(False)  # the last swap was undone, and is to be repeated with a new backup
 
     @property
     def api_client(self) -> Host:
@@ -134,11 +136,18 @@ class InfluxDB(InfluxServer):
     @property
     def api(self) -> Facts:
         http = self.node["settings"]["http"]
-        host = self.api_host or (http["host"] if self.api_delegate == self.host.name else self.host.address)
-        return {"host": host, "port": self.api_port or self.fleet.outer_port(http["port"]), "ssl": http["https"]}
+        if self.api_host:
+            host = self.api_host
+        elif self.api_delegate == self.host.name:  # the node queries itself
+            host = http["host"]
+        else:
+            host = self.host.address
+        port = self.api_port or self.fleet.outer_port(http["port"])
+        return {"host": host, "port": port, "ssl": http["https"]}
 
     @property
     def binary(self) -> str:
+        """The installed influxd."""
         return str(self.node["package"].get("binary", self.program))
 
     @property
@@ -154,7 +163,9 @@ class InfluxDB(InfluxServer):
 
     @property
     def staged_config(self) -> str:
-        return f"{self.fleet.stage_dir}/{'influxdb' if self.fleet.direction == 'upgrade' else 'rollback'}.conf"
+        """The path of the configuration for the version that is to run."""
+        name = "influxdb" if self.fleet.direction == "upgrade" else "rollback"
+        return f"{self.fleet.stage_dir}/{name}.conf"
 
     @property
     def staged_converter(self) -> str:
@@ -167,6 +178,7 @@ class InfluxDB(InfluxServer):
 
     @property
     def rollback_is_staged(self) -> bool:
+        """Whether this run stages the old version first: a requested rollback does, unless a change is unfinished."""
         fleet = self.fleet
         return fleet.direction == "rollback" and fleet.node["stages_rollback"] and not fleet.recovery["unfinished"]
 
@@ -183,8 +195,8 @@ class InfluxDB(InfluxServer):
         """The options with which influxdb_trial treats its clone as the swap treats the node."""
         if self.fleet.direction != "rollback":
             return {}
-        versions = self.fleet.plan_node["from"], self.fleet.plan_node["to"]
-        return {"left_by_new": left_by_new(self.node, *versions), "storage": storage(self.node, *versions)}
+        old, new = self.fleet.plan_node["from"], self.fleet.plan_node["to"]
+        return {"left_by_new": left_by_new(self.node, old, new), "storage": storage(self.node, old, new)}
 
     def query_server(self) -> Result:
         """Return the server's version, metadata and shards, or the error."""
@@ -192,7 +204,7 @@ class InfluxDB(InfluxServer):
         return self.api_client.attempt("influxdb_info", **self.api_options, gather=gather)
 
     def merge_options(self, dest: str | None) -> Facts:
-        """Return the options of influxdb_config for the upgrade."""
+        """Return the options of influxdb_config for the upgrade. Without dest, it stages no file."""
         packaged = self.candidate["conffiles"].get(PACKAGED_PATH, "")
         return {
             "path": self.node["config_path"],

@@ -9,19 +9,26 @@ from __future__ import annotations
 from ..._node.product import StartNeeds
 from ..._records import Facts
 
-WRITTEN = ("meta_dir", "data_dir", "wal_dir", "bolt_path", "sqlite_path")
+WRITTEN_PATHS = ("meta_dir", "data_dir", "wal_dir", "bolt_path", "sqlite_path")
+"""The settings of 1.x and 2.x that name a directory or file which the server writes."""
 
 
 def start_needs(node: Facts) -> StartNeeds:
-    if not (settings := node["settings"]):
+    """Return the options of node_start_info, or {} without settings. It omits relative data and certificate paths."""
+    settings = node["settings"]
+    if not settings:
         return {}
     http = settings["http"]
+    config_files = []
+    if node.get("has_config", True):  # 2.x can run without a file
+        config_files.append(node["config_path"])
     needs = StartNeeds(
-        read=[node["config_path"]] if node.get("has_config", True) else [],
-        write=[settings[name] for name in WRITTEN if settings.get(name, "").startswith("/")],
+        read=config_files,
+        write=[settings[name] for name in WRITTEN_PATHS if settings.get(name, "").startswith("/")],
         suffixes=[".wal", ".tsl", "raft.db"],
         hosts=[http["host"]],
     )
     if http["https"] and http["certificate"].startswith("/"):
-        needs.update({"certificate": http["certificate"], "key": http["key"]})
+        needs["certificate"] = http["certificate"]
+        needs["key"] = http["key"]
     return needs

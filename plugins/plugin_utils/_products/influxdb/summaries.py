@@ -17,13 +17,15 @@ from .records import InfluxNode
 
 def summary(node: InfluxNode, package: Facts, cluster: str, rank: int) -> NodeSummary:
     """Return the planner's input for a node. package is the result of fleet_package."""
+    installed = node["package"]
+    arch = installed.get("arch") or node["machine"].get("arch")
     return {
         "product": "influxdb",
         "version": node["version"],
         "verified": bool(node["server"]) and not node["state"]["unproved"],
-        "arch": node["package"].get("arch") or node["machine"].get("arch") or "",
-        "package_manager": node["package"].get("manager") or "",
-        "binary": node["package"].get("binary", ""),
+        "arch": arch or "",
+        "package_manager": installed.get("manager") or "",
+        "binary": installed.get("binary", ""),
         "package": package_facts(package),
         **revision_facts(node, package),
         "cluster": cluster,
@@ -38,8 +40,11 @@ def disk_needed(node: InfluxNode, package: Facts) -> int:
     """Return the peak size of the state directory: the backup, and both packages with their unpacked files."""
     if node["resume"]:
         return 0
-    packages = 2 * (int(package.get("size") or 0) + int(package.get("installed_size") or 0))
-    return packages + (backup_bytes(node["backup_kind"], node["shards"]) if node.get("shards") else 0)
+    package_bytes = int(package.get("size") or 0) + int(package.get("installed_size") or 0)
+    needed = 2 * package_bytes  # the rollback package counts like the new one
+    if node.get("shards"):
+        needed += backup_bytes(node["backup_kind"], node["shards"])
+    return needed
 
 
 def config_summary(merged: Facts) -> dict[str, Any]:
@@ -54,5 +59,10 @@ def config_summary(merged: Facts) -> dict[str, Any]:
         diff["after_header"],
         lineterm="",
     )
-    changes = {key: merged[key] for key in ("carried", "renamed", "dropped")}
-    return {**changes, "defaults": merged["unchanged_defaults_that_change"], "diff": "\n".join(lines)}
+    return {
+        "carried": merged["carried"],
+        "renamed": merged["renamed"],
+        "dropped": merged["dropped"],
+        "defaults": merged["unchanged_defaults_that_change"],
+        "diff": "\n".join(lines),
+    }

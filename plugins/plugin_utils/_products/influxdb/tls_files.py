@@ -9,7 +9,9 @@ from __future__ import annotations
 import posixpath
 from shlex import quote
 
+CERTIFICATE_LIMIT = 0o644
 KEY_LIMIT = 0o600
+"""The permission bits that influxd allows on each file."""
 
 
 def mode_remedy(path: str, limit: int, user: str | None, config_path: str) -> str:

@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Which nodes can run a trial, and what its result means for a rehearsal, an upgrade or a rollback."""
+"""Which nodes can run a trial, and what its result means for a rehearsal, an upgrade or a rollback.
+
+A trial starts the other version on a clone of the data, and compares it with the live server. A rehearsal is a trial
+without a change; its outcome is a status in rehearsal.json. Before a change, the outcome is findings: a loss or surplus
+of data is a blocker, and so is a trial that fails. One that is unsupported, or lacks memory or disk space, is listed
+under "Not checked", and is an error if influxdb_trial is always.
+
+A result without a comparison never passes, and neither does one from a server of another version than the target.
+Nothing here runs the trial: see steps/trial.py.
+"""
 
 from __future__ import annotations
 
@@ -17,11 +26,14 @@ from ..._inputs.values import target_version
 from ..._node.checks import blocker_messages, finding
 from ..._records import Facts, Finding
 from ..._toml import mask
-from ..._versions import parse, release, same
+from ..._versions import Release, parse, release, same
 from .node import has_raft
 from .records import InfluxNode
-from .trial_queries import query_findings, sentence
+from .trial_queries import describe_query, query_findings
 from .verification import first_few
+
+FIRST_UNSUPPORTED_TARGET: Release = (3,)
+"""A trial can start only 1.x and 2.x."""
 
 FIGURES = (
     "startup_seconds",
@@ -31,100 +43,123 @@ FIGURES = (
     "disk_bytes",
     "snapshot_mode",
 )
-GOOD = ("passed", "partial", "ready")
-LOST = {"status": "failed", "reason": "The node became unreachable."}
+REPORTED_RESULTS = (*FIGURES, "comparison", "queries")
+"""The results of influxdb_trial that rehearsal.json has for each node."""
+GOOD_STATUSES = ("passed", "partial", "ready")
+UNREACHABLE_OUTCOME = {"status": "failed", "reason": "The node became unreachable."}
 POLICIES = ("auto", "always", "never")
+"""The values of influxdb_trial."""
 SHORTAGES = ("memory", "disk")
 SERVED_KEYS = {"differences", "skipped", "lost_shards", "sentence"}
+"""The keys of a complete comparison with the live server."""
+GAPS_SHOWN = 3
+
 QUESTION = "the restart on a clone of the data, with the service's limits, continuous queries, subscriptions and logins"
-RAISE = (
+LIMIT_REMEDY = (
     "raise the limit where it is set, or for a unit in a drop-in (systemctl edit), and run again."
     " To continue without a trial, add trial-limit to fleet_accept"
 )
-SAVE = (
+LOSS_REMEDY = (
     "do not restart the server. Run influxd backup -portable DIR (2.x: influx backup), which also writes the points in its memory to disk,"
     " and run again. If the loss remains, copy that data out by query, and repair the index or files of these shards."
     " To continue without it, add trial-loss to fleet_accept"
 )
-DELETE_AGAIN = (
+SURPLUS_REMEDY = (
     "if these values were deleted, repeat the DELETE, run influxd backup -portable DIR (2.x: influx backup), and run again."
     " If they remain, or if you want them back, add trial-surplus to fleet_accept, and delete what you do not want after the change"
 )
 
 
 def trial_refusal(node: InfluxNode, target: str, package: Facts, policy: str | None = None) -> str:
-    """Return why a node cannot be rehearsed, or "". With the value of influxdb_trial: why a change to target gets no trial."""
-    if policy is not None:
-        return _unsupported(node, target) if policy in ("auto", "always") else f"influxdb_trial is {policy}."
-    return _unsupported(node, target) or _not_later(node["version"], target) or _unavailable(node, package)
+    """Return why a node gets no trial of the version target, or "".
+
+    policy is the value of influxdb_trial for a change, and None for a rehearsal. Only a rehearsal needs package.
+    """
+    if policy is None:
+        return _rehearsal_refusal(node, target, package)
+    if policy not in ("auto", "always"):
+        return f"influxdb_trial is {policy}."
+    return _why_unsupported(node, target)
 
 
-def _unsupported(node: InfluxNode, target: str) -> str:
-    version = node["version"]
-    if "-c" in version or "-c" in target or len(node["peers"]) > 1:
+def _why_unsupported(node: InfluxNode, target: str) -> str:
+    """Return why no trial is possible with this kind of node or version, or ""."""
+    running = node["version"]
+    is_enterprise = "-c" in running or "-c" in target
+    if is_enterprise or len(node["peers"]) > 1:
         return "Cluster nodes cannot be rehearsed: the trial server would join the production cluster."
-    if not parse(version):
+    if not parse(running):
         return "No standalone InfluxDB was found. Cluster nodes and other products cannot be rehearsed."
-    if raft := next((one for one in (version, target) if parse(one) and has_raft(one)), ""):
-        return f"InfluxDB {raft} keeps its metadata in a Raft store. A trial needs 0.12 or later."
+    for version in (running, target):
+        if parse(version) and has_raft(version):
+            return f"InfluxDB {version} keeps its metadata in a Raft store. A trial needs 0.12 or later."
     if node.get("shards", {}).get("b1"):
         return f"The node has b1 or bz1 shards, which {target} cannot read until they are converted to TSM."
     return ""
 
 
-def _not_later(version: str, target: str) -> str:
-    if parse(target) and release(version) <= release(target) < (3,):
-        return ""
-    return f"The node runs {version}. The target must be that version or a later 1.x or 2.x, not {target}."
-
-
-def _unavailable(node: InfluxNode, package: Facts) -> str:
+def _rehearsal_refusal(node: InfluxNode, target: str, package: Facts) -> str:
+    """Return why a node cannot be rehearsed, or "". This includes what a change learns from its preflight."""
+    if reason := _why_unsupported(node, target):
+        return reason
+    running = node["version"]
+    is_valid_target = parse(target) and release(running) <= release(target) < FIRST_UNSUPPORTED_TARGET
+    if not is_valid_target:
+        return f"The node runs {running}. The target must be that version or a later 1.x or 2.x, not {target}."
     if node["resume"]:
         return "An upgrade of this node is unfinished. Finish it, or run dbfleet.upgrade.recover."
-    if node["config_error"] or node.get("folders_error"):
-        return str(node["config_error"] or node["folders_error"])
+    if error := node["config_error"] or node.get("folders_error"):
+        return str(error)
     if not node["server"]:
         return f"A rehearsal needs a running server: {node['api']['message']}"
-    return "" if "conffiles" in package else f"The package cannot be read: {package.get('msg')}"
+    if "conffiles" not in package:
+        return f"The package cannot be read: {package.get('msg')}"
+    return ""
 
 
 def trial_outcome(result: Facts, target: str, accept: Any, policy: str | None = None) -> dict[str, Any]:
     """Judge a result of influxdb_trial. In check mode it has no comparison, and the node is merely ready.
 
-    With the value of influxdb_trial, the outcome is that of a change: status, findings, lost_shards, and detail for the stage line.
+    policy is the value of influxdb_trial for a change, and None for a rehearsal. Only a rehearsal needs accept.
     """
     if policy is None:
-        return _of_rehearsal(result, target, accept)
-    return _of_change(result, target, policy)
+        return _rehearsal_outcome(result, target, accept)
+    return _change_outcome(result, target, policy)
 
 
-def _of_rehearsal(result: Facts, target: str, accept: Any) -> dict[str, Any]:
-    outcome = {name: result.get(name) for name in (*FIGURES, "comparison", "queries")}
+def _rehearsal_outcome(result: Facts, target: str, accept: Any) -> dict[str, Any]:
+    """Return a node's part of rehearsal.json. Its status is ready, passed, partial or failed."""
+    outcome = {name: result.get(name) for name in REPORTED_RESULTS}
+    if _is_dry_run(result):
+        return {**outcome, "status": "ready", "reason": ""}
     if problem := _problem(result, target):
         return {**outcome, "status": "failed", "reason": problem}
-    if _is_plan(result):
-        return {**outcome, "status": "ready", "reason": ""}
 
     comparison = result["comparison"]
     findings = _findings(result, target)
     outcome["passed"] = result.get("passed", [])
-    outcome["not_checked"] = [item["message"] for item in findings if is_gap(item)]
-    blockers = [item for item in findings if item["severity"] == "blocker"]
-    reason = " ".join(blocker_messages(blockers, accepted_ids(accept)))
-    if not reason:
-        # The differences from the live server have findings, which are accepted by now. Those from the files have none.
-        are_accepted = result.get("served", {}).get("differences") == comparison.get("differences")
-        reason = objection({**comparison, "differences_accepted": are_accepted}, accept)
-    if reason:
+    outcome["not_checked"] = [entry["message"] for entry in findings if is_gap(entry)]
+    blockers = [entry for entry in findings if entry["severity"] == "blocker"]
+    if unaccepted := blocker_messages(blockers, accepted_ids(accept)):
+        return {**outcome, "status": "failed", "reason": " ".join(unaccepted)}
+
+    # The differences from the live server have findings, which are accepted by now. Those from the files have none.
+    are_accepted = result.get("served", {}).get("differences") == comparison.get("differences")
+    if reason := objection({**comparison, "differences_accepted": are_accepted}, accept):
         return {**outcome, "status": "failed", "reason": reason}
     status = "partial" if gaps(comparison) or blockers else "passed"
     return {**outcome, "status": status, "reason": ""}
 
 
-def _of_change(result: Facts, target: str, policy: str) -> dict[str, Any]:
-    problem = _problem(result, target)
-    if not problem and _is_plan(result):
+def _change_outcome(result: Facts, target: str, policy: str) -> dict[str, Any]:
+    """Return status and findings; unless it is a dry run, also lost_shards, and detail for the stage line.
+
+    The status passed means that the trial reached its end. Its findings may still block the change.
+    """
+    if _is_dry_run(result):
         return {"status": "ready", "findings": []}
+
+    problem = _problem(result, target)
     served = result.get("served") or {}
     if not problem and not SERVED_KEYS.issubset(served):
         problem = "The trial returned no comparison with the live server."
@@ -139,7 +174,7 @@ def _of_change(result: Facts, target: str, policy: str) -> dict[str, Any]:
     if result.get("passed"):
         detail += f"; also passed: {', '.join(result['passed'])}"
     if served["skipped"]:
-        skipped = name_list(served["skipped"], 3)
+        skipped = name_list(served["skipped"], GAPS_SHOWN)
         detail += f"; not compared: {skipped}"
         findings.append(not_checked("all data in the trial", f"the queries failed for {skipped}"))
     return {"status": "passed", "findings": findings, "lost_shards": served["lost_shards"], "detail": detail}
@@ -159,24 +194,23 @@ def _findings(result: Facts, target: str) -> list[Finding]:
     findings = []
     if losses:
         message = f"A restart with {target} would lose what the running server serves: {first_few(losses)}"
-        findings.append(finding("trial-loss", "blocker", message, SAVE))
+        findings.append(finding("trial-loss", "blocker", message, LOSS_REMEDY))
     if surplus:
         message = f"A restart with {target} would serve what the running server does not: {first_few(surplus)}"
-        findings.append(finding("trial-surplus", "blocker", message, DELETE_AGAIN))
-    for item in result.get("findings", []):
-        findings.append(finding(item["id"], item["severity"], mask(item["message"]), item["remedy"]))
+        findings.append(finding("trial-surplus", "blocker", message, SURPLUS_REMEDY))
+    for entry in result.get("findings", []):
+        findings.append(finding(entry["id"], entry["severity"], mask(entry["message"]), entry["remedy"]))
     return findings + query_findings(result.get("queries", []), target)
 
 
-def _is_plan(result: Facts) -> bool:
-    """Return whether a result is that of check mode."""
-    return "memory_limit_bytes" in result and not {"comparison", "problem", "served"} & set(result)
+def _is_dry_run(result: Facts) -> bool:
+    """Return whether a result is that of check mode, which has the resources but nothing of a started server."""
+    has_started = any(key in result for key in ("comparison", "problem", "served"))
+    return "memory_limit_bytes" in result and not has_started
 
 
 def _problem(result: Facts, target: str) -> str:
-    """Return why there is no usable comparison, or no plan in check mode."""
-    if _is_plan(result):
-        return ""
+    """Return why a result has no usable comparison, with secrets masked; or ""."""
     if "comparison" not in result or "problem" not in result:
         return mask(result.get("msg") or "The trial returned no result.")
     if result["problem"]:
@@ -187,13 +221,14 @@ def _problem(result: Facts, target: str) -> str:
 
 
 def _without_trial(problem: str, reason: str | None, target: str, policy: str) -> Finding:
-    """Return the finding for a trial that failed or was left out."""
+    """Return the finding for a trial that failed or was left out. reason is the module's word for the problem."""
     if policy not in POLICIES:
         return finding("trial-skipped", "error", problem, f"set it to one of {', '.join(POLICIES)}")
-    if reason not in (*SHORTAGES, "unsupported"):
+    is_left_out = reason in SHORTAGES or reason == "unsupported"
+    if not is_left_out:
         message = f"The trial of {target} on a clone of the data failed: {problem}"
         if reason == "limit":
-            return finding("trial-limit", "blocker", message, RAISE)
+            return finding("trial-limit", "blocker", message, LIMIT_REMEDY)
         remedy = "fix the cause, which the real restart would probably meet too; or add trial-failed to fleet_accept"
         return finding("trial-failed", "blocker", message, remedy)
 
@@ -209,20 +244,22 @@ def _without_trial(problem: str, reason: str | None, target: str, policy: str) -
 
 def trial_report(hosts: Sequence[str], hostvars: Facts, run_id: str) -> dict[str, Any]:
     """Return the content of rehearsal.json."""
-    nodes = [
-        {
-            "name": host,
-            "from": hostvars[host]["fleet_node"].get("version") or None,
-            "to": target_version(hostvars[host]),
-            **dict.fromkeys((*FIGURES, "comparison", "queries")),
-            "passed": [],
-            "not_checked": [],
-            **(hostvars[host]["fleet_outcome"] or LOST),
-        }
-        for host in hosts
-    ]
-    failed = [node["name"] for node in nodes if node["status"] not in GOOD]
+    nodes = [_node_report(host, hostvars[host]) for host in hosts]
+    failed = [node["name"] for node in nodes if node["status"] not in GOOD_STATUSES]
     return {"format": 1, "run_id": run_id, "failed": failed, "nodes": nodes}
+
+
+def _node_report(host: str, variables: Facts) -> dict[str, Any]:
+    """Return a node's entry in rehearsal.json. It has all keys, however early the node failed."""
+    return {
+        "name": host,
+        "from": variables["fleet_node"].get("version") or None,
+        "to": target_version(variables),
+        **dict.fromkeys(REPORTED_RESULTS),
+        "passed": [],
+        "not_checked": [],
+        **(variables["fleet_outcome"] or UNREACHABLE_OUTCOME),
+    }
 
 
 def trial_lines(report: Facts) -> list[str]:
@@ -231,25 +268,26 @@ def trial_lines(report: Facts) -> list[str]:
     for node in report["nodes"]:
         versions = f"{node['from'] or 'unknown'} -> {node['to']}"
         lines.append(f"{node['name']} ({versions}) {node['status']}: {'; '.join(_details(node))}")
-        lines += [f"  {sentence(one, node['to'])}" for one in node.get("queries") or ()]
+        lines += [f"  {describe_query(query, node['to'])}" for query in node.get("queries") or ()]
         lines += [f"  {message}" for message in node.get("not_checked", ())]
     return lines
 
 
 def _details(node: Facts) -> list[str]:
+    """Return the parts of a node's line that follow its status."""
     if node["status"] == "ready":
         disk = f"needs {size(node['disk_bytes'])} of disk space ({node['snapshot_mode']} snapshot)"
         return ["not started in check mode", disk, f"memory limit {size(node['memory_limit_bytes'])}"]
     details = [node["reason"].rstrip(".") or node["comparison"]["sentence"]]
     if node["status"] == "partial" and gaps(node["comparison"]):
-        details.append(f"not compared: {name_list(gaps(node['comparison']), 3)}")
+        details.append(f"not compared: {name_list(gaps(node['comparison']), GAPS_SHOWN)}")
     if node.get("passed"):
         details.append(f"also passed: {', '.join(node['passed'])}")
     if node["startup_seconds"] is not None:
         details.append(f"start-up {node['startup_seconds']:.1f} s")
     if node["peak_memory_bytes"]:
-        production = (
-            f" (production: {size(node['production_memory_bytes'])})" if node["production_memory_bytes"] else ""
-        )
-        details.append(f"peak memory {size(node['peak_memory_bytes'])}{production}")
+        memory = f"peak memory {size(node['peak_memory_bytes'])}"
+        if node["production_memory_bytes"]:
+            memory += f" (production: {size(node['production_memory_bytes'])})"
+        details.append(memory)
     return details

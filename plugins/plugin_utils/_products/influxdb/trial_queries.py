@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The findings for influxdb_trial_queries."""
+"""The findings for influxdb_trial_queries: the operator's own queries, which a trial sends to both servers.
+
+Every query gets a finding with its result. One that fails on either server, or whose rows differ, also blocks the
+change, and so do queries that cannot run because there is no trial. Rows that clients keep changing cannot be compared,
+and are listed under "Not checked".
+"""
 
 from collections.abc import Sequence
 from typing import Any
@@ -13,13 +18,14 @@ from ....module_utils._influxdb.trial.queries import MAX_ROWS
 from ....module_utils._influxdb.trial.statements import validate
 from ....module_utils._text import plural
 from ..._node.checks import finding
-from ..._records import Facts, Finding
+from ..._records import Facts, Finding, Severity
 
 ID = "trial-queries"
-BLOCKS = ("differs", "fails", "invalid")
+BLOCKING_RESULTS = ("differs", "fails", "invalid")
 
 
 def input_findings(queries: Any) -> list[Finding]:
+    """Return an error if the value of influxdb_trial_queries is not valid."""
     try:
         validate(queries)
     except FleetError as error:
@@ -28,42 +34,60 @@ def input_findings(queries: Any) -> list[Finding]:
 
 
 def not_run(queries: Any) -> list[Finding]:
+    """Return the blocker for a change without a trial, if there are queries."""
+    if not queries:
+        return []
     remedy = f"remove the cause of trial-skipped, or add {ID} to fleet_accept"
-    return [finding(ID, "blocker", "Without a trial, influxdb_trial_queries cannot run", remedy)] if queries else []
+    return [finding(ID, "blocker", "Without a trial, influxdb_trial_queries cannot run", remedy)]
 
 
 def query_findings(records: Sequence[Facts], target: str) -> list[Finding]:
-    """Return a finding for each item of the result queries of influxdb_trial, and one blocker for all that did not pass."""
+    """Return a finding for each query, those that block first, and one blocker for all of those.
+
+    records is the result queries of influxdb_trial.
+    """
+    blocking = [record for record in records if record["result"] in BLOCKING_RESULTS]
+    others = [record for record in records if record["result"] not in BLOCKING_RESULTS]
+    changing = [record for record in records if record["result"] == "changing"]
+
     findings = []
-    for record in sorted(records, key=lambda record: record["result"] not in BLOCKS):
+    for record in blocking + others:
         has_same_rows = record["result"] == "same" and record["live"]["rows"]
-        findings.append(finding(ID, "info" if has_same_rows else "warning", sentence(record, target), ""))
-    if names := _names(records, ("changing",)):
-        findings.append(not_checked(f"the rows of the queries {names} on {target}", "clients keep changing them"))
-    if names := _names(records, BLOCKS):
+        severity: Severity = "info" if has_same_rows else "warning"
+        findings.append(finding(ID, severity, describe_query(record, target), ""))
+    if changing:
+        question = f"the rows of the queries {_names(changing)} on {target}"
+        findings.append(not_checked(question, "clients keep changing them"))
+    if blocking:
+        message = f"These queries fail, or differ on {target}: {_names(blocking)}"
         remedy = f"change them in influxdb_trial_queries and in the clients that send them, or add {ID} to fleet_accept"
-        findings.append(finding(ID, "blocker", f"These queries fail, or differ on {target}: {names}", remedy))
+        findings.append(finding(ID, "blocker", message, remedy))
     return findings
 
 
-def _names(records: Sequence[Facts], results: Sequence[str]) -> str:
-    """List the queries that have one of some results."""
-    return name_list([f'"{record["name"]}"' for record in records if record["result"] in results])
+def _names(records: Sequence[Facts]) -> str:
+    return name_list([f'"{record["name"]}"' for record in records])
 
 
-def sentence(record: Facts, target: str) -> str:
-    live, tried, subject = record["live"], record["trial"], f'The query "{record["name"]}"'
+def describe_query(record: Facts, target: str) -> str:
+    """Return the sentence that reports the result of one query."""
+    live, trial = record["live"], record["trial"]
+    subject = f'The query "{record["name"]}"'
     if record["result"] == "invalid":
         return f"{subject} already fails on the running server: {live['error']}"
     if record["result"] == "fails":
-        return f"{subject} fails on {target}: {tried['error']}"
-    rows = ("first " if live["rows"] == MAX_ROWS else "") + plural(live["rows"], "row")
-    durations = f"takes {live['seconds']:.3f} s now and {tried['seconds']:.3f} s on {target}"
+        return f"{subject} fails on {target}: {trial['error']}"
+
+    timing = f"{subject} takes {live['seconds']:.3f} s now and {trial['seconds']:.3f} s on {target}"
     if record["result"] == "differs":
-        now, then = (row or "nothing" for row in record["examples"])
-        return (
-            f"{subject} {durations}, and differs in {plural(record['different_rows'], 'row')}, such as {now} -> {then}"
-        )
+        live_row, trial_row = record["examples"]
+        example = f"{live_row or 'nothing'} -> {trial_row or 'nothing'}"
+        return f"{timing}, and differs in {plural(record['different_rows'], 'row')}, such as {example}"
     if record["result"] == "changing":
-        return f"{subject} {durations}. Its rows were not compared, because they keep changing"
-    return f"{subject} {durations}, and returns " + (f"the same {rows}" if live["rows"] else "no rows on either")
+        return f"{timing}. Its rows were not compared, because they keep changing"
+    if not live["rows"]:
+        return f"{timing}, and returns no rows on either"
+    rows = plural(live["rows"], "row")
+    if live["rows"] == MAX_ROWS:
+        rows = f"first {rows}"
+    return f"{timing}, and returns the same {rows}"

@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Chooses how a node's data is verified, and turns the results into findings."""
+"""Chooses how a node's data is verified, and turns the results into findings.
+
+A node is verified against a snapshot of its files, unless the operator chooses queries, it has b1 or bz1 shards, or the
+snapshot does not fit on the disk. Damage that a restart would expose is a blocker, and so is data that could not be
+compared. What the running version already fails to serve is only a warning.
+
+Nothing here reads data: the functions judge the results of influxdb_data_check, influxdb_snapshot_info and the two
+kinds of comparison. module_utils/_verdict.py decides what a comparison permits.
+"""
 
 from __future__ import annotations
 
@@ -21,17 +29,21 @@ from . import estimates, restored_users
 from .records import InfluxNode, Server
 
 SHOWN = 5
+"""How many problems a finding lists."""
+DIFFERENCES_SHOWN = 3
 
 
 def local_url(node: Server) -> str:
     """Return the URL of the server as seen from its own node."""
     http = node["settings"]["http"]
-    return f"{'https' if http['https'] else 'http'}://{http['address']}"
+    scheme = "https" if http["https"] else "http"
+    return f"{scheme}://{http['address']}"
 
 
 def paths_of(settings: Facts) -> dict[str, str]:
     """Return the options that name a server's data and metadata."""
-    metadata = ("bolt_path", "sqlite_path") if "bolt_path" in settings else ("meta_dir",)
+    is_v2 = "bolt_path" in settings
+    metadata = ("bolt_path", "sqlite_path") if is_v2 else ("meta_dir",)
     return {name: settings[name] for name in (*metadata, "data_dir", "wal_dir")}
 
 
@@ -45,16 +57,18 @@ def snapshot_obstacle(node: InfluxNode, snapshot: Facts, method: str) -> str:
     shards = node.get("shards") or {}
     if method == "query":
         return "influxdb_verify_method is query"
-    if shards.get("b1") or (shards.get("others") and node.get("convert_shards")):
+    may_resume_conversion = shards.get("others") and node.get("convert_shards")
+    if shards.get("b1") or may_resume_conversion:
         return "it has b1 or bz1 shards"
     if not snapshot["fits"]:
-        needed, free = (bytes_to_human(snapshot[name]) for name in ("copied_bytes", "free_bytes"))
+        needed = bytes_to_human(snapshot["copied_bytes"])
+        free = bytes_to_human(snapshot["free_bytes"])
         return f"a snapshot needs {needed} and a reserve in {snapshot['path']}, where {free} are free"
     return ""
 
 
 def data_findings(check: Facts, obstacle: str) -> list[Finding]:
-    """Return the findings for a result of influxdb_data_check."""
+    """Return the findings for a result of influxdb_data_check. obstacle is the result of snapshot_obstacle()."""
     findings = problem_findings(check)
     findings += _unseen_findings(check.get("unseen", ()))
     findings += _method_findings(check["snapshot"], obstacle)
@@ -66,45 +80,42 @@ def data_findings(check: Facts, obstacle: str) -> list[Finding]:
 
 def problem_findings(check: Facts) -> list[Finding]:
     """Return the findings for what influxdb_data_check found damaged, unserved or out of its reach."""
-    kinds: tuple[tuple[str, Severity, str, list[str], str], ...] = (
-        (
-            "data-damaged",
-            "blocker",
-            "A restart would expose damage",
-            check["damage"],
+    findings = []
+    if damage := check["damage"]:
+        message = f"A restart would expose damage: {first_few(damage)}"
+        remedy = (
             "do not restart the server. Save the data by query while it is still served, or restore the file from a backup."
-            " To continue without the damaged data, add data-damaged to fleet_accept",
-        ),
-        (
-            "data-unserved",
-            "warning",
-            "The running version does not serve all stored data correctly",
-            check["unserved"],
-            "check the server's log, and rebuild the index of these shards if the data is wanted",
-        ),
-        (
-            "bucket-unqueried",
-            "warning",
-            "No DBRP mapping in the organization of influxdb_token reaches these buckets, so only their files can be verified",
-            check.get("unqueried", []),
-            "for a bucket of that organization, create a mapping (POST /api/v2/dbrps)",
-        ),
-        (
-            "field-conflict",
-            "warning",
-            "These shards store a field in two types, and stop opening if their index is rebuilt",
-            [f"{shard} ({why})" for shard, why in sorted(check.get("conflicts", {}).items())],
-            "drop the series that have the wrong type",
-        ),
-        (
-            ACCEPT_PARTIAL,
-            "blocker",
-            "Even the smallest query exceeds a limit, so the verification would have to skip",
-            check["not_compared"],
-            f"raise the server's limit or influxdb_timeout, or add {ACCEPT_PARTIAL} to fleet_accept",
-        ),
-    )
-    return [finding(id_, level, f"{lead}: {first_few(items)}", fix) for id_, level, lead, items, fix in kinds if items]
+            " To continue without the damaged data, add data-damaged to fleet_accept"
+        )
+        findings.append(finding("data-damaged", "blocker", message, remedy))
+
+    if unserved := check["unserved"]:
+        message = f"The running version does not serve all stored data correctly: {first_few(unserved)}"
+        remedy = "check the server's log, and rebuild the index of these shards if the data is wanted"
+        findings.append(finding("data-unserved", "warning", message, remedy))
+
+    if buckets := check.get("unqueried"):
+        message = (
+            "No DBRP mapping in the organization of influxdb_token reaches these buckets, so only their files can be"
+            f" verified: {first_few(buckets)}"
+        )
+        remedy = "for a bucket of that organization, create a mapping (POST /api/v2/dbrps)"
+        findings.append(finding("bucket-unqueried", "warning", message, remedy))
+
+    if conflicts := check.get("conflicts"):
+        shards = [f"{shard} ({conflict})" for shard, conflict in sorted(conflicts.items())]
+        message = (
+            f"These shards store a field in two types, and stop opening if their index is rebuilt: {first_few(shards)}"
+        )
+        findings.append(finding("field-conflict", "warning", message, "drop the series that have the wrong type"))
+
+    if skipped := check["not_compared"]:
+        message = (
+            f"Even the smallest query exceeds a limit, so the verification would have to skip: {first_few(skipped)}"
+        )
+        remedy = f"raise the server's limit or influxdb_timeout, or add {ACCEPT_PARTIAL} to fleet_accept"
+        findings.append(finding(ACCEPT_PARTIAL, "blocker", message, remedy))
+    return findings
 
 
 def _unseen_findings(unseen: Sequence[str]) -> list[Finding]:
@@ -127,9 +138,11 @@ def _unseen_findings(unseen: Sequence[str]) -> list[Finding]:
 
 
 def _space_findings(snapshot: Facts) -> list[Finding]:
+    """Return a blocker if the snapshot's hard links can hold more disk space than is spare."""
     if snapshot.get("linked_bytes", 0) <= snapshot.get("spare_bytes", 0):
         return []
-    pinned, spare = (bytes_to_human(snapshot[name]) for name in ("linked_bytes", "spare_bytes"))
+    pinned = bytes_to_human(snapshot["linked_bytes"])
+    spare = bytes_to_human(snapshot["spare_bytes"])
     message = (
         f"The snapshot can pin {pinned}, and only {spare} are spare on the data's disk. Until it is removed, expiry and compaction"
         " free no space, so the disk can fill up and writes fail"
@@ -142,6 +155,7 @@ def _space_findings(snapshot: Facts) -> list[Finding]:
 
 
 def _method_findings(snapshot: Facts, obstacle: str) -> list[Finding]:
+    """Return a warning unless the node gets a snapshot of hard links."""
     if obstacle:
         message = f"This node gets no snapshot, because {obstacle}. Its values are compared by query, which is slower"
         remedy = "pause clients that overwrite or delete older points, because queries cannot tell that from a loss"
@@ -156,7 +170,7 @@ def _method_findings(snapshot: Facts, obstacle: str) -> list[Finding]:
 
 
 def restore_findings(snapshots: Facts, node: InfluxNode) -> list[Finding]:
-    """Return the findings for a rollback that restores the snapshot. snapshots is a result of influxdb_snapshot_info."""
+    """Return the findings for a rollback that restores the snapshot, given a result of influxdb_snapshot_info."""
     if snapshots["restore_problem"]:
         message = f"The snapshot cannot be restored: {snapshots['restore_problem'].rstrip('.')}"
         return [finding("snapshot-unusable", "error", message, "fix the cause, or set influxdb_rollback_data to keep")]
@@ -166,23 +180,25 @@ def restore_findings(snapshots: Facts, node: InfluxNode) -> list[Finding]:
     )
     tool = "influxd inspect export-lp" if "bolt_path" in node["settings"] else "influx_inspect export -start"
     remedy = f"to get the later points back, export them from there with {tool}"
-    found = [finding("snapshot-restore", "warning", message, remedy)]
+    findings = [finding("snapshot-restore", "warning", message, remedy)]
     # Once the restore has happened, the module reads no users, and a repeated run only verifies it.
     if node["settings"].get("requires_login") and snapshots.get("is_due", True):
-        found += _restored_access(snapshots.get("users", {}))
-    return found
+        findings += _restored_access(snapshots.get("users", {}))
+    return findings
 
 
 def _restored_access(users: Facts) -> list[Finding]:
-    """Return the findings for the users that a restore brings back. users holds the metadata "snapshot" and "current"."""
-    then, now = users.get("snapshot"), users.get("current")
-    if not then:
+    """Return the findings for the users that a restore brings back. users has the metadata "snapshot" and "current"."""
+    restored = users.get("snapshot")
+    current = users.get("current")
+    if not restored:
         return [restored_users.unchecked("the snapshot's meta.db cannot be read")]
-    findings = list(restored_users.missing_administrator(then))
-    if not now:
-        return [*findings, restored_users.unchecked("the current meta.db cannot be read")]
-    findings += restored_users.wider_access(then, now)
-    findings += restored_users.lost_logins(then, now)
+    findings = list(restored_users.missing_administrator(restored))
+    if not current:
+        findings.append(restored_users.unchecked("the current meta.db cannot be read"))
+        return findings
+    findings += restored_users.wider_access(restored, current)
+    findings += restored_users.lost_logins(restored, current)
     return findings
 
 
@@ -207,32 +223,45 @@ def not_compared(level: str, gap: str) -> Verification:
 
 
 def combined(by_snapshot: Verification, by_query: Verification, accept: Any) -> Verification:
-    """Return one comparison record from those of both methods, either of which may be empty."""
-    parts = [part for part in (by_query, by_snapshot) if part]
-    record = parts[-1].copy()
-    if len(parts) > 1:
-        record["before"] = {**by_query["before"], **by_snapshot["before"]}
-        record["after"] = {**by_query["after"], **by_snapshot["after"]}
-        record["differences"] = [*by_snapshot["differences"], *by_query["differences"]]
-        record["notes"] = [*by_snapshot["notes"], *by_query.get("notes", ())]
-        record["skipped"] = gaps(by_snapshot) + gaps(by_query)
-        if by_query["differences"]:
-            record["sentence"] = plural(len(record["differences"]), "difference")
-        elif gaps(by_query):
-            record["sentence"] = record["sentence"].removeprefix("all ")
+    """Return one comparison record from those of both methods. One of them may be empty. accept is fleet_accept."""
+    comparisons = [comparison for comparison in (by_query, by_snapshot) if comparison]
+    if by_snapshot and by_query:
+        record = _merged(by_snapshot, by_query)
+    else:
+        record = comparisons[0].copy()
     if gaps(record):
-        record["partial_accepted"] = not any(
-            objection({**part, "differences": []}, accept) for part in parts if gaps(part)
-        )
+        partial = [comparison for comparison in comparisons if gaps(comparison)]
+        record["partial_accepted"] = all(_are_gaps_accepted(comparison, accept) for comparison in partial)
     return record
 
 
+def _merged(by_snapshot: Verification, by_query: Verification) -> Verification:
+    """Return the record of the snapshot, extended by what the queries found."""
+    record = by_snapshot.copy()
+    record["before"] = {**by_query["before"], **by_snapshot["before"]}
+    record["after"] = {**by_query["after"], **by_snapshot["after"]}
+    record["differences"] = [*by_snapshot["differences"], *by_query["differences"]]
+    record["notes"] = [*by_snapshot["notes"], *by_query.get("notes", ())]
+    record["skipped"] = gaps(by_snapshot) + gaps(by_query)
+    if by_query["differences"]:
+        record["sentence"] = plural(len(record["differences"]), "difference")
+    elif gaps(by_query):
+        record["sentence"] = record["sentence"].removeprefix("all ")
+    return record
+
+
+def _are_gaps_accepted(comparison: Verification, accept: Any) -> bool:
+    """Return whether a partial comparison would pass if it had no differences. One that compared nothing does not."""
+    return not objection({**comparison, "differences": []}, accept)
+
+
 def missing(change: Facts, comparison: Verification) -> list[Finding]:
-    """Return the finding for an earlier change that still cannot be verified."""
+    """Return a finding if the comparison for an earlier, unverified change has differences or gaps."""
     since = datetime.fromtimestamp(change["since"], tz=timezone.utc).strftime("%Y-%m-%d %H:%M UTC")
     name = f"change from {change['source']} to {change['target']} of {since}"
     if comparison["differences"]:
-        message = f"Since the {name}, {comparison['sentence']} from what the node held: {'; '.join(comparison['differences'][:3])}"
+        examples = "; ".join(comparison["differences"][:DIFFERENCES_SHOWN])
+        message = f"Since the {name}, {comparison['sentence']} from what the node held: {examples}"
         remedy = (
             f"investigate before anything else is changed; the backup is in backup/{change['id']} of the state directory."
             " If the difference is known and is not a loss, add data-missing to fleet_accept"
@@ -247,5 +276,7 @@ def missing(change: Facts, comparison: Verification) -> list[Finding]:
 
 def first_few(sentences: list[str]) -> str:
     """Join the first sentences, and count the rest."""
-    more = f"; and {len(sentences) - SHOWN} more" if len(sentences) > SHOWN else ""
-    return "; ".join(sentences[:SHOWN]) + more
+    text = "; ".join(sentences[:SHOWN])
+    if len(sentences) > SHOWN:
+        text += f"; and {len(sentences) - SHOWN} more"
+    return text

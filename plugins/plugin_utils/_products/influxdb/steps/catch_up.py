@@ -15,7 +15,7 @@ from ..scope import InfluxDB
 
 
 def require_valid_bounds(db: InfluxDB) -> None:
-    """Fail before anything changes, because the catch-up is the last step of a change."""
+    """Fail if the catch-up's delay or limit is invalid. Detection calls this, as the catch-up itself runs last."""
     if db.catch_up_delay < 0 or db.catch_up_limit < 1:
         raise FleetError(
             f"influxdb_catch_up_delay is {db.catch_up_delay} and influxdb_catch_up_limit is {db.catch_up_limit}",
@@ -26,16 +26,20 @@ def require_valid_bounds(db: InfluxDB) -> None:
 
 def make_up_queries(db: InfluxDB) -> None:
     """Make up the continuous queries of 1.x. A server that is known to have none needs no module call."""
-    databases = (db.node["server"] or {}).get("metadata", {}).get("databases")
+    server = db.node["server"] or {}
+    databases = server.get("metadata", {}).get("databases")
     if databases is None or any(database["continuous_queries"] for database in databases):
         catch_up(db)
 
 
 def catch_up(db: InfluxDB, **options: Any) -> Result:
-    """Run influxdb_catch_up, and add its result to that of an earlier change in this run. Its failure does not fail the node."""
+    """Run influxdb_catch_up, and add its result to that of an earlier change in this run.
+
+    Its failure does not fail the node. Return its result, or {} if the node is about to be rolled back.
+    """
     fleet = db.fleet
-    is_rolled_back_next = fleet.direction == "upgrade" and not fleet.failure and fleet.rollback == "auto"
-    if is_rolled_back_next and fleet.swap and _has_differences(db):
+    would_roll_back = fleet.direction == "upgrade" and not fleet.failure and fleet.rollback == "auto"
+    if would_roll_back and fleet.swap and _service_differs(db):
         return {}  # the rollback makes up both stops
     result = db.host.attempt(
         "influxdb_catch_up",
@@ -49,14 +53,18 @@ def catch_up(db: InfluxDB, **options: Any) -> Result:
         limit=db.catch_up_limit,
         **options,
     )
-    if "missed" not in result:
+    if "missed" not in result:  # the module has failed
         missed = f"Any task or continuous query that was due during the restart: {problem_of(result['msg'])}"
         result = {"made_up": [], "missed": [missed], "findings": []}
     fleet.findings += result["findings"]
-    fleet.scheduled_work = {kind: fleet.scheduled_work.get(kind, []) + result[kind] for kind in ("made_up", "missed")}
+    earlier = fleet.scheduled_work
+    fleet.scheduled_work = {
+        "made_up": earlier.get("made_up", []) + result["made_up"],
+        "missed": earlier.get("missed", []) + result["missed"],
+    }
     return result
 
 
-def _has_differences(db: InfluxDB) -> bool:
+def _service_differs(db: InfluxDB) -> bool:
     """Return whether the service differs. A comparison that is only incomplete causes no rollback."""
     return any(entry["id"] != ACCEPT_PARTIAL for entry in db.fleet.service.get("findings", ()))

@@ -13,14 +13,18 @@ from ..scope import InfluxServer
 
 
 def check_clients(db: InfluxServer, target: str, **details: Any) -> None:
-    """The data check has read the usage, unless it was left out. details: further fields of Move."""
-    fleet, http = db.fleet, db.node["settings"]["http"]
-    is_serving = bool(db.node.get("server", True))
-    cause = "the server does not respond"
+    """Add the findings for the clients of a change to the version target. details: further fields of Move."""
+    fleet = db.fleet
+    http = db.node["settings"]["http"]
+    is_serving = bool(db.node.get("server", True))  # the record of a cluster node has no such key
+    why_no_usage = "the server does not respond"
+    # The data check has read the usage, unless it was left out.
     if not fleet.usage and is_serving:
         result = db.host.attempt("node_service", state="surveyed", product=db.observer, **db.survey, **db.local_options)
         fleet.usage = result.get("usage", {})
-        cause = result.get("msg") or "the server's log and counters could not be read"
+        why_no_usage = result.get("msg") or "the server's log and counters could not be read"
+    usage = fleet.usage or new_usage(gaps=[why_no_usage])
+
     url = base_url({"host": db.host.address, "port": fleet.outer_port(http["port"]), "ssl": http["https"]})
     move = Move(db.node["version"], target, url, is_serving=is_serving, **details)
-    fleet.findings += move.findings(fleet.usage or new_usage(gaps=[cause]))
+    fleet.findings += move.findings(usage)

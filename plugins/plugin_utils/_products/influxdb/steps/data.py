@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks a server's data, saves its baseline, and compares with that. The data nodes of a cluster use these too."""
+"""Checks a server's data, saves its baseline, and compares with that. The data nodes of a cluster use these too.
+
+A change keeps its records in its backup directory. checked.json has what the check found before the change, and
+fingerprint.json the baseline by query, which also marks the change as unverified. proved.json or accepted.json is the
+verdict that ends this. With a snapshot, the fingerprint covers only the metadata.
+
+A new change is marked as verified only if neither the data nor the service has an objection. The fingerprint of a
+change without a verdict is not renewed for its rollback, and a baseline that cannot be read is a gap, never a pass.
+"""
 
 from __future__ import annotations
 
@@ -25,11 +33,16 @@ from ..verification import (
 )
 
 
+def _is_cluster_node(db: InfluxServer) -> bool:
+    return "kind" in db.node  # only an EnterpriseNode has this key
+
+
 def _read_options(db: InfluxServer) -> Facts:
+    """Return the options that influxdb_data_check and influxdb_data_verify share."""
     fleet = db.fleet
     return {
         **db.data_options,
-        "cluster": "kind" in db.node,
+        "cluster": _is_cluster_node(db),
         "level": fleet.verify_level,
         "workers": fleet.workers,
         "bandwidth": fleet.bandwidth,
@@ -41,46 +54,59 @@ def _read_options(db: InfluxServer) -> Facts:
 def check_data(db: InfluxServer, trial_follows: bool = False) -> None:
     """Check the files, and that the running version serves them. Choose the verification method.
 
-    If a trial follows, the check leaves the most expensive queries to it. query_deferred() makes up for any that it does not pass.
+    If a trial follows, the check leaves the most expensive queries to it. query_deferred() makes up for any that it
+    does not pass.
     """
     fleet = db.fleet
-    # What an earlier attempt found unserved must not fail this one again.
-    query_all = bool(db.node["state"]["unproved"]) or "data-missing" in fleet.accept
-    # InfluxDB 2 is asked for every series, so its baseline needs them all.
-    query_all = query_all or fleet.role == "influxdb2"
-    check = db.host.call(
+    result = db.host.call(
         "influxdb_data_check",
         backup_dir=f"{fleet.state_dir}/backup",
         **_read_options(db),
-        query_all=query_all,
+        query_all=_must_query_all_series(db),
         trial_follows=trial_follows,
         survey=db.survey,
     )
-    fleet.usage = check.get("usage", {})
-    db.data_check = check = {**check, "full_census": db.trial_full_census}
+    fleet.usage = result.get("usage", {})
+    check = {**result, "full_census": db.trial_full_census}  # the estimate reads it
+    db.data_check = check
+
     obstacle = snapshot_obstacle(db.node, check["snapshot"], db.verify_method)
     fleet.findings += data_findings(check, obstacle)
-    fleet.node = {**fleet.node, "snapshot_bytes": 0 if obstacle else check["snapshot"]["bytes"]}
+    snapshot_bytes = 0 if obstacle else check["snapshot"]["bytes"]
+    fleet.node = {**fleet.node, "snapshot_bytes": snapshot_bytes}
     db.uses_snapshot = not obstacle
 
 
-def query_deferred(db: InfluxServer) -> list[Finding]:
-    """Query every series of the live server if the check has deferred some that no trial has passed. Return the new findings.
+def _must_query_all_series(db: InfluxServer) -> bool:
+    # What an earlier attempt found unserved must not fail this one again.
+    if db.node["state"]["unproved"] or "data-missing" in db.fleet.accept:
+        return True
+    # InfluxDB 2 is asked for every series, so its baseline needs them all.
+    return db.fleet.role == "influxdb2"
 
-    The baseline must know what was unserved before the change. The second check vouches for nothing: where a trial has failed,
-    the verification still queries every series and tag.
+
+def query_deferred(db: InfluxServer) -> list[Finding]:
+    """Query every series of the live server if the check has deferred some that no trial has passed.
+
+    Add what is damaged or unserved to the baseline, which must know that from before the change. Return the findings
+    that are new.
     """
     fleet = db.fleet
-    if not any(db.data_check.get("deferred", {}).values()):
+    deferred = db.data_check.get("deferred", {})
+    if not any(deferred.values()):
         return []
     check = db.host.call(
         "influxdb_data_check", backup_dir=f"{fleet.state_dir}/backup", **_read_options(db), query_all=True
     )
+    # Only its problems are taken, because the second check vouches for nothing: where a trial has failed, the
+    # verification still queries every series and tag.
+    first_baseline = db.data_check["baseline"]
+    second_baseline = check["baseline"]
     baseline = {
-        **db.data_check["baseline"],
-        "damaged": sorted({*db.data_check["baseline"]["damaged"], *check["baseline"]["damaged"]}),
-        "unserved": check["baseline"]["unserved"],
-        "unserved_names": check["baseline"]["unserved_names"],
+        **first_baseline,
+        "damaged": sorted({*first_baseline["damaged"], *second_baseline["damaged"]}),
+        "unserved": second_baseline["unserved"],
+        "unserved_names": second_baseline["unserved_names"],
     }
     db.data_check = {**db.data_check, "baseline": baseline, "deferred": {}}
     return [problem for problem in problem_findings(check) if problem not in fleet.findings]
@@ -88,12 +114,13 @@ def query_deferred(db: InfluxServer) -> list[Finding]:
 
 def inspect_snapshots(db: InfluxServer, backup_dir: str, check_restore: bool = False) -> Result:
     """Return the snapshots of a change, and continue with the verification method that it began with."""
-    found = db.host.call("influxdb_snapshot_info", backup_dir=backup_dir, **db.directories, check_restore=check_restore)
-    db.uses_snapshot = found["in_use"]
-    return found
+    info = db.host.call("influxdb_snapshot_info", backup_dir=backup_dir, **db.directories, check_restore=check_restore)
+    db.uses_snapshot = info["in_use"]
+    return info
 
 
 def _fingerprint(db: InfluxServer, baseline: Facts | None = None) -> Result:
+    """Take a new fingerprint, or compare with baseline. Beside a snapshot, a new one needs only the metadata."""
     level = "metadata" if db.uses_snapshot and not baseline else db.fleet.verify_level
     return db.api_client.call(
         "influxdb_fingerprint", **db.api_options, level=level, values=True, row_budget=db.row_budget, baseline=baseline
@@ -101,28 +128,39 @@ def _fingerprint(db: InfluxServer, baseline: Facts | None = None) -> Result:
 
 
 def save_baseline(db: InfluxServer) -> None:
-    """fingerprint.json marks a change as unverified until it has a verdict, so it is written last."""
+    """Write the baseline of a change. Fail if its fingerprint is incomplete, unless that is accepted."""
     directory = db.fleet.backup_dir
     if db.uses_snapshot:
         db.host.write_json(f"{directory}/checked.json", db.data_check["baseline"])
     fingerprint = _fingerprint(db)["fingerprint"]
     require_complete(db.fleet, fingerprint)
+    # This file marks the change as unverified until it has a verdict, so it is written last.
     db.host.write_json(f"{directory}/fingerprint.json", fingerprint)
 
 
 def save_rollback_baseline(db: InfluxServer, may_query: bool = True) -> None:
-    """A rollback must keep what was written since the upgrade, so it gets a baseline of its own. Nothing here may prevent it."""
-    fleet, directory = db.fleet, db.fleet.backup_dir
+    """Give a rollback a baseline of its own, because it must keep what was written since the upgrade.
+
+    A fingerprint that fails is only a warning: it must not prevent the rollback.
+    """
+    fleet = db.fleet
+    directory = fleet.backup_dir
     snapshots = inspect_snapshots(db, directory)
     # 0.10 and 0.11 continue with the metadata from before the upgrade, so the first fingerprint remains their baseline.
     is_renewable = not has_raft(fleet.plan_node["from"])
     if is_renewable and not snapshot_obstacle(db.node, snapshots["next"], db.verify_method):
         db.uses_snapshot = True
-    if db.uses_snapshot and "kind" not in db.node:
-        return
+
+    if _is_cluster_node(db):
+        needs_fingerprint = db.uses_snapshot  # of its metadata
+    elif db.uses_snapshot:
+        return  # node_swap takes the snapshot, which is the whole baseline
+    else:
+        needs_fingerprint = True
+
     verdicts = db.host.call("ansible.builtin.find", paths=directory, patterns=["proved.json", "accepted.json"])["files"]
     # After an upgrade without a verdict, the first fingerprint stays: a new one would hide what the upgrade lost.
-    if verdicts and is_renewable and may_query and (db.uses_snapshot or "kind" not in db.node):
+    if needs_fingerprint and verdicts and is_renewable and may_query:
         try:
             db.host.write_json(f"{directory}/fingerprint.json", _fingerprint(db)["fingerprint"])
         except FleetError as error:
@@ -142,7 +180,9 @@ def compare(db: InfluxServer, backup_dir: str) -> Verification:
 
 
 def _compare_by_query(db: InfluxServer, backup_dir: str, has_snapshot: bool) -> Verification:
-    path, level = f"{backup_dir}/fingerprint.json", db.fleet.verify_level
+    """Compare the server with the saved fingerprint. has_snapshot: the files have been compared with a snapshot."""
+    path = f"{backup_dir}/fingerprint.json"
+    level = db.fleet.verify_level
     try:
         before = read_note(db.host.slurp(path))
     except ValueError:
@@ -165,14 +205,20 @@ def mark_verified(db: InfluxServer, backup_dir: str, comparison: Verification) -
 
 
 def compare_earlier_change(db: InfluxServer) -> None:
-    """An unverified change keeps its baseline, because a new one would hide any loss."""
+    """Compare the data with the baseline of an earlier change that has no verdict, and add the findings."""
+    # That change keeps its baseline, because a new one would hide any loss.
     comparison = compare(db, db.fleet.backup_dir_of(db.unverified["id"]))
     db.fleet.findings += missing(db.unverified, comparison)
     db.unverified = {**db.unverified, "comparison": comparison}
 
 
 def save_earlier_verdict(db: InfluxServer) -> None:
-    """A run only gets here if any differences of the earlier change were accepted."""
-    if change := db.unverified:
-        name = "accepted" if change["comparison"]["differences"] else "proved"
-        db.host.write_json(f"{db.fleet.backup_dir_of(change['id'])}/{name}.json", change["comparison"])
+    """Write the verdict of the earlier change that preflight has compared, if there is one."""
+    change = db.unverified
+    if not change:
+        return
+    comparison = change["comparison"]
+    # A run only gets here if any differences were accepted.
+    name = "accepted" if comparison["differences"] else "proved"
+    directory = db.fleet.backup_dir_of(change["id"])
+    db.host.write_json(f"{directory}/{name}.json", comparison)

@@ -11,6 +11,7 @@ import posixpath
 from ...._node.state import api_answer, node_state, record_state
 from ...._records import Facts, Result
 from ..node import OSS_PATHS, add_server_info, config_path, configured, served_from
+from ..records import InfluxNode
 from ..rollback import rollback_state, unverified_change
 from ..scope import InfluxDB
 from ..settings import PACKAGED_PATH
@@ -20,10 +21,11 @@ from .restart import predict_restart
 
 
 def detect(db: InfluxDB) -> None:
+    """Describe the node's package, configuration, server and shards, and report its state to the engine."""
     require_valid_bounds(db)
     fleet = db.fleet
     db.reset()
-    found = db.host.call(
+    info = db.host.call(
         "influxdb_node_info",
         package=db.package,
         program=posixpath.basename(db.program),
@@ -32,25 +34,24 @@ def detect(db: InfluxDB) -> None:
         state_dir=fleet.state_dir,
         wait=fleet.swap_timeout,
     )
-    path = fleet.layout.host_path(db.config_path or config_path(found["node"]))
-    config = found["files"].get(path, {})
-    db.node = configured(
-        found["node"], config if "content" in config else db.host.slurp(path), path, fleet.layout.host_path
-    )
+    db.node = _with_settings(db, info)
 
     server: Facts = {}
     shards: Facts = {}
     if db.node["settings"] is not None:
         server = db.query_server()
-        shards = found["folders"] if served_from(db.node, found["folders"], server) else _inspect_shards(db)
+        shards = info["folders"] if served_from(db.node, info["folders"], server) else _inspect_shards(db)
 
     db.candidate = fleet.packages["new"]
     if not db.node["resume"]:
         is_at_target = server.get("version", db.node["version"]) == fleet.target_version
-        read_repository_package(db, only_newer=is_at_target and not shards.get("metastore", {}).get("raft"))
+        has_raft_db = shards.get("metastore", {}).get("raft")
+        read_repository_package(db, only_newer=is_at_target and not has_raft_db)
 
+    rollback_version = fleet.packages["old"].get("version", "")
     options = {"backup_kind": db.backup, "convert_shards": db.convert_shards}
-    db.node = node = add_server_info(db.node, server, shards, fleet.packages["old"].get("version", ""), options)
+    node = add_server_info(db.node, server, shards, rollback_version, options)
+    db.node = node
     db.unverified = unverified_change(node, fleet.direction, db.restores)
     fleet.recovery = rollback_state(node, db.restores)
     fleet.unprotected_conffiles = node["unprotected_conffiles"]
@@ -60,14 +61,31 @@ def detect(db: InfluxDB) -> None:
         predict_restart(db)
 
 
+def _with_settings(db: InfluxDB, info: Result) -> InfluxNode:
+    """Return the node of a result of influxdb_node_info, with the settings from the file that its service reads."""
+    host_path = db.fleet.layout.host_path
+    path = host_path(db.config_path or config_path(info["node"]))
+    config = info["files"].get(path, {})
+    if "content" not in config:  # the module has read only the expected file
+        config = db.host.slurp(path)
+    return configured(info["node"], config, path, host_path)
+
+
 def _inspect_shards(db: InfluxDB) -> Result:
-    unit = db.node["service"]
-    owner = {"user": unit["user"] or None, "process": unit["pid"] or None}
-    return db.host.attempt("influxdb_shard_info", **db.directories, state_dir=db.fleet.state_dir, **owner)
+    """Scan the configured directories. Return the result of influxdb_shard_info, or its error."""
+    service = db.node["service"]
+    return db.host.attempt(
+        "influxdb_shard_info",
+        **db.directories,
+        state_dir=db.fleet.state_dir,
+        user=service["user"] or None,
+        process=service["pid"] or None,
+    )
 
 
 def read_repository_package(db: InfluxDB, only_newer: bool = False) -> None:
     """Describe the new package, if it comes from the node's repositories."""
     if db.candidate.get("source") == "repository":
-        name, version = db.candidate["name"], db.fleet.target_version
-        db.candidate = db.host.attempt("node_package_info", name=name, version=version, only_newer=only_newer)
+        db.candidate = db.host.attempt(
+            "node_package_info", name=db.candidate["name"], version=db.fleet.target_version, only_newer=only_newer
+        )

@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Collects the findings for an upgrade, a rollback or a recovery, without changing the node."""
+"""Collects the findings for an upgrade, a rollback or a recovery, without changing the node.
+
+An upgrade gets a merge of its configuration, a test start of the running version, and checks of its packages, data and
+clients. The rollback of a finished upgrade gets similar checks for the old version, and names what it would lose. In
+either direction, an earlier change without a verdict is compared with its baseline.
+
+An interrupted change gets no check of its data or clients, because its node may be down, and a server that does not
+respond gets no check of its data. The new version itself first starts during staging.
+"""
 
 from __future__ import annotations
 
@@ -15,57 +23,60 @@ from ...._plan.unknowns import can_inspect
 from ...._records import Change, Facts
 from ..indexes import rollback_index_findings
 from ..node import has_raft
-from ..preflight import LOST, node_findings, with_copies
+from ..preflight import METASTORE_LOST, node_findings, with_copies
+from ..records import InfluxNode
 from ..rollback import metadata_loss_findings
 from ..scope import InfluxDB
 from ..summaries import config_summary
 from ..trial import trial_outcome, trial_refusal
-from ..verification import (
-    restore_findings,
-)
+from ..verification import restore_findings
 from . import data, preview
 from .clients import check_clients
 from .restart import compare_edited_config
-from .service import carry_back_config, observe_service
+from .service import carry_back_config, compare_unverified_change
 from .trial import note_missing_trial, plan_trial
+
+COPY_SEARCH_DEPTH = 6
 
 
 def preflight(db: InfluxDB) -> None:
+    """Set the findings for the run's direction."""
     fleet = db.fleet
-    upgrades = fleet.direction == "upgrade"
+    is_upgrade = fleet.direction == "upgrade"
     compare_edited_config(db)
-    if upgrades and not fleet.is_at_target(db.node["version"]):
+    if is_upgrade and not fleet.is_at_target(db.node["version"]):
         _check_upgrade(db)
-    elif upgrades or (fleet.direction == "rollback" and fleet.recovery["last"]):
-        fleet.findings = node_findings(db.node, fleet.target_version, db.candidate, {}, {}, fleet.direction)
+    elif is_upgrade or (fleet.direction == "rollback" and fleet.recovery["last"]):
+        # Only the node's health: it runs the target already, or has an upgrade to roll back.
+        fleet.findings = node_findings(
+            db.node, fleet.target_version, db.candidate, merged={}, rollback_package={}, direction=fleet.direction
+        )
         fleet.config = {}
-    if fleet.has_finding(LOST):
+    if fleet.has_finding(METASTORE_LOST):
         _find_metastore_copies(db)
-    if not upgrades and db.node["settings"] is not None:
+    if not is_upgrade and db.node["settings"] is not None:
         _check_rollback(db)
     if db.unverified:
-        observe_service(db, "compared", fleet.backup_dir_of(db.unverified["id"]), clients=None)
-        fleet.findings += fleet.service["findings"]
-        data.compare_earlier_change(db)
+        compare_unverified_change(db)
     note_missing_trial(db)
 
 
 def _check_upgrade(db: InfluxDB) -> None:
-    fleet, node = db.fleet, db.node.copy()
+    fleet = db.fleet
+    node = db.node.copy()  # the facts that only preflight needs are not published
     is_fresh = node["settings"] is not None and not node["resume"]
+
     merged: Facts = {"findings": []}
     if is_fresh and not node["installed_over_raft"] and "conffiles" in db.candidate:
-        merged = db.host.attempt(
-            "influxdb_config", **db.merge_options(db.staged_config if db.host.check_mode else None)
-        )
+        dest = db.staged_config if db.host.check_mode else None
+        merged = db.host.attempt("influxdb_config", **db.merge_options(dest))
     node["rehearsal"] = {}
     if is_fresh and node["service"]["active"] and not has_raft(node["version"]):
         node["rehearsal"] = db.host.call("influxdb_rehearsal", **db.unit_options, config=node["config_path"])
     rollback_package: Facts = {}
     if not node["resume"]:
         rollback_package = packages.find_rollback_package(fleet, db.package, node["version"])
-    http = (node["settings"] or {}).get("http", {})
-    node["tls_files"] = [db.host.stat(http[name], follow=True) for name in ("certificate", "key") if http.get("https")]
+    node["tls_files"] = _stat_tls_files(db)
 
     fleet.findings = node_findings(node, fleet.target_version, db.candidate, merged, rollback_package)
     fleet.config = config_summary(merged)
@@ -80,84 +91,128 @@ def _check_upgrade(db: InfluxDB) -> None:
         service=db.service,
         keep_unit=node.get("keeps_unit"),
     )
-    if node["server"] and not node["resume"] and can_inspect(fleet.findings):
-        data.check_data(db, trial_follows=not trial_refusal(node, fleet.target_version, {}, db.trial))
-        plan_trial(db, fleet.target_version)
-        if not db.tries:
-            fleet.findings += data.query_deferred(db)
+
     if node["server"] and not node["resume"]:
+        if can_inspect(fleet.findings):
+            _check_data_and_plan_trial(db, node)
         check_clients(db, fleet.target_version)
 
 
+def _stat_tls_files(db: InfluxDB) -> list[Facts]:
+    """Return the results of stat for the certificate and the key, or [] without HTTPS."""
+    settings = db.node["settings"] or {}
+    http = settings.get("http", {})
+    if not http.get("https"):
+        return []
+    return [db.host.stat(http["certificate"], follow=True), db.host.stat(http["key"], follow=True)]
+
+
+def _check_data_and_plan_trial(db: InfluxDB, node: InfluxNode) -> None:
+    fleet = db.fleet
+    refusal = trial_refusal(node, fleet.target_version, package={}, policy=db.trial)
+    data.check_data(db, trial_follows=not refusal)
+    plan_trial(db, fleet.target_version)
+    if not db.tries:  # the check may have left queries to a trial that then lacks memory or disk space
+        fleet.findings += data.query_deferred(db)
+
+
 def _check_converter(db: InfluxDB) -> None:
-    if db.tsm_program:
-        problem = "" if db.host.stat(db.tsm_program)["stat"]["exists"] else f"{db.tsm_program} does not exist"
-    else:
-        programs = {posixpath.basename(path) for path in db.candidate.get("files", ())}
-        problem = "the new package has no influx_tsm" if "influxd" in programs and "influx_tsm" not in programs else ""
-    if problem:
+    """Add an error if influx_tsm is known to be missing."""
+    if problem := _converter_problem(db):
         message = f"The b1 and bz1 shards cannot be converted: {problem}"
         remedy = "copy influx_tsm of 0.10.3, or of 0.12 to 1.8.6, to the node and set influxdb_tsm_program to its path"
         db.fleet.findings += [finding("shards-b1", "error", message, remedy)]
 
 
+def _converter_problem(db: InfluxDB) -> str:
+    if db.tsm_program:
+        exists = db.host.stat(db.tsm_program)["stat"]["exists"]
+        return "" if exists else f"{db.tsm_program} does not exist"
+    programs = {posixpath.basename(path) for path in db.candidate.get("files", ())}
+    # Without influxd among them, the package's files are not known. Staging then looks for the program.
+    if "influxd" in programs and "influx_tsm" not in programs:
+        return "the new package has no influx_tsm"
+    return ""
+
+
 def _find_metastore_copies(db: InfluxDB) -> None:
-    found = db.host.call(
+    """Search the node for copies of its lost metadata, and name them in the finding."""
+    search = db.host.call(
         "ansible.builtin.find",
         paths=[posixpath.dirname(db.node["settings"]["meta_dir"]), db.fleet.state_dir],
         patterns=["raft.db*", "meta.db*", "meta.[0-9]*"],
         recurse=True,
-        depth=6,
+        depth=COPY_SEARCH_DEPTH,
     )
-    db.fleet.findings = with_copies(db.fleet.findings, found)
+    db.fleet.findings = with_copies(db.fleet.findings, search)
 
 
 def _check_rollback(db: InfluxDB) -> None:
-    """An unfinished change is rolled back without a check of its data and metadata: its node may be down."""
-    fleet, last = db.fleet, db.fleet.recovery["last"]
+    """Add the findings for a rollback or a recovery."""
+    fleet = db.fleet
+    last = fleet.recovery["last"]
+    # An unfinished change is rolled back without a check of its data and metadata: its node may be down.
     finished = last if db.rollback_is_staged else None
-    if finished and has_raft(finished["source"]):
-        _check_lost_metadata(db, finished)
-    if finished and db.node["server"] and not db.restores:
-        data.check_data(db)
-        plan_trial(db, finished["source"])
-    elif finished:
-        why = "the snapshot replaces the current data" if db.restores else "the server does not respond"
-        fleet.findings += trial_outcome({"msg": why, "reason": "unsupported"}, finished["source"], [], "auto")[
-            "findings"
-        ]
+    if finished:
+        _check_data_for_rollback(db, finished)
     fleet.findings += rollback_index_findings(db.node, fleet.recovery, fleet.direction, db.data_check)
     if finished:
-        _preview_staging(db, finished, carry_back_config(db, finished))
+        merged = carry_back_config(db, finished)
+        _preview_staging(db, finished, merged)
         check_clients(db, finished["source"])
-    if db.restores and (change := fleet.recovery["unfinished"] or last):
-        snapshots = data.inspect_snapshots(db, fleet.backup_dir_of(change["id"]), check_restore=True)
-        fleet.findings += restore_findings(snapshots, db.node)
+
+    if db.restores:
+        change = fleet.recovery["unfinished"] or last
+        if change:
+            snapshots = data.inspect_snapshots(db, fleet.backup_dir_of(change["id"]), check_restore=True)
+            fleet.findings += restore_findings(snapshots, db.node)
+
+
+def _check_data_for_rollback(db: InfluxDB, change: Change) -> None:
+    """Check the metadata and the data, and plan the trial of the old version or say why there is none."""
+    old_version = change["source"]
+    if has_raft(old_version):
+        _check_lost_metadata(db, change)
+    if db.node["server"] and not db.restores:
+        data.check_data(db)
+        plan_trial(db, old_version)
+        return
+    reason = "the snapshot replaces the current data" if db.restores else "the server does not respond"
+    # With the policy auto, the missing trial does not stop the rollback, whatever influxdb_trial says.
+    outcome = trial_outcome({"msg": reason, "reason": "unsupported"}, old_version, accept=[], policy="auto")
+    db.fleet.findings += outcome["findings"]
 
 
 def _preview_staging(db: InfluxDB, change: Change, merged: Facts) -> None:
-    """A configuration that has to be rewritten exists only after staging."""
-    version, config = change["source"], merged.get("same_as")
+    """In check mode, add what staging would refuse. merged is the result of influxdb_config for the rollback."""
+    version = change["source"]
     package = preview.old_package(db, change, db.package, db.service)
-    if package and config and (has_raft(version) or preview.starts(db, version, package, config, db.unit_options)):
-        preview.service(db, change, {"version": version, "package": package, "config": config}, merged["announced"])
+    # A configuration that has to be rewritten exists only after staging.
+    config = merged.get("same_as")
+    if not package or not config:
+        return
+    # 0.10 and 0.11 get no test start.
+    if not has_raft(version) and not preview.starts(db, version, package, config, db.unit_options):
+        return
+    preview.service(db, change, {"version": version, "package": package, "config": config}, merged["announced"])
 
 
 def _check_lost_metadata(db: InfluxDB, change: Change) -> None:
-    """0.10 and 0.11 continue with the metadata from before the upgrade."""
-    settings, directory = db.node["settings"], f"{db.fleet.backup_dir_of(change['id'])}/metastore"
-    current = f"{settings['meta_dir']}/meta.db"
-    if not db.host.stat(current)["stat"]["exists"]:
+    """Add what a rollback to 0.10 or 0.11 loses, because they continue with the metadata from before the upgrade."""
+    settings = db.node["settings"]
+    current_path = f"{settings['meta_dir']}/meta.db"
+    if not db.host.stat(current_path)["stat"]["exists"]:
         db.fleet.findings += [
             unknown(
                 "metastore-unchecked",
                 f"which databases, users and shards a rollback to {change['source']} discards",
-                f"{current} does not exist",
+                f"{current_path} does not exist",
                 "export what was created since the upgrade, then add metastore-unchecked to fleet_accept",
             )
         ]
         return
-    backup = "{}/{attempt}/{file}".format(directory, **db.host.read_json(f"{directory}/verified.json"))
-    before = db.host.call("influxdb_metastore_info", path=backup)
-    now = db.host.call("influxdb_metastore_info", path=current)
+    directory = f"{db.fleet.backup_dir_of(change['id'])}/metastore"
+    note = db.host.read_json(f"{directory}/verified.json")
+    before = db.host.call("influxdb_metastore_info", path=f"{directory}/{note['attempt']}/{note['file']}")
+    now = db.host.call("influxdb_metastore_info", path=current_path)
     db.fleet.findings += metadata_loss_findings(before, now, change["source"], settings["requires_login"])

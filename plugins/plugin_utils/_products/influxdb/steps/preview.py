@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Shows under --check what the staging of a rollback would refuse. Unlike a new package, the old one is already on the node."""
+"""Shows under --check what the staging of a rollback would refuse.
+
+That is possible because the old package, unlike a new one, is already on the node.
+"""
 
 from __future__ import annotations
 
@@ -17,25 +20,33 @@ from .service import service_options
 
 
 def old_package(db: InfluxServer, change: Change, name: str, service: str | None) -> str:
-    """Return the path of the rollback package, or "" if there is nothing to preview."""
+    """Return the path of the rollback package, or "" if there is nothing to preview. Add an error if it is unusable."""
     fleet = db.fleet
     if not db.host.check_mode:
         return ""
-    wanted = {"name": name, "version": change["source"], "binary": fleet.binary, "backup_id": change["id"]}
-    locate = partial(db.host.dry_run.attempt, "node_package", **wanted, dest=fleet.stage_dir, sources=["cache"])
-    found = locate()
-    if found.get("changed"):  # staging would fetch it from the package manager's cache
+    locate = partial(
+        db.host.dry_run.attempt,
+        "node_package",
+        name=name,
+        version=change["source"],
+        binary=fleet.binary,
+        backup_id=change["id"],
+        dest=fleet.stage_dir,
+        sources=["cache"],
+    )
+    package = locate()
+    if package.get("changed"):  # staging would fetch it from the package manager's cache
         return ""
-    if service and not found.get("failed"):
-        found = locate(service=service)
-    if found.get("failed"):
-        problem, remedy = split_remedy(found["msg"])
+    if service and not package.get("failed"):
+        package = locate(service=service)
+    if package.get("failed"):
+        problem, remedy = split_remedy(package["msg"])
         fleet.findings += [finding("rollback-none", "error", problem, remedy or "fix that and run again")]
-    return str(found.get("path") or "")
+    return str(package.get("path") or "")
 
 
 def starts(db: InfluxDB, version: str, package: str, config: str, unit: Facts) -> bool:
-    """Start a version of 1.x on empty directories."""
+    """Return whether a version of 1.x starts on empty directories. Add an error if it does not."""
     started = db.host.call("influxdb_rehearsal", **unit, package=package, staged_config=config)
     if started.get("starts", True):
         return True
@@ -45,8 +56,13 @@ def starts(db: InfluxDB, version: str, package: str, config: str, unit: Facts) -
 
 
 def service(db: InfluxDB, change: Change, target: Facts, known: list[Facts]) -> None:
-    """Add the findings for the service that the old version would run. known: the changes that other findings name."""
-    if db.node["server"]:
-        options = service_options(db, "predicted", db.fleet.backup_dir_of(change["id"]))
-        predicted = db.host.call("node_service", **{**options, "target": target, "announced": known})
-        db.fleet.findings += predicted["findings"]
+    """Add the findings for the service that the old version would run. known: changes that other findings name."""
+    if not db.node["server"]:
+        return
+    options = {
+        **service_options(db, "predicted", db.fleet.backup_dir_of(change["id"])),
+        "target": target,
+        "announced": known,
+    }
+    predicted = db.host.call("node_service", **options)
+    db.fleet.findings += predicted["findings"]

@@ -30,44 +30,69 @@ from .detection import read_repository_package
 from .trial import run_trial, trial_id
 
 PROBE = 'echo "machine=$(uname -m)"; ! rpm -q --whatprovides rpm >/dev/null 2>&1 || echo packages=rpm'
+"""Prints the node's architecture, and whether rpm manages its packages."""
 
 
 def select_package(db: InfluxDB) -> None:
+    """Choose the node's package, the role that detects it, and its container if it has one."""
     fleet = db.fleet
     # The role collects the settings again after the run's start. A later run must not take them for its own.
     fleet.request = {**fleet.request, "previous_run": "rehearsal"}
-    fleet.packages = packages_of(fleet.run.packages_read["results"], fleet.request, db.host.shell(PROBE)["stdout"])
+    platform = db.host.shell(PROBE)["stdout"]
+    fleet.packages = packages_of(fleet.run.packages_read["results"], fleet.request, platform)
     fleet.role = role_for("influxdb", fleet.target_version)
     if fleet.container or fleet.image:
         containers.select(fleet)
 
 
-def _of_role(db: InfluxDB) -> InfluxDB:
+def _detected_scope(db: InfluxDB) -> InfluxDB:
     """Return the scope of the role that has detected the node."""
     return InfluxDB2(db.host) if db.fleet.role == "influxdb2" else db
 
 
+def _trial_dir(db: InfluxDB) -> str:
+    """Return the directory of the trial. A rehearsal also stages its package and configuration there."""
+    return f"{db.fleet.state_dir}/trial"
+
+
 def lock(db: InfluxDB) -> None:
-    fleet, db = db.fleet, _of_role(db)
-    require_no_blockers(fleet, with_state(input_findings(db.trial_queries), fleet.state, "upgrade"))
+    """Lock the node. Fail first if it cannot be rehearsed."""
+    fleet = db.fleet
+    db = _detected_scope(db)
+    findings = with_state(input_findings(db.trial_queries), fleet.state, "upgrade")
+    require_no_blockers(fleet, findings)
     if db.node["version"] == fleet.target_version:  # detection read only a newer package
         read_repository_package(db)
     fail_on(trial_refusal(db.node, fleet.target_version, db.candidate))
-    options = {"target": fleet.target_version, "path": "influxdb_rehearse", "break_lock": fleet.break_lock}
-    db.host.call("node_lock", state_dir=fleet.state_dir, run_id=trial_id(db), **options)
+    db.host.call(
+        "node_lock",
+        state_dir=fleet.state_dir,
+        run_id=trial_id(db),
+        target=fleet.target_version,
+        path="influxdb_rehearse",
+        break_lock=fleet.break_lock,
+    )
 
 
 def _run_trial(db: InfluxDB, **options: Any) -> Result:
-    """A rehearsal has no preflight, and stages its package in the trial's directory."""
+    """Run the trial of a rehearsal, and return its result or its error."""
     return run_trial(
-        db, verify_files=True, replace=False, memory_limit=db.variables["influxdb_rehearse_memory_limit"], **options
+        db,
+        verify_files=True,  # no preflight has checked them
+        replace=False,  # the trial's directory holds the staged package
+        memory_limit=db.variables["influxdb_rehearse_memory_limit"],
+        **options,
     )
 
 
 def stage(db: InfluxDB) -> None:
-    fleet, db, directory = db.fleet, _of_role(db), f"{db.fleet.state_dir}/trial"
+    """Remove an earlier trial, check the node's memory and disk space, and stage the package and configuration."""
+    fleet = db.fleet
+    db = _detected_scope(db)
+    directory = _trial_dir(db)
     db.host.call("influxdb_trial", state="absent", state_dir=fleet.state_dir)
-    if "memory_limit_bytes" not in (resources := _run_trial(db, dry_run=True)):
+    resources = _run_trial(db, dry_run=True)
+    if "memory_limit_bytes" not in resources:
         raise FleetError(resources["msg"])
     fleet.new_package = db.host.call(
         "node_package",
@@ -81,28 +106,32 @@ def stage(db: InfluxDB) -> None:
         sha256=db.candidate.get("sha256") or None,
     )
     require_no_blockers(fleet, [*images.start_findings(fleet), *images.owner_findings(fleet, start_needs(db.node))])
+    config = f"{directory}/influxdb.conf"
     if isinstance(db, InfluxDB2):
-        stage_rehearsal(db, f"{directory}/influxdb.conf")
+        stage_rehearsal(db, config)
     else:
-        db.host.call("influxdb_config", **db.merge_options(f"{directory}/influxdb.conf"))
+        db.host.call("influxdb_config", **db.merge_options(config))
     fleet.entered = True
 
 
 def try_restart(db: InfluxDB) -> None:
-    fleet, db = db.fleet, _of_role(db)
-    result = _run_trial(
-        db, **db.trial_options, package=fleet.new_package["path"], config=f"{fleet.state_dir}/trial/influxdb.conf"
-    )
+    """Run the trial, and set the node's outcome."""
+    fleet = db.fleet
+    db = _detected_scope(db)
+    config = f"{_trial_dir(db)}/influxdb.conf"
+    result = _run_trial(db, **db.trial_options, package=fleet.new_package["path"], config=config)
     db.host.set(fleet_outcome=trial_outcome(result, fleet.target_version, fleet.accept))
 
 
 def clean_up(db: InfluxDB) -> None:
+    """Remove the trial, and unlock the node."""
     db.host.call("influxdb_trial", state="absent", state_dir=db.fleet.state_dir)
     if not db.host.check_mode:
         db.host.call("node_lock", state_dir=db.fleet.state_dir, run_id=trial_id(db), state="free")
 
 
 def record_failure(db: InfluxDB) -> None:
+    """Set the outcome after a failed task: refused until staging has finished, and failed afterwards."""
     db.fleet.outcome = {
         "status": "failed" if db.fleet.entered else "refused",
         "reason": reason(db.variables["ansible_failed_result"]),
@@ -110,12 +139,15 @@ def record_failure(db: InfluxDB) -> None:
 
 
 def report(db: InfluxDB) -> None:
+    """Print the outcome of all nodes, and write rehearsal.json unless this is a dry run."""
     run = db.fleet.run
     results = trial_report(run.selected_hosts, db.host.hostvars, run.id)
     db.host.set(influxdb_rehearse_report=results)
     console.show("\n".join(trial_lines(results)))
-    if not (db.host.check_mode or flag(run.settings["plan_only"])):
-        files.write(Path(run.settings["report_dir"]).expanduser(), {"rehearsal.json": files.dumped(results)})
+    if db.host.check_mode or flag(run.settings["plan_only"]):
+        return
+    directory = Path(run.settings["report_dir"]).expanduser()
+    files.write(directory, {"rehearsal.json": files.dumped(results)})
 
 
 REHEARSE = Role(

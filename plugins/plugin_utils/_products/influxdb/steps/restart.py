@@ -15,34 +15,57 @@ from ..scope import InfluxDB, InfluxServer
 
 
 def compare_edited_config(db: InfluxServer, product: str = "influxdb") -> None:
-    """Replace the file among the node's restart differences with the settings that differ, if any."""
-    node, service = db.node, db.node["service"]
-    differs = service.get("restart", {}).get("differs")
-    if not differs or not node["settings"] or (edited := EDITED.format(node["config_path"])) not in differs:
+    """If the configuration was edited since the server's start, find out which settings a restart would change.
+
+    The file stays among the node's restart differences only if some differ, or if they cannot be compared.
+    """
+    node = db.node
+    service = node["service"]
+    differences = service.get("restart", {}).get("differs")
+    if not differences or not node["settings"]:
         return
-    found = db.host.attempt(
+    edited_file = EDITED.format(node["config_path"])
+    if edited_file not in differences:
+        return
+
+    settings = _differing_settings(db, product)
+    differences = [difference for difference in differences if difference != edited_file]
+    if settings:
+        differences.append(f"{edited_file} ({'; '.join(settings)})")
+    restart = {**service["restart"], "differs": differences}
+    db.node = {**node, "service": {**service, "restart": restart}}
+
+
+def _differing_settings(db: InfluxServer, product: str) -> list[str]:
+    """Return how the file differs from the running server's settings, or why that is unknown."""
+    service = db.node["service"]
+    main_process = next(process for process in db.node["processes"] if process["pid"] == service["pid"])
+    result = db.host.attempt(
         "influxdb_restart_info",
         product=product,
         service=service["name"],
-        program=next(one["exe"] for one in node["processes"] if one["pid"] == service["pid"]),
-        config=node["config_path"],
+        program=main_process["exe"],
+        config=db.node["config_path"],
         **db.local_options,
     )
-    settings = (
-        found["differs"] if "differs" in found else [f"its settings cannot be compared: {problem_of(found['msg'])}"]
-    )
-    differs = [one for one in differs if one != edited] + ([f"{edited} ({'; '.join(settings)})"] if settings else [])
-    db.node = {**node, "service": {**service, "restart": {**service["restart"], "differs": differs}}}
+    if "differs" not in result:
+        return [f"its settings cannot be compared: {problem_of(result['msg'])}"]
+    return result["differs"]
 
 
 def predict_restart(db: InfluxDB) -> None:
-    """Give status the findings that preflight would have. A run that holds the lock must not meet a second server."""
+    """Give the playbook status the findings about the next start that preflight would have."""
     compare_edited_config(db)
-    fleet, node = db.fleet, db.node.copy()
-    if not (node["settings"] and fleet.state["is_sound"]):
+    fleet = db.fleet
+    node = db.node.copy()
+    if not node["settings"] or not fleet.state["is_sound"]:
         return
-    fleet.findings += [one for one in check(node, node["version"], ("ownership",)) if one["severity"] == "blocker"]
-    is_testable = "meta_dir" in node["settings"] and not has_raft(node["version"])
-    if is_testable and node["service"]["active"] and not fleet.recovery["locked"]:
+    ownership_findings = check(node, node["version"], ("ownership",))
+    fleet.findings += [entry for entry in ownership_findings if entry["severity"] == "blocker"]
+
+    # 2.x, which has no meta_dir, and the versions with raft.db get no test start.
+    has_test_start = "meta_dir" in node["settings"] and not has_raft(node["version"])
+    # A run that holds the lock must not meet a second server.
+    if has_test_start and node["service"]["active"] and not fleet.recovery["locked"]:
         node["rehearsal"] = db.host.attempt("influxdb_rehearsal", **db.unit_options, config=node["config_path"])
         fleet.findings += restart_findings(node)

@@ -15,12 +15,25 @@ from ..node import has_raft
 from ..preflight import rehearsed
 from ..scope import InfluxDB
 from ..summaries import config_summary
+from . import data
 
 
 def observe_service(db: InfluxDB, state: str, backup_dir: str, **options: Any) -> None:
-    """Record, predict or compare the settings, ports, access and background work."""
+    """Record, predict or compare the settings, ports, access and background work, and set the fact fleet_service.
+
+    options replace those of service_options(). With clients=None, the clients are not observed.
+    """
     options.setdefault("clients", None if state == "predicted" else db.fleet.client_options)
-    db.fleet.service = db.host.call("node_service", **{**service_options(db, state, backup_dir), **options})
+    all_options = {**service_options(db, state, backup_dir), **options}
+    db.fleet.service = db.host.call("node_service", **all_options)
+
+
+def compare_unverified_change(db: InfluxDB) -> None:
+    """Compare the service and the data with the baseline of an earlier change without a verdict. Add the findings."""
+    fleet = db.fleet
+    observe_service(db, "compared", fleet.backup_dir_of(db.unverified["id"]), clients=None)
+    fleet.findings += fleet.service["findings"]
+    data.compare_earlier_change(db)
 
 
 def service_options(db: InfluxDB, state: str, backup_dir: str) -> Facts:
@@ -41,12 +54,15 @@ def service_options(db: InfluxDB, state: str, backup_dir: str) -> Facts:
 def stage_merge(db: InfluxDB, options: Facts) -> Facts:
     """Run influxdb_config, and keep what the swap and the service comparison need of its result."""
     merged = db.host.call("influxdb_config", **options)
-    db.merge = {key: merged[key] for key in ("sha256", "announced")}
+    db.merge = {"sha256": merged["sha256"], "announced": merged["announced"]}
     return merged
 
 
 def carry_back_config(db: InfluxDB, change: Change, dest: str | None = None) -> Facts:
-    """Carry the settings that were made since the upgrade back into the old version's configuration."""
+    """Carry the settings that were made since the upgrade back into the old version's configuration.
+
+    Add the findings that are new, and return the result of influxdb_config. Without dest, no file is staged.
+    """
     options = {
         "direction": "rollback",
         "path": db.node["config_path"],
@@ -58,40 +74,51 @@ def carry_back_config(db: InfluxDB, change: Change, dest: str | None = None) -> 
         "dest": dest,
     }
     merged = stage_merge(db, options)
-    db.fleet.findings += [one for one in merged["findings"] if one not in db.fleet.findings]
+    db.fleet.findings += [entry for entry in merged["findings"] if entry not in db.fleet.findings]
     db.fleet.config = config_summary(merged)
     return merged
 
 
 def test_start(db: InfluxDB) -> None:
-    """Start the staged version with the staged configuration on empty directories, and announce how the service would change."""
-    fleet, upgrades = db.fleet, db.fleet.direction == "upgrade"
-    version = fleet.target_version if upgrades else fleet.plan_node["from"]
-    package = (fleet.new_package if upgrades else fleet.old_package)["path"]
+    """Start the staged version and configuration on empty directories, and announce how the service would change."""
+    fleet = db.fleet
+    if fleet.direction == "upgrade":
+        version = fleet.target_version
+        package = fleet.new_package["path"]
+    else:
+        version = fleet.plan_node["from"]
+        package = fleet.old_package["path"]
     if not has_raft(version):
-        started = db.host.call(
-            "influxdb_rehearsal",
-            **db.unit_options,
-            package=package,
-            config=db.node["config_path"],
-            staged_config=db.staged_config,
-        )
-        if not started.get("starts", True) or (upgrades and rehearsed(started)):
-            raise FleetError(
-                f"{version} does not start with this node's configuration (tested on empty directories): {rehearsed(started)}",
-                remedy=access_remedy(fleet, rehearsed(started)) or "fix this error and run again",
-            )
+        _require_start(db, version, package)
     if db.node["server"]:
-        announce_changes(
-            db, {"version": version, "package": package, "config": db.staged_config}, db.merge["announced"]
+        target = {"version": version, "package": package, "config": db.staged_config}
+        announce_changes(db, target, db.merge["announced"])
+
+
+def _require_start(db: InfluxDB, version: str, package: str) -> None:
+    """Fail if a version does not start with the staged configuration. An upgrade also fails on a deprecation."""
+    result = db.host.call(
+        "influxdb_rehearsal",
+        **db.unit_options,
+        package=package,
+        config=db.node["config_path"],
+        staged_config=db.staged_config,
+    )
+    problem = rehearsed(result)
+    has_failed = not result.get("starts", True)
+    if has_failed or (problem and db.fleet.direction == "upgrade"):
+        raise FleetError(
+            f"{version} does not start with this node's configuration (tested on empty directories): {problem}",
+            remedy=access_remedy(db.fleet, problem) or "fix this error and run again",
         )
 
 
 def announce_changes(db: InfluxDB, target: Facts, known: list[Facts]) -> None:
-    """Add the findings for the service that a staged version would run. known: the changes that other findings name."""
+    """Add the findings for the service that a staged version would run. known: changes that other findings name."""
     fleet = db.fleet
     observe_service(db, "predicted", fleet.backup_dir, target=target, announced=known)
     findings = fleet.service["findings"]
     fleet.findings += findings
-    fleet.staged_detail = ". ".join(filter(None, [fleet.staged_detail, *(one["message"] for one in findings)]))
+    sentences = [fleet.staged_detail] + [entry["message"] for entry in findings]
+    fleet.staged_detail = ". ".join(sentence for sentence in sentences if sentence)
     db.announced = fleet.service["announced"]

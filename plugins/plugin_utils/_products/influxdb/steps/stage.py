@@ -20,13 +20,16 @@ from .service import stage_merge
 
 
 def stage_packages(db: InfluxDB) -> None:
+    """Write the verdict of an earlier change, and stage the new package and the rollback package."""
     data.save_earlier_verdict(db)
     packages.stage_packages(db.fleet, db.package, db.node["version"], db.candidate.get("sha256", ""))
 
 
 def start_old_version(db: InfluxDB) -> None:
-    """A newer version refuses to start on raft.db and leaves it intact, so the staged rollback package can still use it."""
-    fleet, earlier = db.fleet, db.fleet.findings
+    """Reinstall the old version where a newer one was installed over raft.db, and repeat detection and preflight."""
+    fleet = db.fleet
+    earlier_findings = fleet.findings
+    # The newer version refuses to start on raft.db and leaves it intact, so the rollback package can still use it.
     packages.call_swap(
         fleet,
         id=db.node["installed_over_raft"]["swap"],
@@ -43,36 +46,24 @@ def start_old_version(db: InfluxDB) -> None:
         raise FleetError(
             f"{fleet.plan_node['from']} is running again, but the preflight refuses the upgrade: {'; '.join(blockers)}"
         )
-    fleet.findings = earlier + fleet.findings
+    fleet.findings = earlier_findings + fleet.findings
 
 
 def stage_config(db: InfluxDB) -> None:
+    """Stage the configuration of the new version."""
     stage_merge(db, db.merge_options(db.staged_config))
 
 
 def stage_converter(db: InfluxDB) -> None:
-    """The rehearsal and the conversion use one copy, because the installation may replace or remove the original."""
-    host, fleet = db.host, db.fleet
-    unpacked = f"{fleet.stage_dir}/unpacked"
-    source = db.tsm_program or f"{unpacked}{posixpath.dirname(db.binary)}/influx_tsm"
+    """Stage influx_tsm, and rehearse the conversion of the b1 and bz1 shards with it."""
+    stage_dir = db.fleet.stage_dir
+    unpack_dir = f"{stage_dir}/unpacked"
     try:
-        if not db.tsm_program:
-            staged = {key: fleet.new_package[key] for key in ("name", "version")}
-            host.call(
-                "node_package",
-                **staged,
-                binary=fleet.binary,
-                dest=posixpath.dirname(fleet.new_package["path"]),
-                unpack=unpacked,
-            )
-        if not host.stat(source)["stat"]["exists"]:
-            raise FleetError(
-                f"{source} does not exist" if db.tsm_program else "The new package has no influx_tsm",
-                remedy="copy influx_tsm of 0.10.3, or of 0.12 to 1.8.6, to the node and set influxdb_tsm_program to its path",
-            )
-        host.call(
+        program = _locate_converter(db, unpack_dir)
+        # The rehearsal and the conversion use one copy, because the installation may replace or remove the original.
+        db.host.call(
             "ansible.builtin.copy",
-            src=source,
+            src=program,
             dest=db.staged_converter,
             remote_src=True,
             owner="root",
@@ -80,8 +71,34 @@ def stage_converter(db: InfluxDB) -> None:
             mode="0700",
         )
     finally:
-        host.remove(unpacked)
-    scratch = f"{fleet.stage_dir}/rehearsal"
-    host.call(
-        "influxdb_convert_shards", state="rehearsed", program=db.staged_converter, **db.directories, scratch=scratch
+        db.host.remove(unpack_dir)
+    db.host.call(
+        "influxdb_convert_shards",
+        state="rehearsed",
+        program=db.staged_converter,
+        **db.directories,
+        scratch=f"{stage_dir}/rehearsal",
     )
+
+
+def _locate_converter(db: InfluxDB, unpack_dir: str) -> str:
+    """Return the path of influx_tsm: the operator's, or else that of the unpacked new package. Fail without it."""
+    if db.tsm_program:
+        program = db.tsm_program
+        problem = f"{program} does not exist"
+    else:
+        package = db.fleet.new_package
+        db.host.call(
+            "node_package",
+            name=package["name"],
+            version=package["version"],
+            binary=db.fleet.binary,
+            dest=posixpath.dirname(package["path"]),
+            unpack=unpack_dir,
+        )
+        program = f"{unpack_dir}{posixpath.dirname(db.binary)}/influx_tsm"
+        problem = "The new package has no influx_tsm"
+    if not db.host.stat(program)["stat"]["exists"]:
+        remedy = "copy influx_tsm of 0.10.3, or of 0.12 to 1.8.6, to the node and set influxdb_tsm_program to its path"
+        raise FleetError(problem, remedy=remedy)
+    return program

@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Tries the restart on a clone of the data."""
+"""Tries the restart on a clone of the data.
+
+Preflight decides whether a trial can run, and staging runs it and removes the clone. ../trial.py judges the result. A
+node that will change without a trial gets a line under "Not checked".
+
+The data check may defer its most expensive queries to the trial. Those that the trial does not pass are sent to the
+live server afterwards, unless the node is refused anyway. The baseline then knows what was not served before the change.
+"""
 
 from __future__ import annotations
 
@@ -12,28 +19,35 @@ from typing import Any
 from ...._ansible import console
 from ...._node.checks import blocker_messages
 from ...._records import Facts, Finding, Result
-from ...._versions import release
+from ...._versions import Release, release
 from ..scope import InfluxDB
 from ..trial import QUESTION, missing_trial, trial_outcome, trial_refusal
 from ..trial_queries import input_findings, not_run
 from .data import query_deferred
 
+V2: Release = (2,)
+"""A rollback across this version undoes a conversion, for which there is no trial."""
+
 
 def trial_id(db: InfluxDB) -> str:
-    """With the host name in it, two inventory names of one machine do not share a lock."""
+    """Return the id with which a trial holds the node."""
+    # With the host name in it, two inventory names of one machine do not share a lock.
     return f"{db.fleet.run.id}-{db.host.name}"
 
 
 def run_trial(db: InfluxDB, dry_run: bool = False, **options: Any) -> Result:
     """Return the result of influxdb_trial, or its error. A dry run checks only memory and disk space."""
     fleet = db.fleet
-    return (db.host.dry_run if dry_run else db.host).attempt(
+    host = db.host.dry_run if dry_run else db.host
+    package_bytes = int(db.candidate.get("size") or 0) + int(db.candidate.get("installed_size") or 0)
+    options = {"config": db.staged_config, "verify_files": False, "replace": True, **options}
+    return host.attempt(
         "influxdb_trial",
         state_dir=fleet.state_dir,
         run_id=trial_id(db),
         **db.data_options,
         **db.unit_options,
-        package_bytes=sum(int(db.candidate.get(key) or 0) for key in ("size", "installed_size")),
+        package_bytes=package_bytes,
         process=db.node["service"]["pid"] or 0,
         ready_timeout=db.ready_timeout,
         reconnect_timeout=fleet.reconnect_timeout,
@@ -47,14 +61,16 @@ def run_trial(db: InfluxDB, dry_run: bool = False, **options: Any) -> Result:
         installed_package=_replaced_package(db),
         running_config=db.node["config_path"],
         force=db.trial == "always",
-        **{"config": db.staged_config, "verify_files": False, "replace": True, **options},
+        **options,
     )
 
 
 def _replaced_package(db: InfluxDB) -> str | None:
     """Return the package whose unit the change replaces, or None if the swap keeps the unit."""
-    keeps_unit = db.fleet.role == "influxdb" and db.fleet.direction == "upgrade" and db.node.get("keeps_unit")
-    return None if keeps_unit else db.node["package"].get("name")
+    is_upgrade_to_1x = db.fleet.role == "influxdb" and db.fleet.direction == "upgrade"
+    if is_upgrade_to_1x and db.node.get("keeps_unit"):
+        return None
+    return db.node["package"].get("name")
 
 
 def plan_trial(db: InfluxDB, version: str) -> None:
@@ -62,8 +78,10 @@ def plan_trial(db: InfluxDB, version: str) -> None:
     if errors := input_findings(db.trial_queries):
         db.fleet.findings += errors
         return
-    refusal = trial_refusal(db.node, version, {}, db.trial)
-    result = {"msg": refusal, "reason": "unsupported"} if refusal else run_trial(db, dry_run=True)
+    if refusal := trial_refusal(db.node, version, package={}, policy=db.trial):
+        result = {"msg": refusal, "reason": "unsupported"}
+    else:
+        result = run_trial(db, dry_run=True)
     outcome = trial_outcome(result, version, db.fleet.accept, db.trial)
     db.tries = outcome["status"] == "ready"
     db.fleet.findings += outcome["findings"]
@@ -72,16 +90,21 @@ def plan_trial(db: InfluxDB, version: str) -> None:
 
 
 def note_missing_trial(db: InfluxDB) -> None:
-    """End a preflight: if the node will change without a trial, and nothing says so yet, list that under "Not checked"."""
-    fleet = db.fleet
-    if db.tries or any(QUESTION in item["message"] for item in fleet.findings):
+    """End a preflight: if the node will change without a trial, list that under "Not checked", once."""
+    if db.tries:
         return
+    is_noted = any(QUESTION in entry["message"] for entry in db.fleet.findings)
+    if not is_noted and _will_change(db):
+        db.fleet.findings += [missing_trial(_why_no_trial(db))]
+
+
+def _will_change(db: InfluxDB) -> bool:
+    fleet = db.fleet
     if fleet.direction == "upgrade":
-        changes = not fleet.is_at_target(db.node["version"])
-    else:
-        changes = bool(fleet.recovery["unfinished"] or (fleet.direction == "rollback" and fleet.recovery["last"]))
-    if changes:
-        fleet.findings += [missing_trial(_why_no_trial(db))]
+        return not fleet.is_at_target(db.node["version"])
+    if fleet.recovery["unfinished"]:
+        return True
+    return fleet.direction == "rollback" and bool(fleet.recovery["last"])
 
 
 def _why_no_trial(db: InfluxDB) -> str:
@@ -92,22 +115,25 @@ def _why_no_trial(db: InfluxDB) -> str:
     if db.restores:
         return "the snapshot replaces the current data"
     undone = db.fleet.recovery["last"] if db.fleet.direction == "rollback" else None
-    if undone and release(undone["source"]) < (2,) <= release(db.node["version"]):
+    if undone and release(undone["source"]) < V2 <= release(db.node["version"]):
         return "a rollback from 2.x to 1.x has no trial"
     return "the findings of this node prevent a trial"
 
 
 def try_restart(db: InfluxDB) -> None:
-    """Run the trial of the staged version, and add its findings."""
+    """Run the trial of the staged version, add its findings, and note in the baseline what it has shown."""
     fleet = db.fleet
     baseline = db.data_check["baseline"]
-    if fleet.direction == "rollback":
-        version, package = fleet.plan_node["from"], fleet.old_package
-    else:
-        version, package = fleet.plan_node["to"], fleet.new_package
-
-    options = {"exclude": baseline["damaged"], "unserved": baseline["unserved"], **db.trial_options}
     deferred = db.data_check.get("deferred", {})
+    if fleet.direction == "rollback":
+        version = fleet.plan_node["from"]
+        package = fleet.old_package
+    else:
+        version = fleet.plan_node["to"]
+        package = fleet.new_package
+
+    # The scope's options come last, because those of 2.x replace exclude.
+    options = {"exclude": baseline["damaged"], "unserved": baseline["unserved"], **db.trial_options}
     result = run_trial(
         db,
         **options,
@@ -119,14 +145,7 @@ def try_restart(db: InfluxDB) -> None:
     outcome = trial_outcome(result, version, fleet.accept, db.trial)
     db.host.call("influxdb_trial", state="absent", state_dir=fleet.state_dir)
 
-    for item in outcome["findings"]:
-        if item["id"] == "trial-surplus" and _is_repair(db, result["served"]):
-            item.update({"severity": "warning", "remedy": "if these values were deleted, delete them again afterwards"})
-        fleet.findings += [item]
-        _show_unless_blocking(db, item)
-    if outcome["status"] == "failed" and fleet.has_finding("trial-skipped"):
-        fleet.findings += not_run(db.trial_queries)
-    fleet.staged_detail = "; ".join(filter(None, [fleet.staged_detail, outcome["detail"]]))
+    _report_outcome(db, outcome, result)
     # A shard whose loss is accepted must not fail the verification again.
     damaged = baseline["damaged"] + outcome["lost_shards"]
     served_shards = _mark_tried(baseline.get("served_shards", {}), result.get("probes_passed", ()))
@@ -135,18 +154,37 @@ def try_restart(db: InfluxDB) -> None:
         _settle_deferred(db, result)
 
 
+def _report_outcome(db: InfluxDB, outcome: Facts, result: Result) -> None:
+    """Add the findings of a trial, and extend the stage line."""
+    fleet = db.fleet
+    for entry in outcome["findings"]:
+        if entry["id"] == "trial-surplus" and _is_repair(db, result["served"]):
+            entry["severity"] = "warning"
+            entry["remedy"] = "if these values were deleted, delete them again afterwards"
+        fleet.findings += [entry]
+        _show_unless_blocking(db, entry)
+    if outcome["status"] == "failed" and fleet.has_finding("trial-skipped"):
+        fleet.findings += not_run(db.trial_queries)
+
+    if fleet.staged_detail:
+        fleet.staged_detail = f"{fleet.staged_detail}; {outcome['detail']}"
+    else:
+        fleet.staged_detail = outcome["detail"]
+
+
 def _settle_deferred(db: InfluxDB, result: Result) -> None:
     """Credit the trial with the deferred queries that it has passed, and send any others to the live server."""
-    deferred, baseline = db.data_check["deferred"], db.data_check["baseline"]
-    shards = [shard for shard in deferred["shards"] if shard not in result.get("probes_passed", ())]
-    policies = dict(deferred["policies"])
+    deferred = db.data_check["deferred"]
+    baseline = db.data_check["baseline"]
+    remaining_shards = [shard for shard in deferred["shards"] if shard not in result.get("probes_passed", ())]
+    remaining_policies = dict(deferred["policies"])
     series_files = dict(baseline["series_files"])
     for policy in result.get("tags_passed", ()):
-        series_files[policy] = policies.pop(policy)
+        series_files[policy] = remaining_policies.pop(policy)
     db.data_check = {
         **db.data_check,
         "baseline": {**baseline, "series_files": series_files},
-        "deferred": {"shards": shards, "policies": policies},
+        "deferred": {"shards": remaining_shards, "policies": remaining_policies},
     }
     if blocker_messages(db.fleet.findings, db.fleet.accept):  # the node will not change
         return
@@ -166,8 +204,10 @@ def _is_repair(db: InfluxDB, served: Facts) -> bool:
     return db.fleet.direction == "rollback" and set(served["surplus_shards"]) <= set(unserved)
 
 
-def _show_unless_blocking(db: InfluxDB, item: Finding) -> None:
+def _show_unless_blocking(db: InfluxDB, finding: Finding) -> None:
     """Print a finding that the run passes, because the plan is already printed."""
-    if item["severity"] in ("info", "warning") or item["id"] in db.fleet.accept:
-        advice = f". What to do: {item['remedy']}" if item["remedy"] else ""
-        console.show(f"{db.host.name}  {item['message']}{advice}")
+    if finding["severity"] in ("info", "warning") or finding["id"] in db.fleet.accept:
+        line = f"{db.host.name}  {finding['message']}"
+        if finding["remedy"]:
+            line += f". What to do: {finding['remedy']}"
+        console.show(line)

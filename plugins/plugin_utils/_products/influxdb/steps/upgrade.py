@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Backs up a server, changes its version, and verifies it."""
+"""Backs up a server, changes its version, and verifies it.
+
+The role runs these steps in this order, and the last three also after a rollback. An interrupted change keeps the
+backups and the baseline that it has, because its node may be half changed.
+
+A node whose state in the plan is not "upgrade" does not change in this run. It only has to report the expected version,
+and gets the verdict of an earlier change that preflight has compared.
+"""
 
 from __future__ import annotations
 
@@ -15,13 +22,11 @@ from .. import arguments
 from ..indexes import storage
 from ..node import has_raft, version_mismatch
 from ..scope import InfluxDB
-from ..verification import (
-    snapshot_option,
-)
+from ..verification import snapshot_option
 from . import data
 from .service import observe_service
 
-RETRIED = ("metastore-stale", "shards-unflushed")
+RETRIED_REASONS = ("metastore-stale", "shards-unflushed")
 """The swap rolls back if the metadata changed after its backup, or if a b1 or bz1 shard has unflushed points.
 
 The restart of the old version flushes them.
@@ -29,48 +34,74 @@ The restart of the old version flushes them.
 
 
 def back_up_files(db: InfluxDB) -> None:
-    """Also decides which other backups are due. An interrupted change keeps those that it has."""
-    fleet, is_fresh = db.fleet, not db.node["resume"]
-    if is_fresh and "version" in (server := db.query_server()):  # in a large fleet, detection may have run hours ago
-        db.node = {**db.node, "server": server}
-    fleet.back_up_files(arguments.files_of_service(db.node), f"{fleet.run.id}-{db.attempt}" if is_fresh else None)
+    """Copy the configuration, service files and meta directory, and decide which other backups are due."""
+    fleet = db.fleet
+    is_fresh = not db.node["resume"]  # an interrupted change keeps the backups that it has
+    attempt_id = None
+    if is_fresh:
+        server = db.query_server()  # in a large fleet, detection may have run hours ago
+        if "version" in server:
+            db.node = {**db.node, "server": server}
+        attempt_id = f"{fleet.run.id}-{db.attempt}"
+    fleet.back_up_files(arguments.files_of_service(db.node), attempt_id)
+
     is_raft = has_raft(fleet.plan_node["from"])
-    has_data = is_fresh and db.backup != "none-acknowledged" and not (db.backup == "metadata" and is_raft)
+    runs_influxd_backup = is_fresh and _needs_influxd_backup(db.backup, is_raft)
+    databases = []
+    shards = []
+    if runs_influxd_backup:
+        databases = arguments.databases(db.node)
+        shards = arguments.expected_shards(db.node)
     db.backup_plan = {
         "directory": fleet.backup_dir,
         "binary": db.binary,
         "container": encode(fleet.runtime.get("selection")),
         "metastore": is_fresh and is_raft,
-        "data": has_data,
-        "databases": arguments.databases(db.node) if has_data else [],
-        "shards": arguments.expected_shards(db.node) if has_data else [],
+        "data": runs_influxd_backup,
+        "databases": databases,
+        "shards": shards,
     }
 
 
+def _needs_influxd_backup(kind: str, is_raft: bool) -> bool:
+    if kind == "metadata":
+        return not is_raft  # the backup of a Raft metastore has a task of its own
+    return kind != "none-acknowledged"
+
+
 def record_baseline(db: InfluxDB) -> None:
-    fleet, dumped = db.fleet, db.variables["__influxdb_backup"]
+    """Record the service and the data for the verification, and report the backup."""
+    fleet = db.fleet
+    influxd_backup = db.variables["__influxdb_backup"]  # the result of a task of backup.yml, which may be skipped
     if db.node["resume"]:
         snapshot = data.inspect_snapshots(db, fleet.backup_dir)["next"]
     else:
         observe_service(db, "recorded", fleet.backup_dir)
         data.save_baseline(db)
         snapshot = db.data_check.get("snapshot")
-    snapshot = snapshot if db.uses_snapshot else {}
-    fleet.record_backup(db.backup, dumped.get("bytes", 0), dumped.get("files", 0), snapshot=snapshot)
+    if not db.uses_snapshot:
+        snapshot = {}
+    fleet.record_backup(db.backup, influxd_backup.get("bytes", 0), influxd_backup.get("files", 0), snapshot=snapshot)
     fleet.phase_detail = f"{db.backup} backup verified, files copied: {len(fleet.copies['files'])}"
 
 
 def locate_metastore_backup(db: InfluxDB) -> None:
+    """Set the metastore option of node_swap from the verified backup, if the old version has raft.db."""
     if has_raft(db.fleet.plan_node["from"]):
         directory = f"{db.fleet.backup_dir}/metastore"
-        db.metastore = arguments.metastore(
-            db.node, db.host.read_json(f"{directory}/verified.json"), directory, db.binary
-        )
+        note = db.host.read_json(f"{directory}/verified.json")
+        db.metastore = arguments.metastore(db.node, note, directory, db.binary)
+
+
+def staged_config_file(db: InfluxDB) -> Facts:
+    """Return the entry with which node_swap puts the staged configuration in place of the one that staging has read."""
+    return {"src": db.staged_config, "dest": db.node["config_path"], "replaces": db.merge.get("sha256")}
 
 
 def swap_options(db: InfluxDB) -> Facts:
     """Return the options of node_swap that an upgrade and its rollback share."""
-    node, old, new = db.node, db.fleet.plan_node["from"], db.fleet.plan_node["to"]
+    node = db.node
+    old, new = db.fleet.plan_node["from"], db.fleet.plan_node["to"]
     return {
         "service": db.service,
         "keep": [node["settings"]["meta_dir"]],
@@ -85,31 +116,39 @@ def swap_options(db: InfluxDB) -> Facts:
 
 
 def swap(db: InfluxDB) -> None:
+    """Swap to the new version, and decide whether the role repeats the backup and the swap."""
     fleet = db.fleet
     locate_metastore_backup(db)
     packages.swap_to_new(
         fleet,
         **swap_options(db),
-        files=[{"src": db.staged_config, "dest": db.node["config_path"], "replaces": db.merge.get("sha256")}],
+        files=[staged_config_file(db)],
         keep_unit=db.node["keeps_unit"],
         shards=arguments.conversion(db.node, db.staged_converter) if db.convert_shards else None,
     )
     fleet.phase_detail = f"{fleet.plan_node['to']} serves, down for {outage.describe(fleet)}"
-    db.retries = fleet.swap["reason"] in RETRIED and db.attempt < db.metastore_attempts
+    db.retries = fleet.swap["reason"] in RETRIED_REASONS and db.attempt < db.metastore_attempts
     db.attempt += 1
+
+
+def detected_server(db: InfluxDB) -> Facts:
+    """Return the server's response during detection, or its error, as version_mismatch() expects them."""
+    return db.node["server"] or {"msg": db.node["api"]["message"]}
 
 
 def verify_service(db: InfluxDB) -> None:
     """Require the expected version, and compare the service of a node that has changed. Also concludes a rollback."""
     fleet = db.fleet
     has_changed = fleet.plan_node["state"] == "upgrade"
-    server = db.query_server() if has_changed else db.node["server"] or {"msg": db.node["api"]["message"]}
-    fail_on(version_mismatch(server, fleet.serving or fleet.plan_node["to"]))
+    server = db.query_server() if has_changed else detected_server(db)
+    expected_version = fleet.serving or fleet.plan_node["to"]  # a rollback sets serving
+    fail_on(version_mismatch(server, expected_version))
     if has_changed:
         observe_service(db, "compared", fleet.backup_dir)
 
 
 def verify_data(db: InfluxDB) -> None:
+    """Compare the data of a node that has changed, and set fleet_fingerprint. A difference does not fail this step."""
     fleet = db.fleet
     if fleet.plan_node["state"] == "upgrade":
         comparison = data.compare(db, fleet.backup_dir)
@@ -118,10 +157,12 @@ def verify_data(db: InfluxDB) -> None:
     else:
         data.save_earlier_verdict(db)
         fleet.fingerprint = db.unverified.get("comparison", {})
-    fleet.phase_detail = ", ".join(
-        filter(None, [f"{fleet.plan_node['to']} responds", fleet.fingerprint.get("sentence")])
-    )
+    detail = f"{fleet.plan_node['to']} responds"
+    if sentence := fleet.fingerprint.get("sentence"):
+        detail += f", {sentence}"
+    fleet.phase_detail = detail
 
 
 def require_verified(db: InfluxDB) -> None:
+    """Fail if the data differs, was not compared, or has gaps that are not accepted."""
     fail_on(objection(db.fleet.fingerprint))
