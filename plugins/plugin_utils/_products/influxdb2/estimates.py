@@ -6,46 +6,79 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from ..._node.checks import finding
 from ..._records import Facts, Finding
 from ..influxdb.estimates import WAL_RATE, rough
 
-START_SECONDS, INSTALL_SECONDS, DATABASE_SECONDS = 0.6, 2.2, 0.001
-TSI1, INMEM = (0.016, 100e3, 35e6), (0.002, 150e3, 120e6)
-"""What building an index takes: seconds per shard, series per second, and bytes of TSM indexes per second."""
+
+class IndexRates(NamedTuple):
+    """What building an index takes."""
+
+    seconds_per_shard: float
+    series_per_second: float
+    bytes_per_second: float  # of TSM indexes
+
+
+TSI1 = IndexRates(seconds_per_shard=0.016, series_per_second=100e3, bytes_per_second=35e6)
+INMEM = IndexRates(seconds_per_shard=0.002, series_per_second=150e3, bytes_per_second=120e6)
+
+START_SECONDS = 0.6
+INSTALL_SECONDS = 2.2
+DATABASE_SECONDS = 0.001
+"""What each database adds to a start."""
 CARRY_SECONDS = 0.006
 """Per shard: a rollback compares its files, and moves those of 2.x aside."""
 
 
 def size_of(check: Facts, databases: int) -> Facts:
-    """Return what the downtime depends on, from a result of influxdb_data_check."""
-    size, progress = check.get("size"), check.get("progress")
-    return {**size, "shards": progress["shards_total"], "databases": databases} if size and progress else {}
+    """Return what the downtime depends on, from a result of influxdb_data_check; {} if that does not have it."""
+    size = check.get("size")
+    progress = check.get("progress")
+    if not size or not progress:
+        return {}
+    return {**size, "shards": progress["shards_total"], "databases": databases}
 
 
-def _indexing(size: Facts, rates: tuple[float, float, float]) -> float:
-    return float(size["shards"] * rates[0] + size["series"] / rates[1] + size["index_bytes"] / rates[2])
+def _indexing_seconds(size: Facts, rates: IndexRates) -> float:
+    shard_seconds = size["shards"] * rates.seconds_per_shard
+    series_seconds = size["series"] / rates.series_per_second
+    reading_seconds = size["index_bytes"] / rates.bytes_per_second
+    return float(shard_seconds + series_seconds + reading_seconds)
 
 
-def _start(size: Facts) -> float:
+def _start_seconds(size: Facts) -> float:
     return float(START_SECONDS + size["databases"] * DATABASE_SECONDS + size["wal_values"] / WAL_RATE)
 
 
-def conversion(size: Facts) -> float:
-    """2.x builds the index of every shard."""
-    return _start(size) + _indexing(size, TSI1)
+def conversion_seconds(size: Facts) -> float:
+    """Return the downtime of a conversion, in which 2.x builds the index of every shard."""
+    return _start_seconds(size) + _indexing_seconds(size, TSI1)
 
 
-def rollback(then: Facts, now: Facts, index_version: str) -> list[Finding]:
-    """then: the size at the conversion. now: that under 2.x, if it is known and carried back.
+def rollback_findings(size_at_conversion: Facts, size_now: Facts, index_version: str) -> list[Finding]:
+    """Return the estimate for a rollback to 1.x, or [] if neither size is known.
 
-    1.x is installed during the downtime. With tsi1 it rebuilds only the changed shards: the new ones, and one in each database.
+    size_now is the size under 2.x, or {} unless it is known and carried back. index_version is that of 1.x.
     """
-    if not (size := now or then):
+    size = size_now or size_at_conversion
+    if not size:
         return []
-    changed = max(0, now["shards"] - then.get("shards", 0)) + now["databases"] if now else 0
-    share = min(1, changed / max(1, size["shards"]))
-    seconds = share * _indexing(size, TSI1) if index_version == "tsi1" else _indexing(size, INMEM)
-    seconds += INSTALL_SECONDS + _start(size) + size["shards"] * CARRY_SECONDS
+    if index_version == "tsi1":  # only the changed shards are rebuilt
+        seconds = _changed_share(size_at_conversion, size_now) * _indexing_seconds(size, TSI1)
+    else:
+        seconds = _indexing_seconds(size, INMEM)
+    # 1.x is installed during the downtime.
+    seconds += INSTALL_SECONDS + _start_seconds(size) + size["shards"] * CARRY_SECONDS
     message = f"Expect roughly {rough(seconds)} of downtime, including the installation of 1.x"
     return [finding("estimate", "info", message, "")]
+
+
+def _changed_share(size_at_conversion: Facts, size_now: Facts) -> float:
+    """Return the share of the shards that have changed under 2.x: the new ones, and one in each database."""
+    if not size_now:
+        return 0
+    new_shards = max(0, size_now["shards"] - size_at_conversion.get("shards", 0))
+    changed_shards = new_shards + size_now["databases"]
+    return min(1, changed_shards / max(1, size_now["shards"]))

@@ -22,32 +22,40 @@ class Node2(InfluxNode, total=False):
     changes: dict[str, Facts]  # servers.json by the id of its change
     custom_start_files: list[str]
     has_config: bool
-    other_bolt: bool
+    other_bolt: bool  # the server has another bolt file open than its configuration names
     storage_error: str  # why it is unknown which files the server has open
     wrote: list[str] | None  # the version that last wrote the data and its place, if the server does not serve it
     pending: list[str]  # the settings that a restart would change
 
 
-def described(found: Facts, backup_kind: str) -> Node2:
-    """Return the record for a result of influxdb2_node_info. An interrupted installation may have changed the configuration."""
-    info: InfluxNode = found["node"]
-    v2 = found["v2"]
-    resume, server = unfinished(info, SWAP_ID), v2.get("server", {})
-    saved = None
+def node_record(node_info: Facts, backup_kind: str) -> Node2:
+    """Return the record for a result of influxdb2_node_info."""
+    info: InfluxNode = node_info["node"]
+    v2 = node_info["v2"]
+    server = v2.get("server", {})
+    resume = unfinished(info, SWAP_ID)
     if resume:
-        saved = _saved_server(found["changes"], resume["id"], "new" if v2 else "old")
+        # An interrupted installation may have changed the configuration, so the saved description comes first.
+        saved = _saved_server(node_info["changes"], resume["id"], "new" if v2 else "old")
+        version = resume["source"]
+        shards = None
+    else:
+        saved = None
+        version = server.get("running") or info["package"]["upstream"]
+        shards = v2.get("shards")
+
+    description = saved or v2
     node: InfluxNode = {
         **info,
-        "config_path": (saved or v2).get("config_path", "of InfluxDB 2"),
+        "config_path": description.get("config_path", "of InfluxDB 2"),  # messages say "The configuration PATH"
         "config_error": None if saved else v2.get("msg"),
-        "settings": (saved or v2).get("settings"),
+        "settings": description.get("settings"),
         "resume": resume,
-        "version": resume["source"] if resume else server.get("running") or info["package"]["upstream"],
+        "version": version,
     }
-    options = {"backup_kind": backup_kind, "convert_shards": False}
-    complete = add_server_info(node, server, None if resume else v2.get("shards"), "", options)
+    node = add_server_info(node, server, shards, old="", options={"backup_kind": backup_kind, "convert_shards": False})
     return {
-        **cast(Node2, complete),
+        **cast(Node2, node),
         "wrote": v2.get("wrote"),
         "has_config": v2.get("has_config", True),
         "other_bolt": v2.get("other_bolt", False),
@@ -58,24 +66,31 @@ def described(found: Facts, backup_kind: str) -> Node2:
 
 def _saved_server(changes: list[Facts], change_id: str, side: str) -> Facts | None:
     """Return the old or the new server of a change, as servers.json describes it."""
-    return next((change[side] for change in changes if change["id"] == change_id), None)
+    for change in changes:
+        if change["id"] == change_id:
+            return change[side]
+    return None
 
 
-def with_changes(node: InfluxNode, found: Facts) -> Node2:
-    """Add the node's changes to 2.x. Two of them may have the same target, so the backups are put in their order."""
-    changes: dict[str, Facts] = {
-        one["id"]: {key: one[key] for key in ("old", "new", "announced")} for one in found["changes"]
+def with_changes(node: InfluxNode, node_info: Facts) -> Node2:
+    """Add the node's changes to 2.x, and its customized start files, from a result of influxdb2_node_info."""
+    changes: dict[str, Facts] = {}
+    for change in node_info["changes"]:
+        changes[change["id"]] = {"old": change["old"], "new": change["new"], "announced": change["announced"]}
+    # Two changes may have the same target, so their backups are put in the order in which they happened.
+    other_backups = [name for name in node["state"]["backups"] if name not in changes]
+    return {
+        **cast(Node2, node),
+        "state": {**node["state"], "backups": other_backups + list(changes)},
+        "changes": changes,
+        "custom_start_files": node_info["custom_start_files"],
     }
-    state = {
-        **node["state"],
-        "backups": [name for name in node["state"]["backups"] if name not in changes] + list(changes),
-    }
-    return {**cast(Node2, node), "state": state, "changes": changes, "custom_start_files": found["custom_start_files"]}
 
 
 def displaced_by_1x(node: Node2, change: Change) -> Node2:
     """Describe the converted server, as one that does not respond, on a node where 1.x was installed again."""
     saved = node["changes"][change["id"]]["new"]
+    restart = {**node["service"]["restart"], "differs": []}
     return {
         **node,
         "config_path": saved["config_path"],
@@ -84,7 +99,7 @@ def displaced_by_1x(node: Node2, change: Change) -> Node2:
         "version": change["target"],
         "server": None,
         "api": {"reached": False, "reason": "unreachable", "message": "The package influxdb2 is not installed"},
-        "service": {**node["service"], "restart": {**node["service"]["restart"], "differs": []}},
+        "service": {**node["service"], "restart": restart},
         "shards": {},
         "other_bolt": False,
     }

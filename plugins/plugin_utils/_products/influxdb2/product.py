@@ -19,27 +19,29 @@ from .steps import change, detection, preflight, stage
 
 
 def footprint(facts: Facts) -> Iterator[str]:
+    """Yield what a change installs, edits, starts or leaves, given the host's variables after preflight."""
     servers = facts.get("influxdb2_servers") or {}
     yield from package_footprint(facts)
     yield "Keeps a snapshot of the data as hard links, in the state directory or in DATA_DIR.dbfleet-snapshots"
     yield "Starts a detached process that lists the data files when the server accepts connections again, and then ends"
     if facts.get("influxdb_tries"):
         yield "Starts a test server on a loopback port, on a clone of the data"
-    if facts.get("influxdb2_staged_files"):
-        settings = servers["new"]["settings"]
+    if staged_files := facts.get("influxdb2_staged_files"):  # only a conversion has any
+        data_paths = paths_of(servers["new"]["settings"]).values()
         yield f"Removes the package {servers['old']['package']}, and keeps its configuration and its directories"
-        yield f"Writes {', '.join([*facts['influxdb2_staged_files'], *paths_of(settings).values()])}"
+        yield f"Writes {', '.join([*staged_files, *data_paths])}"
     elif "bolt_path" in servers.get("old", {}).get("settings", ()):
         yield "A rollback rewrites the bolt file, and can replace the SQLite file"
 
 
 def health(node: Facts) -> Health:
-    """An empty server responds, but serves no client."""
-    if node["api"]["reason"] == "empty":
+    """Judge a running node for the playbook status."""
+    if node["api"]["reason"] == "empty":  # such a server responds, but serves no client
         return Health("down", node["api"]["message"])
     if node.get("other_bolt") and node["api"].get("version"):
         return Health("degraded", "The server runs on other files than its configuration names")
-    if failing := (node["server"] or {}).get("failing_tasks"):
+    server = node["server"] or {}
+    if failing := server.get("failing_tasks"):
         return Health("degraded", failing_tasks_message(failing))
     return api_health(node)
 
@@ -75,6 +77,6 @@ PRODUCT = Product(
     footprint=footprint,
     start_needs=next_start_needs,
     kept_paths=lambda db: start_needs(db.node),
-    installations=[Installation(PACKAGE, PACKAGE, "influxd", "influxdb")],
+    installations=[Installation(label=PACKAGE, package=PACKAGE, program="influxd", service="influxdb")],
     health=health,
 )

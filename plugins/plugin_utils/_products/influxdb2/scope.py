@@ -25,9 +25,7 @@ class InfluxDB2(InfluxDB):
 
     node = Fact(cast(Node2, {}), "influxdb2_node")
     servers = Fact[Result]({}, "influxdb2_servers")  # old and new: package, config_path and settings; announced
-    staged_files = Fact[dict[str, str]](
-        {}, "influxdb2_staged_files"
-    )  # the content of a conversion's files, by their path
+    staged_files = Fact[dict[str, str]]({}, "influxdb2_staged_files")  # a conversion's files: content by path
     lost = Fact[list[str]]([], "influxdb2_lost")  # the objects that a rollback loses
     lost_settings = Fact[list[str]]([], "influxdb2_lost_settings")  # those of 2.x that a rollback to 1.x drops
 
@@ -42,7 +40,7 @@ class InfluxDB2(InfluxDB):
         return "meta_dir" in self.servers["old"]["settings"]
 
     def use(self, side: str) -> None:
-        """Let node describe the old or the new version."""
+        """Let node describe the "old" or the "new" version."""
         self.node = {
             **self.node,
             "config_path": self.servers[side]["config_path"],
@@ -55,11 +53,14 @@ class InfluxDB2(InfluxDB):
 
     @property
     def survey(self) -> Facts:
-        """A rollback to 1.x records no new baseline, so its preflight finds the steady writers."""
         options = super().survey
-        if self.is_v2 and self.servers and self.converts and not self.host.check_mode:
-            return {**options, "clients": {**options["clients"], "earlier": {"uses": []}}}
-        return options
+        undoes_conversion = self.is_v2 and self.servers and self.converts
+        if not undoes_conversion or self.host.check_mode:
+            return options
+        # A rollback to 1.x records no new baseline, so its preflight finds the steady writers. The module watches the
+        # counters that have risen since an earlier usage, here an empty one.
+        clients = {**options["clients"], "earlier": {"uses": []}}
+        return {**options, "clients": clients}
 
     @property
     def data_options(self) -> Facts:
@@ -67,6 +68,7 @@ class InfluxDB2(InfluxDB):
 
     @property
     def setup(self) -> Facts:
+        """The organization and the primary user that a conversion creates."""
         return {"org": self.org, "username": self.admin_user, "password": self.admin_password}
 
     @property
@@ -75,7 +77,9 @@ class InfluxDB2(InfluxDB):
 
     @property
     def trial_options(self) -> Facts:
-        if self.fleet.direction != "rollback":
-            return {} if self.is_v2 else {"conversion": self.setup}
-        excluded = self.data_check["baseline"]["damaged"] + self.lost
-        return {"earlier_bolt": f"{self.fleet.backup_dir}/metadata/influxd.bolt", "exclude": excluded}
+        if self.fleet.direction == "rollback":
+            excluded = self.data_check["baseline"]["damaged"] + self.lost
+            return {"earlier_bolt": f"{self.fleet.backup_dir}/metadata/influxd.bolt", "exclude": excluded}
+        if self.is_v2:
+            return {}
+        return {"conversion": self.setup}

@@ -15,14 +15,15 @@ from ...influxdb.steps.catch_up import require_valid_bounds
 from ...influxdb.steps.restart import predict_restart
 from ...influxdb.summaries import summary
 from ..checks import api_findings, metadata_findings, storage_gaps, task_findings
-from ..node import SWAP_ID, described, displaced_by_1x, with_changes
+from ..node import SWAP_ID, Node2, displaced_by_1x, node_record, with_changes
 from ..scope import InfluxDB2
 
 
 def detect(db: InfluxDB2) -> None:
+    """Describe the installed version and the node's changes to 2.x, and report its state to the engine."""
     fleet = db.fleet
     require_valid_bounds(db)
-    found = db.host.call(
+    info = db.host.call(
         "influxdb2_node_info",
         previous_package=db.package,
         program=db.program,
@@ -32,31 +33,47 @@ def detect(db: InfluxDB2) -> None:
         state_dir=fleet.state_dir,
         wait=fleet.swap_timeout,
     )
-    if found["v2"] or unfinished(found["node"], SWAP_ID):
+    is_v2_installed = bool(info["v2"])
+    if is_v2_installed or unfinished(info["node"], SWAP_ID):
         db.reset()
-        db.node = described(found, db.backup)
+        db.node = node_record(info, db.backup)
         db.candidate = fleet.packages["new"]
         if not db.node["resume"]:
             v1.read_repository_package(db, only_newer=db.node["version"] == fleet.target_version)
     else:
         v1.detect(db)
-    node = with_changes(db.node, found)
+
+    node = with_changes(db.node, info)
     state = node_state(node, OSS_PATHS, api_answer(node))
-    if fleet.direction == "rollback" and state["undo"] and not found["v2"]:
+    if fleet.direction == "rollback" and state["undo"] and not is_v2_installed:
         node = displaced_by_1x(node, state["undo"])
     db.node = node
+    # The detection of 1.x may have found an unverified change of its own.
     db.unverified = db.unverified or unverified_change(node, fleet.direction, db.restores, SWAP_ID)
     fleet.recovery = rollback_state(node, db.restores, SWAP_ID)
     fleet.unprotected_conffiles = node["unprotected_conffiles"]
     fleet.node = summary(node, db.candidate, fleet.cluster, fleet.rank)
     record_state(fleet, state, db.restores)
-    if fleet.direction == "status" and found["v2"]:
-        predict_restart(db)
-        fleet.findings += [one for one in api_findings(node) if one["id"] == "server-empty"]
-        fleet.findings += [*storage_gaps(node), *metadata_findings(node, node["version"]), *task_findings(node)]
-    change = fleet.recovery["unfinished"]
-    if not change and fleet.direction != "upgrade":
-        change = fleet.recovery["last"]
-    db.servers = {}
+    if fleet.direction == "status" and is_v2_installed:
+        _add_status_findings(db, node)
+    _load_saved_servers(db, node)
+
+
+def _add_status_findings(db: InfluxDB2, node: Node2) -> None:
+    """Give the playbook status, which has no preflight, the findings about the server and its next start."""
+    fleet = db.fleet
+    predict_restart(db)
+    fleet.findings += [entry for entry in api_findings(node) if entry["id"] == "server-empty"]
+    fleet.findings += [*storage_gaps(node), *metadata_findings(node, node["version"]), *task_findings(node)]
+
+
+def _load_saved_servers(db: InfluxDB2, node: Node2) -> None:
+    """Set servers to both sides of the change that this run may finish or undo. A new upgrade plans its own."""
+    recovery = db.fleet.recovery
+    change = recovery["unfinished"]
+    if not change and db.fleet.direction != "upgrade":
+        change = recovery["last"]
     if change:
         db.servers = dict(node["changes"].get(change["id"], {}))
+    else:
+        db.servers = {}

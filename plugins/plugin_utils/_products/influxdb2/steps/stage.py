@@ -16,10 +16,12 @@ from ...influxdb.steps import data
 from ...influxdb.steps.service import announce_changes
 from ..checks import CONFIG_PATH, metadata_findings
 from ..scope import PACKAGE, InfluxDB2
-from .preflight import plan_conversion, unit_of_1x
+from .preflight import plan_conversion
+from .rollback_preflight import unit_of_1x
 
 
 def staged_path(db: InfluxDB2, dest: str) -> str:
+    """Return where a file of the conversion waits until the swap places it at dest."""
     return f"{db.fleet.stage_dir}/{posixpath.basename(dest)}"
 
 
@@ -28,6 +30,7 @@ def _write(db: InfluxDB2, path: str, content: str) -> None:
 
 
 def stage_packages(db: InfluxDB2) -> None:
+    """Write the verdict of an earlier change, and stage the new package and the rollback package."""
     data.save_earlier_verdict(db)
     packages.stage_packages(
         db.fleet, PACKAGE, db.node["version"], db.candidate.get("sha256", ""), db.servers["old"]["package"]
@@ -35,7 +38,7 @@ def stage_packages(db: InfluxDB2) -> None:
 
 
 def stage_config(db: InfluxDB2) -> None:
-    """A conversion stages its files. Otherwise the configuration stays, and the new binary says how it reads it."""
+    """Stage the files of a conversion. Within 2.x the configuration stays: announce how the new binary reads it."""
     db.announced = db.servers["announced"]
     for dest, content in db.staged_files.items():
         _write(db, staged_path(db, dest), content)
@@ -45,18 +48,20 @@ def stage_config(db: InfluxDB2) -> None:
 
 
 def stage_rehearsal(db: InfluxDB2, config: str) -> None:
-    """Write the configuration for the trial of a conversion, without a preflight."""
+    """Make the checks that a rehearsal needs in place of a preflight. For a conversion, write the file config."""
     if db.is_v2:
         require_no_blockers(db.fleet, metadata_findings(db.node, db.fleet.target_version))
     else:
         plan_conversion(db)
-        require_no_blockers(db.fleet, [one for one in db.fleet.findings if one["id"] == "setup-incomplete"])
+        setup_findings = [entry for entry in db.fleet.findings if entry["id"] == "setup-incomplete"]
+        require_no_blockers(db.fleet, setup_findings)
         _write(db, config, db.staged_files[CONFIG_PATH])
 
 
 def stage_old_version(db: InfluxDB2) -> None:
-    """Locate the rollback package, and test that it would start."""
-    fleet, old = db.fleet, db.servers["old"]
+    """Locate the rollback package. Test that 1.x would start, or announce how an earlier 2.x changes the service."""
+    fleet = db.fleet
+    old = db.servers["old"]
     packages.locate_rollback_package(fleet, old["package"], None if db.converts else db.service)
     package = fleet.old_package["path"]
     if db.converts:
