@@ -228,11 +228,13 @@ functions:
     source). Null without O(functions).
   returned: success
   type: dict
+  version_added: 0.2.0
 rehashed:
   description: The number of user C(documents) in which a login to the target only upgraded the password hash, and the C(first) ten.
     They do not count as RV(differences).
   returned: success
   type: dict
+  version_added: 0.2.0
 marks:
   description: Records of C(source) and C(target) from before the comparison, by which later changes are detected.
   returned: success

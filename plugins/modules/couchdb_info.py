@@ -143,6 +143,7 @@ service:
     unless the configuration is not exposed. C(user) is O(username).
   returned: success
   type: dict
+  version_added: 0.2.0
 details:
   description: For each database in O(details), its C(mark) as in M(dbfleet.upgrade.couchdb_compare), C(written), C(empty), C(bytes)
     including views, the features that its C(search) indexes need, and whether it relies on C(cloudant_security).

@@ -222,6 +222,7 @@ license_expiry:
   description: The earliest expiry that a data node reports in C(/debug/vars), in RFC 3339. Null if none does.
   returned: with O(license)
   type: str
+  version_added: 0.2.0
 problems:
   description: Health problems. Empty for a healthy cluster.
   returned: success
@@ -256,6 +257,7 @@ comparison:
   description: The result of O(compare_since), with C(sentence), C(differences) and C(skipped).
   returned: with O(compare_since)
   type: dict
+  version_added: 0.2.0
 reason:
   description:
     - V(replica-differs) and V(replica-unread) mean that the comparison failed.

@@ -65,6 +65,7 @@ identical:
   description: The server's users that the cluster already had with the same password hash.
   returned: success
   type: list
+  version_added: 0.2.0
   elements: str
 """
 

@@ -134,10 +134,12 @@ same_as:
 sha256:
   description: The SHA-256 of O(path), for C(replaces) of M(dbfleet.upgrade.node_swap).
   type: str
+  version_added: 0.2.0
   returned: success
 announced:
   description: The settings that are renamed, dropped or added, for M(dbfleet.upgrade.node_service).
   type: list
+  version_added: 0.2.0
   elements: dict
   returned: success
 candidate:

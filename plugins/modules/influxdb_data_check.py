@@ -40,6 +40,7 @@ options:
       - Unless the trial passes all of RV(deferred), check again with O(query_all).
         Otherwise the verification blames the change for earlier problems.
     type: bool
+    version_added: 0.4.0
     default: false
   survey:
     description:
@@ -75,6 +76,7 @@ conflicts:
   description: By tsi1 shard, a field that it stores in two types. Such a shard stops opening if its index is rebuilt.
   returned: success
   type: dict
+  version_added: 0.2.0
 skipped:
   description: Deprecated alias of RV(not_compared). Ansible reserves this name.
   returned: before ansible-core 2.21, if the task has neither failed_when nor changed_when
@@ -107,6 +109,7 @@ size:
   description: What the plan's estimates depend on. The series are counted in each shard, and the seconds are those of this check.
   returned: success
   type: dict
+  version_added: 0.2.0
   sample: {index_bytes: 220000000, inmem_index_bytes: 220000000, wal_values: 400000, series: 140000, seconds: 8.1}
 usage:
   description: As RV(dbfleet.upgrade.node_service#module:usage).
@@ -121,6 +124,7 @@ deferred:
   description: The C(shards) and C(policies) that O(trial_follows) has left to the trial. Each policy has the digests of its series file.
   returned: success
   type: dict
+  version_added: 0.4.0
 progress:
   description: The shards and bytes that were read, and the series that were queried.
   returned: success

@@ -179,6 +179,7 @@ service:
     the state of its inputs and of the continuous queries in O(databases) (C(jobs)).
   returned: when O(gather) has V(service)
   type: dict
+  version_added: 0.2.0
 running:
   description: The version of a server that responded to C(/ping), but not to a later request.
   returned: failure

@@ -163,6 +163,7 @@ migration:
   description: What the migration of a 0.7 server will meet.
   returned: when O(gather) has V(migration)
   type: dict
+  version_added: 0.2.0
   contains:
     unmigratable:
       description: The C(database) and C(series) of each series on this node that 0.8 cannot migrate, because of its name or a column's.

@@ -105,6 +105,7 @@ namesakes:
     - A user is left out if the target takes its password from O(passwords).
   returned: success
   type: dict
+  version_added: 0.2.0
   sample: {reader: [READ on metrics]}
 reason:
   description: Why the request failed (V(credentials), V(tls), V(library), V(unreachable) or V(server)), or V(metadata-differs).

@@ -72,6 +72,7 @@ migrated:
   description: Whether C(meta.db) has already replaced C(raft.db). The other results then describe an earlier backup in O(dest), if any.
   returned: success
   type: bool
+  version_added: 0.2.0
 path:
   description: Path of the verified backup. If check mode skips the backup, this and its other details are null.
   returned: success

@@ -108,6 +108,7 @@ password_digests:
   description: By user, a value that changes when the password is set. It is not the password's hash.
   returned: success
   type: dict
+  version_added: 0.2.0
 users:
   description: The users by name.
   returned: success

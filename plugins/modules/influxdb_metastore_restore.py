@@ -113,6 +113,7 @@ reason:
     - V(metastore-stale) means that C(raft.db) changed after the backup.
   returned: these failures
   type: str
+  version_added: 0.2.0
 """
 
 import time

@@ -153,6 +153,7 @@ unrelated_errors:
   description: Number of other errors in the log during the migration, such as rejected requests of clients. They do not fail it.
   returned: success
   type: int
+  version_added: 0.2.0
 lines:
   description: The errors in the log.
   returned: with the reasons V(log-errors) and V(unmarked)

@@ -95,19 +95,23 @@ shards_as_files:
   description: Number of shards that were sent as files. RV(stored_values) includes their values.
   returned: success
   type: int
+  version_added: 0.2.0
 files_obstacle:
   description: Why the target takes no files, if there were cold shards to send. Otherwise empty.
   returned: success, or with the reason V(policies)
   type: str
+  version_added: 0.2.0
 due_bytes:
   description: The size of the shards that are to be sent as files and by value, as far as that is known beforehand.
   returned: success, or with the reason V(policies)
   type: dict
+  version_added: 0.2.0
   sample: {files: 90000000000, values: 800000000}
 set_aside:
   description: The C(.tsm.bad) files of the selected shards. The server could not open them, and they are not transferred.
   returned: success, or with the reason V(policies)
   type: list
+  version_added: 0.2.0
   elements: str
 shards_with_deleted_files:
   description: The selected shards of which the running server has deleted files open. It serves their values, but they are not transferred.
