@@ -102,11 +102,18 @@ def query_deferred(db: InfluxServer) -> list[Finding]:
     # verification still queries every series and tag.
     first_baseline = db.data_check["baseline"]
     second_baseline = check["baseline"]
+    # A query limit can end the second check early, so what the first one found stays.
+    unserved = dict(first_baseline["unserved"])
+    for path, counts in second_baseline["unserved"].items():
+        unserved[path] = {**unserved.get(path, {}), **counts}
+    unserved_names = dict(first_baseline["unserved_names"])
+    for path, digests in second_baseline["unserved_names"].items():
+        unserved_names[path] = unserved_names.get(path, "") + digests
     baseline = {
         **first_baseline,
         "damaged": sorted({*first_baseline["damaged"], *second_baseline["damaged"]}),
-        "unserved": second_baseline["unserved"],
-        "unserved_names": second_baseline["unserved_names"],
+        "unserved": unserved,
+        "unserved_names": unserved_names,
     }
     db.data_check = {**db.data_check, "baseline": baseline, "deferred": {}}
     return [problem for problem in problem_findings(check) if problem not in fleet.findings]

@@ -133,7 +133,7 @@ def test_the_baseline_says_which_large_shards_the_trial_server_has_served():
 DIGESTS = {"00/0000": [9, 1]}
 DEFERRING_CHECK = {
     **CHECK,
-    "baseline": {**CHECK["baseline"], "series_files": {}},
+    "baseline": {**CHECK["baseline"], "unserved_names": {"db/rp/2": "012", "db/rp/3": "345"}, "series_files": {}},
     "deferred": {"shards": ["db/rp/2"], "policies": {"db/rp": DIGESTS}},
 }
 FULL_CHECK = {
@@ -172,7 +172,8 @@ def test_what_the_trial_does_not_pass_is_queried_on_the_live_server(shards, poli
     assert modules.arguments("influxdb_data_check")[0]["query_all"]
     assert [one["id"] for one in db.fleet.findings] == ["data-unserved"]
     baseline = db.data_check["baseline"]
-    assert (baseline["unserved_names"], baseline["damaged"]) == ({"db/rp/2": "abc"}, ["db/rp/1"])
+    assert baseline["unserved_names"] == {"db/rp/2": "012abc", "db/rp/3": "345"}
+    assert (sorted(baseline["unserved"]), baseline["damaged"]) == (["db/rp/2", "db/rp/3"], ["db/rp/1"])
     assert list(baseline["series_files"]) == policies
 
 
