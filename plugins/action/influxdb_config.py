@@ -22,6 +22,7 @@ from typing import Any, NamedTuple
 from ..module_utils._errors import FleetError
 from ..module_utils._host.command import PATH
 from ..module_utils._runtime.layout import Layout
+from ..module_utils._version_rules.influxdb import V1_CONFIG
 from ..plugin_utils._ansible.action import Action
 from ..plugin_utils._products.influxdb import keys
 from ..plugin_utils._products.influxdb.config import Merge, merge
@@ -96,7 +97,7 @@ def _saved_path(before: dict[str, Any], swap_dir: str, path: str) -> str:
 
 def _current_file_stays(old_version: str, is_placed: bool, carried: CarryBack, before: dict[str, Any]) -> bool:
     """Return whether a rollback keeps the current file. is_placed: it is still what the upgrade placed."""
-    can_read_it = release(old_version) >= (1, 0)
+    can_read_it = V1_CONFIG.applies_to(release(old_version))
     if not can_read_it or is_placed:
         return False
     return bool(carried.edits or before.get("tracks_edits"))

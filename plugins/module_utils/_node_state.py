@@ -21,6 +21,7 @@ import collections
 import re
 
 from ._release import FORM, number
+from ._version_rules.influxdb import V1_PREFIX, V2_PREFIX
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
@@ -103,7 +104,7 @@ def state_of(evidence, misreads=lambda _reader, _writer: False):
     upgrade = _change_that_installed(expected, changes)
     conversion = _last_conversion(evidence.changes)
 
-    if conversion and (conversion["moved"]["old_written"] or evidence.running.startswith("1.")):
+    if conversion and (conversion["moved"]["old_written"] or evidence.running.startswith(V1_PREFIX)):
         return _diverged(evidence, conversion, upgrade)
     if not installed:
         if expected and not evidence.running:
@@ -230,7 +231,7 @@ def _diverged(evidence, conversion, upgrade):
     undo = None
     if upgrade and upgrade["id"] == conversion["id"]:
         undo = _possible_rollback(evidence, upgrade)
-    is_sound = evidence.installed.startswith("2.") and evidence.running in ("", evidence.installed)
+    is_sound = evidence.installed.startswith(V2_PREFIX) and evidence.running in ("", evidence.installed)
     return State("diverged", message, remedy, is_sound, undo)
 
 
@@ -250,7 +251,7 @@ def _downgraded(evidence, expected, upgrade, conversion):
 
     sentences = ["{0} was installed from outside over {1}, which the last run left".format(installed, expected)]
     package_prefix = ""
-    if conversion and installed.startswith("1."):
+    if conversion and installed.startswith(V1_PREFIX):
         package_prefix = "influxdb2 "
         new_copy = conversion["moved"]["new"]
         sentences.append("The data of 1.x is stale. The newer points are in {data} and {wal}".format(**new_copy))

@@ -159,6 +159,7 @@ from ..module_utils._errors import run_module
 from ..module_utils._influxdb.legacy.client import ARGUMENTS, STILL_0_7, parse_version
 from ..module_utils._influxdb.legacy.connection import connect
 from ..module_utils._influxdb.legacy.shard_space import DEFAULTS, VALUES, ShardSpace, require_valid
+from ..module_utils._version_rules.influxdb import V0_7
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
@@ -195,7 +196,7 @@ def change(params, check_mode):
     """Create, update or remove the shard space in each database."""
     client = connect(params)
     values = {name: params[name] for name in VALUES if params[name] is not None}
-    if check_mode and params["state"] == "present" and parse_version(client.version())[:2] == (0, 7):
+    if check_mode and params["state"] == "present" and parse_version(client.version())[:2] == V0_7.series:
         return _predict_on_0_7(client, params["database"], values)
 
     space = ShardSpace(client, params["database"], params["name"])

@@ -15,6 +15,7 @@ from .._errors import FleetError
 from .._release import number
 from .._runtime.engine import variables
 from .._runtime.launcher import TEMPORARY
+from .._version_rules.influxdb import V2_PREFIX
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -49,7 +50,7 @@ _VERSION = re.compile(r"\d+\.\d+\.\d+(?:-c\d[\d.]*|[-~]?rc\d+)?")
 def package_name(program, version):
     # type: (str, str) -> str
     """Return the name that this version has as a package."""
-    if program == "influxd" and version.startswith("2."):
+    if program == "influxd" and version.startswith(V2_PREFIX):
         return "influxdb2"
     return str(PRODUCTS[program].name)
 

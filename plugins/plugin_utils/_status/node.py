@@ -20,6 +20,7 @@ from ...module_utils._errors import problem_of
 from ...module_utils._evidence import NOT_CHECKED, is_gap, unknown
 from ...module_utils._runtime.health import UNHEALTHY
 from ...module_utils._verdict import accepted_ids
+from ...module_utils._version_rules.influxdb import V1_PREFIX
 from .._node import container_clients
 from .._node.inventory import name_for
 from .._node.owners import owner_names, unchecked_update
@@ -104,7 +105,7 @@ def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
 
     hops = _hops(role, product, version)
     last_version = hops[-1].target if hops else version
-    can_convert = product == "influxdb" and last_version.startswith("1.") and not container
+    can_convert = product == "influxdb" and last_version.startswith(V1_PREFIX) and not container
     route_note = CONVERSION if can_convert and node_state.get("name") == "consistent" else ""
     route_detail = dead_end(product, last_version) if version else ""
     return Status(
@@ -222,7 +223,7 @@ def _survives_restart(findings: list[Finding], node_state: NodeState) -> bool | 
 
 def _hops(role: str, product: str, version: str) -> list[Hop]:
     """Return the node's route to the newest version."""
-    if role == "influxdb2" and version.startswith("1."):
+    if role == "influxdb2" and version.startswith(V1_PREFIX):
         # The route of a 1.x leaves the conversion out, whichever role detected it.
         return route(product, version, "influxdb")
     return route(product, version, role)

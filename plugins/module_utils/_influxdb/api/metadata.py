@@ -12,6 +12,7 @@ import re
 
 from ..._errors import FleetError, problem_of
 from ..._host.urls import masked_url
+from ..._version_rules.influxdb import OSS_CLUSTERS
 from .query import quote
 
 try:
@@ -24,16 +25,6 @@ INTERNAL = "_internal"
 
 WRITE_LIMITS = {"future_write_limit": "futureWriteLimit", "past_write_limit": "pastWriteLimit"}
 """Retention policy properties of 1.12 and later, with their columns."""
-WRITE_LIMITS_SINCE = [1, 12]
-
-NAMES_KEPT_SINCE = (0, 13)
-"""The first version that still serves measurements with a space or comma after a restart (influxdata/influxdb#6496).
-
-Observed: 0.10.3 hides those with a comma, 0.11.1 and 0.12.2 both, 0.13.0 none.
-"""
-
-CLUSTERS_UNTIL = [0, 12]
-"""The first open source version without clusters, and without SHOW SERVERS."""
 
 
 def read_info(client, gather, has_user):
@@ -61,7 +52,7 @@ def _add_server_info(info, client, gather, has_user):
         info["metadata"] = read_metadata(client)
     if "shards" in gather:
         info["shards"] = read_shards(client)
-    if "members" in gather and info["version_tuple"] < CLUSTERS_UNTIL:
+    if "members" in gather and OSS_CLUSTERS.applies_to(info["version_tuple"]):
         try:
             info["members"] = read_members(client)
         except FleetError as error:

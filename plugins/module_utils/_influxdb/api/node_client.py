@@ -24,6 +24,7 @@ from ..._errors import FleetError
 from ..._http.client import basic_auth
 from ..._http.connection import LOGIN, USER_AGENT
 from ..._http.ready import OTHER_CERTIFICATE, Probe, describe
+from ..._version_rules.influxdb import ASSUMED_API_VERSION, QUERY_BY_POST, SHARD_STATISTICS
 from .metadata import read_shards, version_tuple
 from .query import FORM, QueryFailed, QueryReader, body_of, encode_form
 
@@ -46,8 +47,6 @@ SIZES = {
     "series": ("shard", "seriesCreate"),
 }
 """The module and the column of SHOW STATS for each size of a shard."""
-ASSUMED_VERSION = (1, 8, 0)
-"""For a server whose version cannot be parsed."""
 
 
 class Api(QueryReader):
@@ -73,7 +72,7 @@ class Api(QueryReader):
             raise FleetError("At {0}, {1}".format(self._url, ping.error), remedy=remedy, reason="api-tls")
         if not self._probe.passes(ping):
             raise self._unreachable(describe(ping))
-        self.version = version_tuple(ping.version) or list(ASSUMED_VERSION)
+        self.version = version_tuple(ping.version) or list(ASSUMED_API_VERSION)
 
     def shards(self):
         # type: () -> List[Dict[str, Any]]
@@ -87,7 +86,7 @@ class Api(QueryReader):
         The result is empty if the server does not report them.
         """
         module, column = SIZES[name]
-        if self.version < [1, 0]:
+        if not SHARD_STATISTICS.applies_to(self.version):
             return {}
         try:
             rows = self.query(u"SHOW STATS FOR '{0}'".format(module))
@@ -112,7 +111,7 @@ class Api(QueryReader):
     def _response(self, params):
         # type: (Dict[str, str]) -> Iterator[bytes]
         form = encode_form(params)
-        if self.version < [0, 13]:  # these accept only GET
+        if not QUERY_BY_POST.applies_to(self.version):
             return self._request("GET", "/query?" + to_native(form), None)
         return self._request("POST", "/query", form)
 

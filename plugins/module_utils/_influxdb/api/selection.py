@@ -19,6 +19,7 @@ import collections
 import itertools
 import re
 
+from ..._version_rules.influxdb import CASTS
 from .metadata import version_tuple
 from .query import UNQUOTABLE, QueryFailed, quote, read_in_parts  # noqa: F401 (read by type comments)
 
@@ -176,7 +177,7 @@ def within_limits(client, selection, read):
         if failure.is_limit and not part.casts:
             # Only a split needs casts, so the version is not queried earlier.
             version = version_tuple(client.ping()["version"])
-            part = part._replace(casts=version >= [1])
+            part = part._replace(casts=CASTS.applies_to(version))
         parts = part.smaller(failure, list_series)
         if not parts:
             raise failure

@@ -13,13 +13,14 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ..._clients.behavior import RECURRING, Across, AnyOf, Row, Sign
+from ..._version_rules.influxdb import V0_13, V1_4, V1_5, V1_6, V1_8, V1_11, V1_12, V2, V2_8, V2_9, patch
+from ..._version_rules.influxdb_clustered import ENTERPRISE_1_9, ENTERPRISE_1_10
 from .routes import FLUX, MANAGEMENT, PROM_READ, PROM_WRITE, QUERY, STATEMENTS, WRITE, WRITE_V2
 
-V2 = (2,)
-CONVERSION = [Across(V2)]
-FROM_0_11 = [Across((0, 13))]
+CONVERSION = [Across(V2.at)]
+FROM_0_11 = [Across(V0_13.series)]
 """Seen between 0.11.1 and 1.4.3. The exact boundaries were not looked for."""
-CLUSTER_1_2 = Across((1, 8, 11), until=(1, 9))
+CLUSTER_1_2 = Across(patch(V1_8, 11), until=ENTERPRISE_1_9.series)
 """InfluxDB Cluster 1.2.0 is 1.8.11, and has some changes of later versions."""
 SEVERAL_POLICIES = "several retention policies"
 
@@ -147,7 +148,7 @@ ROWS = [
         [QUERY],
         "applies DROP MEASUREMENT only to the default retention policy",
         "delete in the other policies by /api/v2/delete?bucket=DATABASE/POLICY, or upgrade to 2.9",
-        changes=[Across(V2, until=(2, 9))],
+        changes=[Across(V2.at, until=V2_9.series)],
         sign=Sign(statement="DROP MEASUREMENT "),
         finding="clients-delete",
         severity=RECURRING,
@@ -168,7 +169,7 @@ ROWS = [
         [WRITE, WRITE_V2],
         "stores nothing of a write with an unknown precision. Until now, these clients' points are stored despite any error",
         "for microseconds, send precision=u to /write, and precision=us to /api/v2/write",
-        changes=[Across((1, 10), until=V2), CLUSTER_1_2],
+        changes=[Across(ENTERPRISE_1_10.series, until=V2.at), CLUSTER_1_2],
         sign=UNKNOWN_PRECISION,
         finding="clients-precision",
         severity="blocker",
@@ -178,7 +179,7 @@ ROWS = [
         [WRITE],
         "answers 400 to a write with an unknown precision",
         "send the precision n, u, ms, s, m or h",
-        changes=[Across((1, 8), until=V2)],
+        changes=[Across(V1_8.series, until=V2.at)],
         sign=UNKNOWN_PRECISION,
         finding="clients-precision",
     ),
@@ -187,7 +188,7 @@ ROWS = [
         [FLUX],
         "orders the columns of a Flux result differently, and annotates them only on request",
         'find columns by name, and send "dialect": {"annotations": ["datatype", "group", "default"]}',
-        changes=[Across((1, 9), until=V2)],
+        changes=[Across(ENTERPRISE_1_9.series, until=V2.at)],
         sign=Sign(),
     ),
     Row(
@@ -195,7 +196,7 @@ ROWS = [
         [QUERY],
         'has two more columns before "default" in SHOW RETENTION POLICIES',
         "find columns by name",
-        changes=[Across((1, 12), until=V2)],
+        changes=[Across(V1_12.series, until=V2.at)],
         sign=Sign(statement="SHOW RETENTION POLICIES "),
         finding="clients-statement",
     ),
@@ -204,7 +205,7 @@ ROWS = [
         [QUERY],
         "gives the column of SHOW SERIES CARDINALITY FROM another name",
         "send SHOW SERIES EXACT CARDINALITY",
-        changes=[Across((1, 9), until=V2), Across(V2, since=(1, 9))],
+        changes=[Across(ENTERPRISE_1_9.series, until=V2.at), Across(V2.at, since=ENTERPRISE_1_9.series)],
         sign=Sign(statement=r"SHOW SERIES CARDINALITY .*\b(FROM|WHERE|GROUP)\b"),
         finding="clients-statement",
     ),
@@ -213,7 +214,7 @@ ROWS = [
         [QUERY],
         "lists only the values of the retention policy that SHOW TAG VALUES names, if the index is tsi1",
         "leave the policy out to get the values of all",
-        changes=[Across((1, 9, 4), until=V2)],
+        changes=[Across(patch(ENTERPRISE_1_9, 4), until=V2.at)],
         sign=Sign(statement=r"SHOW TAG VALUES .*\bFROM\b.*\..*\bWITH\b"),
         finding="clients-statement",
     ),
@@ -222,7 +223,7 @@ ROWS = [
         [QUERY],
         "answers DROP SHARD with an error if the shard does not exist",
         "ignore the error 'shard not found'",
-        changes=[Across((1, 9), until=V2), CLUSTER_1_2],
+        changes=[Across(ENTERPRISE_1_9.series, until=V2.at), CLUSTER_1_2],
         sign=Sign(statement="DROP SHARD "),
         finding="clients-statement",
     ),
@@ -231,7 +232,7 @@ ROWS = [
         [QUERY],
         "reads the retention policy that the parameter rp names, which was ignored until now",
         "leave rp out to keep the default policy",
-        changes=[Across((1, 6))],
+        changes=[Across(V1_6.series)],
         sign=Sign(parameters={"rp": ".+"}),
     ),
     Row(
@@ -239,7 +240,7 @@ ROWS = [
         [PROM_WRITE, PROM_READ],
         "stores Prometheus samples by metric name, so remote read misses the old ones",
         'read the old samples from the measurement "_" with InfluxQL',
-        changes=[Across((1, 6), until=V2)],
+        changes=[Across(V1_6.series, until=V2.at)],
         sign=Sign(),
     ),
     Row(
@@ -247,7 +248,7 @@ ROWS = [
         [WRITE],
         "drops a whole batch that has two types for one new field. These clients got HTTP 400 for a write",
         "send one type for each field",
-        changes=[Across((1, 5), until=(1, 9))],
+        changes=[Across(V1_5.series, until=ENTERPRISE_1_9.series)],
         sign=Sign(status=400),
         finding="clients-partial",
     ),
@@ -256,7 +257,7 @@ ROWS = [
         [QUERY],
         "answers a DELETE that has a condition on a field with an error, where nothing was deleted until now",
         "delete only by tags and time",
-        changes=[Across((1, 5))],
+        changes=[Across(V1_5.series)],
         sign=Sign(statement=r"DELETE .*\bWHERE\b"),
         finding="clients-statement",
     ),
@@ -273,14 +274,18 @@ ROWS = [
         [WRITE, WRITE_V2],
         "answers a point that has a field named time with an error",
         "rename a field named time",
-        changes=[Across((1, 12, 3), until=V2), Across((2, 9), since=V2), Across((1, 12, 3), target=(2, 9))],
+        changes=[
+            Across(patch(V1_12, 3), until=V2.at),
+            Across(V2_9.series, since=V2.at),
+            Across(patch(V1_12, 3), target=V2_9.series),
+        ],
     ),
     Row(
         "long-strings",
         [WRITE, WRITE_V2],
         "by default drops a point that has a string of more than 1 MiB",
         "shorten strings over 1 MiB, or within 1.x set skip-field-size-validation = true in [data] before the upgrade",
-        changes=[Across((1, 9, 4))],
+        changes=[Across(patch(ENTERPRISE_1_9, 4))],
     ),
     Row(
         "error-format",
@@ -310,10 +315,10 @@ ROWS = [
         "request JSON if tags have commas, spaces or equal signs",
         changes=[
             CLUSTER_1_2,
-            Across((1, 11, 2), until=V2),
-            Across((1, 11, 2), target=(2, 9)),
-            Across(V2, since=(1, 11, 2), until=(2, 9)),
-            Across((2, 9), since=V2),
+            Across(patch(V1_11, 2), until=V2.at),
+            Across(patch(V1_11, 2), target=V2_9.series),
+            Across(V2.at, since=patch(V1_11, 2), until=V2_9.series),
+            Across(V2_9.series, since=V2.at),
         ],
     ),
     Row(
@@ -328,21 +333,21 @@ ROWS = [
         [],
         "lacks or renames some statistics of /metrics, /debug/vars, SHOW STATS or SHOW DIAGNOSTICS",
         "compare the names that dashboards and alerts use with those of the new version",
-        changes=[Across((1, 9)), Across(V2), CLUSTER_1_2],
+        changes=[Across(ENTERPRISE_1_9.series), Across(V2.at), CLUSTER_1_2],
     ),
     Row(
         "csv-content-type",
         [QUERY],
         "sends application/csv in place of text/csv to a client that asks for it",
         "accept both content types",
-        changes=[Across((1, 5))],
+        changes=[Across(V1_5.series)],
     ),
     Row(
         "constant-condition",
         [QUERY],
         "returns every point for a condition such as 1 = 1, and not none",
         "remove constant conditions",
-        changes=[Across((1, 5))],
+        changes=[Across(V1_5.series)],
     ),
     Row(
         "measurements-policy",
@@ -356,28 +361,28 @@ ROWS = [
         [],
         "lets every user read every database through Prometheus remote read, whatever the grants",
         "upgrade to 1.9 or later, or block /api/v1/prom/read in a proxy",
-        changes=[Across((1, 6), since=(1, 4), until=(1, 9))],
+        changes=[Across(V1_6.series, since=V1_4.series, until=ENTERPRISE_1_9.series)],
     ),
     Row(
         "tokens-hidden",
         [MANAGEMENT],
         "no longer shows existing tokens in /api/v2/authorizations",
         "keep each token from the response that creates it",
-        changes=[Across((2, 8), since=V2)],
+        changes=[Across(V2_8.series, since=V2.at)],
     ),
     Row(
         "drop-measurement-policies",
         [QUERY],
         "applies DROP MEASUREMENT to every retention policy of the database, and not only to the default one",
         "send DELETE FROM to delete only in the default policy",
-        changes=[Across((2, 9), since=V2)],
+        changes=[Across(V2_9.series, since=V2.at)],
     ),
     Row(
         "flux-negative-offset",
         [FLUX],
         "refuses a negative offset in Flux's limit(), also for empty tables",
         "use tail() in place of a negative offset",
-        changes=[Across((2, 8), since=V2)],
+        changes=[Across(V2_8.series, since=V2.at)],
     ),
     Row(
         "early-results",

@@ -15,6 +15,9 @@ __metaclass__ = type
 import collections
 import re
 
+from ..._version_rules.influxdb import V1_1, V1_3, V1_4, V1_5, V1_7, V1_8, V2, V2_1, V2_2
+from ..._version_rules.influxdb_clustered import ENTERPRISE_1_10
+
 try:
     from typing import List, Optional, Sequence  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
@@ -45,7 +48,6 @@ IN_URL = "u and p in the URL"
 IN_HEADER = "Token USER:PASSWORD or a JWT"
 """The log of 1.x has no user for either kind of header."""
 FORMERLY_NO_LOGIN = "no login, before authentication was turned on"
-TOKEN_HEADER_SINCE = (1, 7, 3)
 UNKNOWN_USER = "an unknown user"
 
 # How 2.x treats a route.
@@ -55,6 +57,9 @@ TOKEN = "token"  # it needs a token
 WEB = "web"  # the web interface answers in its place
 ABSENT = "absent"  # nothing answers
 
+ALWAYS = (0,)
+"""As since: every version before 2.0 has the endpoint."""
+
 Route = collections.namedtuple("Route", ["since", "until", "v2", "v2_since"])
 """The versions that serve an endpoint.
 
@@ -63,37 +68,37 @@ v2: how 2.x treats it. v2_since: the first version of 2.x that has it.
 """
 
 
-def _route(since, v2, until=(2,), v2_since=(2,)):
+def _route(since, v2, until=V2.at, v2_since=V2.at):
     # type: (Optional[Sequence[int]], str, Sequence[int], Sequence[int]) -> Route
     return Route(since, until, v2, v2_since)
 
 
 ROUTES = {
-    QUERY: _route((0,), LEGACY),
-    WRITE: _route((0,), LEGACY),
-    "/ping": _route((0,), OPEN),
-    "/status": _route((0,), WEB),
-    "/health": _route((1, 8), OPEN),
+    QUERY: _route(ALWAYS, LEGACY),
+    WRITE: _route(ALWAYS, LEGACY),
+    "/ping": _route(ALWAYS, OPEN),
+    "/status": _route(ALWAYS, WEB),
+    "/health": _route(V1_8.series, OPEN),
     "/ready": _route(None, OPEN),
-    "/metrics": _route((1, 5), OPEN),
-    "/debug/pprof": _route((0,), OPEN),
-    "/debug/vars": _route((0,), ABSENT),
-    "/debug/requests": _route((1, 3), ABSENT),
-    "/data/process_continuous_queries": _route((0,), WEB, until=(1, 1)),
-    PROM_WRITE: _route((1, 4), WEB),
-    PROM_READ: _route((1, 4), WEB),
-    FLUX: _route((1, 7), TOKEN),
-    WRITE_V2: _route((1, 8), TOKEN),
-    "/api/v2/delete": _route((1, 10), TOKEN),
-    "/api/v2/buckets": _route((1, 10), TOKEN),
-    "/api/v2/resources": _route(None, TOKEN, v2_since=(2, 1)),
-    "/api/v2/config": _route(None, TOKEN, v2_since=(2, 2)),
-    "/api/v2/remotes": _route(None, TOKEN, v2_since=(2, 2)),
-    "/api/v2/replications": _route(None, TOKEN, v2_since=(2, 2)),
+    "/metrics": _route(V1_5.series, OPEN),
+    "/debug/pprof": _route(ALWAYS, OPEN),
+    "/debug/vars": _route(ALWAYS, ABSENT),
+    "/debug/requests": _route(V1_3.series, ABSENT),
+    "/data/process_continuous_queries": _route(ALWAYS, WEB, until=V1_1.series),
+    PROM_WRITE: _route(V1_4.series, WEB),
+    PROM_READ: _route(V1_4.series, WEB),
+    FLUX: _route(V1_7.series, TOKEN),
+    WRITE_V2: _route(V1_8.series, TOKEN),
+    "/api/v2/delete": _route(ENTERPRISE_1_10.series, TOKEN),
+    "/api/v2/buckets": _route(ENTERPRISE_1_10.series, TOKEN),
+    "/api/v2/resources": _route(None, TOKEN, v2_since=V2_1.series),
+    "/api/v2/config": _route(None, TOKEN, v2_since=V2_2.series),
+    "/api/v2/remotes": _route(None, TOKEN, v2_since=V2_2.series),
+    "/api/v2/replications": _route(None, TOKEN, v2_since=V2_2.series),
     MANAGEMENT: _route(None, TOKEN),
-    SOCKET: _route((1, 1), ABSENT),
+    SOCKET: _route(V1_1.series, ABSENT),
 }
-ROUTES.update(dict.fromkeys(INPUTS.values(), _route((0,), ABSENT)))
+ROUTES.update(dict.fromkeys(INPUTS.values(), _route(ALWAYS, ABSENT)))
 
 SELECT_INTO = "SELECT INTO"
 STATEMENTS = [
@@ -128,7 +133,7 @@ STATEMENTS = [
     "SHOW USERS",
 ]
 """What 2.x does not implement. Each counts as an endpoint."""
-ROUTES.update(dict.fromkeys(STATEMENTS, _route((0,), ABSENT)))
+ROUTES.update(dict.fromkeys(STATEMENTS, _route(ALWAYS, ABSENT)))
 
 _QUOTED = re.compile(r"""'(?:[^'\\]|\\.)*'?|"(?:[^"\\]|\\.)*"?|~\s*/(?:[^/\\]|\\.)*/?|--.*|/\*[\s\S]*?\*/""")
 
@@ -184,6 +189,6 @@ def is_served(endpoint, version):
     """Return whether a version serves an endpoint."""
     route = ROUTES[endpoint]
     numbers = tuple(version)
-    if numbers >= (2,):
+    if V2.applies_to(numbers):
         return route.v2 not in (WEB, ABSENT) and numbers >= route.v2_since
     return route.since is not None and route.since <= numbers < route.until

@@ -27,6 +27,7 @@ from ..._errors import FleetError, name_list
 from ..._host.paths import os_path
 from ..._http import connection
 from ..._http.client import HttpClient
+from ..._version_rules.influxdb_clustered import CLUSTER_VERSION_PATTERN
 from ..formats import meta_file as metastore
 from .leader import find_leader
 from .meta import SERVER, MetaNode
@@ -44,7 +45,7 @@ NAME_FIELD = 1
 HASH_FIELD = 2
 ADMIN_FIELD = 3
 
-OPEN_VERSION = re.compile(r"1\.8\.\d+-c1\.[0-7]\.")
+OPEN_VERSION = re.compile(CLUSTER_VERSION_PATTERN)
 """Matches a version of InfluxDB Cluster. In one of InfluxDB Enterprise, both numbers have the same minor version."""
 
 

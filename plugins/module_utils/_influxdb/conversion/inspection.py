@@ -23,6 +23,7 @@ from ..._runtime.current import runtime
 from ..._service import baseline
 from ..._service.observer import digest
 from ..._swap.backup import Backup
+from ..._version_rules.influxdb import V2, V2_PREFIX
 from ..formats import meta_file
 from ..formats.shards import survey
 from ..observe import pending
@@ -99,7 +100,7 @@ def describe_server(params, service):
     if "version" in server and _was_edited_since_start(config_path, service["pid"]):
         server["pending"] = pending.of_v2(Api2(_connection(params, summary)), values, environment["PWD"])
     version = server.get("version") or ""
-    serves_2x = version.lstrip("v").startswith("2.")
+    serves_2x = version.lstrip("v").startswith(V2_PREFIX)
     if serves_2x and not has_other_bolt:
         engine_path = os_path(os.path.dirname(summary["data_dir"]))
         server.update(_in_metadata(bolt_path, engine_path, params["state_dir"]))
@@ -185,7 +186,7 @@ def _query(params, summary):
     version = Probe(options["url"] + "/ping", certificate=options["certificate"]).request(params["timeout"]).version
     try:
         api = Api2(options)
-        if api.version >= [2]:
+        if V2.applies_to(api.version):
             api.require_operator()
     except FleetError as error:
         return {"msg": str(error), "reason": error.facts.get("reason"), "running": version}

@@ -18,6 +18,7 @@ import re
 from ..._errors import FleetError
 from ..._host.paths import list_dir, matches, os_path, path_text
 from ..._host.procfs import read_text
+from ..._version_rules.influxdb import V1_PREFIX, V2_PREFIX
 from ..server.settings import tables
 from ..v2 import store
 from . import guard
@@ -42,12 +43,12 @@ def last_writer(server, bolt_path, root=""):
     reported_version = server.get("version") or server.get("running") or ""
     running_version = reported_version.lstrip("v")
     bolt_path = os_path(bolt_path)
-    if running_version.startswith("1."):
+    if running_version.startswith(V1_PREFIX):
         return _data_of_1x(root) or ["1.x", "its directories"]
     try:
         if server.get("reason") == "empty" or not os.path.exists(bolt_path):
             return _data_of_1x(root)
-        if running_version.startswith("2."):
+        if running_version.startswith(V2_PREFIX):
             return None
         current = store.Store(bolt_path, only=(store.ORGANIZATIONS, store.MIGRATIONS))
         if not current.root.get(store.ORGANIZATIONS):  # never set up

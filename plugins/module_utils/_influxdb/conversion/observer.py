@@ -20,6 +20,7 @@ from ..._evidence import not_checked
 from ..._runtime.current import runtime
 from ..._service import listeners, rule
 from ..._service.observer import CONFIGURED, Observer, digest
+from ..._version_rules.influxdb import STRICTER_HARDENING
 from ..api.metadata import version_tuple
 from ..clients.reader_v2 import V2Reader
 from ..observe import reads
@@ -139,7 +140,7 @@ class Influxdb2Observer(Observer):
         )
         target_version = version_tuple(self.params["target"].get("version") or "")
         is_hardened = target_settings.get("hardening-enabled") == "true"
-        if is_hardened and server.version < hardening.STRICTER_SINCE <= target_version:
+        if is_hardened and STRICTER_HARDENING.is_crossed(server.version, target_version):
             for task in server.tasks():
                 refusal = hardening.refusal(task.flux)
                 if refusal and not task.last_run_failed:

@@ -17,6 +17,14 @@ __metaclass__ = type
 
 import collections
 
+from ..._version_rules.influxdb import (
+    COUNTS_ALL_FIELDS,
+    INDEXES_SERIES_ONCE,
+    LISTS_ALL_FIELDS,
+    MAY_HIDE_FIELDS,
+    MAY_REPEAT_SERIES,
+    RANGES_BEFORE_1970,
+)
 from ..api.metadata import version_tuple
 from ..api.query import QueryFailed, quote
 from ..api.selection import Selection
@@ -46,11 +54,10 @@ class Contents(object):
         self._repeated_by_policy = {}  # type: Dict[Tuple[str, str], List[RepeatedSeries]]
         version_text = client.ping()["version"]
         version = version_tuple(version_text)
-        self._needs_field_names = version < [1, 0, 0]
-        self._may_hide_fields = [0, 11, 0] <= version < [1, 0, 0]
-        self._may_repeat_series = [0, 12, 0] <= version < [1, 0, 0]
-        # 0.10 returns nothing for a range that starts before 1970 (observed).
-        self.earliest = 0 if version < [0, 11, 0] else FIRST_TIME
+        self._needs_field_names = not COUNTS_ALL_FIELDS.applies_to(version)
+        self._may_hide_fields = MAY_HIDE_FIELDS.applies_to(version) and not LISTS_ALL_FIELDS.applies_to(version)
+        self._may_repeat_series = MAY_REPEAT_SERIES.applies_to(version) and not INDEXES_SERIES_ONCE.applies_to(version)
+        self.earliest = FIRST_TIME if RANGES_BEFORE_1970.applies_to(version) else 0
         # A data node of InfluxDB Cluster sometimes omits fields if a peer has no point in the range (observed with
         # 1.8.11-c1.2.0; query.Iterators.coerce).
         self.may_omit_fields = "-c" in version_text

@@ -23,7 +23,8 @@ from ansible.module_utils.common.text.converters import container_to_text, to_by
 
 from ..._errors import FleetError
 from ..._text import plural
-from ..api.metadata import INTERNAL, NAMES_KEPT_SINCE, read_metadata, read_shards, version_tuple
+from ..._version_rules.influxdb import RESTART_HIDES_NAMES
+from ..api.metadata import INTERNAL, read_metadata, read_shards, version_tuple
 from ..api.timestamps import BILLION, format_time, parse_time
 from .buckets import LAST_TIME, describe, expired
 from .comparison import Comparison, check_options, uncovered
@@ -64,7 +65,7 @@ def fingerprint(params, client, clock):
             unexpired = [sample for sample in baseline["samples"] if not expired(sample, started)]
             taken["samples"] = [with_checksum(client, sample, baseline["until"]) for sample in unexpired]
         finished = clock()
-        blanks_hidden = tuple(version_tuple(client.ping()["version"])) < NAMES_KEPT_SINCE
+        blanks_hidden = RESTART_HIDES_NAMES.applies_to(version_tuple(client.ping()["version"]))
         result = compare(params, taken, finished, blanks_hidden)
     return dict(result, fingerprint=taken, seconds=round(clock() - started, 3))
 

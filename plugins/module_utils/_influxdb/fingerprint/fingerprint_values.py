@@ -22,7 +22,8 @@ import json
 import re
 
 from ..._errors import FleetError
-from ..api.metadata import NAMES_KEPT_SINCE, version_tuple
+from ..._version_rules.influxdb import PADS_FIELDS, RESTART_HIDES_NAMES, UNPADDED_FIELDS
+from ..api.metadata import version_tuple
 from ..api.query import quote
 from ..api.selection import Selection, within_limits  # noqa: F401 (read by type comments)
 from ..api.timestamps import BILLION, DAY, parse_time
@@ -56,8 +57,8 @@ def read_values(client, digests, buckets, baseline, earliest, end):
     """Add the buckets' values from earliest until before end to digests. baseline: has until and metadata."""
     until = parse_time(baseline["until"])
     resamplings = list(_resamplings(baseline["metadata"]))
-    # In a row of several fields, 0.11 returns zeros after a field's last value. 1.3 is the first version known not to.
-    needs_query_per_field = [0, 11] <= version_tuple(client.ping()["version"]) < [1, 3]
+    version = version_tuple(client.ping()["version"])
+    needs_query_per_field = PADS_FIELDS.applies_to(version) and not UNPADDED_FIELDS.applies_to(version)
     for bucket in buckets:
         for measurement, by_field in sorted(bucket["counts"].items()):
             selection = selection_of(bucket, measurement, end, earliest)
@@ -187,7 +188,7 @@ def unread_values(digests, buckets):
 def unreadable_measurements(client, buckets):
     # type: (Any, List[Dict[str, Any]]) -> List[str]
     """List the measurements that versions before 0.13 name, but return nothing of after a restart."""
-    if tuple(version_tuple(client.ping()["version"])) >= NAMES_KEPT_SINCE:
+    if not RESTART_HIDES_NAMES.applies_to(version_tuple(client.ping()["version"])):
         return []
     counted_by_database = {}  # type: Dict[str, Set[str]]
     for bucket in buckets:

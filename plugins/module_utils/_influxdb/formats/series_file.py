@@ -26,8 +26,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 SERIES = "_series"
 """The series file of a database, from 1.5: sparse, rebuilt from the shards if it is missing, and in no backup."""
 
-COMPACTS_SINCE = (1, 11)
-"""The first version whose start scripts compact the series files."""
 
 SEGMENT = re.compile(r"[0-9a-f]{4}\Z")
 """The name of a segment: its number."""

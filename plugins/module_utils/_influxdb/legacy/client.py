@@ -21,6 +21,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native, to_
 
 from ..._errors import FleetError
 from ..._http import connection
+from ..._version_rules.influxdb import LEGACY_SERVER, SHARD_SPACES, V0_7, V0_7_PREFIX
 
 try:
     from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
@@ -34,11 +35,6 @@ Response = collections.namedtuple("Response", ["code", "text", "version"])
 
 STILL_0_7 = "The server is still InfluxDB 0.7. Check mode assumes that an earlier task installs 0.8"
 
-HAS_SPACES = (0, 8)
-"""The first version with shard spaces."""
-CHANGES_SPACES = (0, 8, 2)
-"""The first version that can change an existing shard space."""
-AFTER_LEGACY = (0, 9)
 
 UNKNOWN_SERIES = re.compile(r"Couldn't (look up columns|find series: )")
 """Prefixes of 0.8's status 400 errors for queries to which 0.7 returns an empty list."""
@@ -213,7 +209,7 @@ class Client(object):
         """Return whether results may exceed a query's time range. The server is asked only once."""
         if self._ignores_time is None:
             # 0.7 sends a query to another member without the range, and gets whole shards.
-            self._ignores_time = self.version().startswith("0.7.") and len(self._servers_with_0_7_shards()) > 1
+            self._ignores_time = self.version().startswith(V0_7_PREFIX) and len(self._servers_with_0_7_shards()) > 1
         return self._ignores_time
 
     def _servers_with_0_7_shards(self):
@@ -317,13 +313,14 @@ def parse_version(version):
     return tuple(int(number) for number in match.groups())
 
 
-def require_legacy(version, oldest=(0, 7)):
+def require_legacy(version, oldest=V0_7.series):
     # type: (str, Tuple[int, ...]) -> None
     """Reject a server that is older than oldest, or newer than InfluxDB 0.8."""
-    if not oldest <= parse_version(version) < AFTER_LEGACY:
+    numbers = parse_version(version)
+    if numbers < oldest or not LEGACY_SERVER.applies_to(numbers):
         raise FleetError(
             "The server is InfluxDB {0}".format(version),
-            "InfluxDB 0.8" if oldest >= HAS_SPACES else "InfluxDB 0.7 or 0.8",
+            "InfluxDB 0.8" if SHARD_SPACES.applies_to(oldest) else "InfluxDB 0.7 or 0.8",
             "use influxdb_info for 0.10 and later; 0.7 has no shard spaces",
             reason="release",
             version=version,

@@ -23,7 +23,8 @@ import re
 from ansible.module_utils.common.text.converters import to_text
 
 from ..._errors import FleetError
-from .client import HAS_SPACES, parse_version
+from ..._version_rules.influxdb import SHARD_SPACES
+from .client import parse_version
 from .info import shards_of
 from .shard_regex import query_regex
 from .shard_space import MICROSECONDS, ordered, same_length
@@ -66,7 +67,7 @@ def shard_spans(client):
 def shard_spaces(client):
     # type: (Any) -> List[Dict[str, Any]]
     """Return the shard spaces by database and in evaluation order. 0.7 has none."""
-    if parse_version(client.version()) < HAS_SPACES:
+    if not SHARD_SPACES.applies_to(parse_version(client.version())):
         return []
     return ordered(client.spaces())
 

@@ -10,7 +10,8 @@ __metaclass__ = type
 
 from operator import itemgetter
 
-from .client import HAS_SPACES, parse_version, require_legacy
+from ..._version_rules.influxdb import SHARD_SPACES
+from .client import parse_version, require_legacy
 from .log import MigrationLog, RotatingLog
 from .shard_space import ordered
 from .storage import Storage
@@ -43,7 +44,7 @@ def read_legacy(client, params):
 def _metadata(client, version):
     # type: (Any, str) -> Dict[str, Any]
     databases = client.databases()
-    has_spaces = parse_version(version) >= HAS_SPACES
+    has_spaces = SHARD_SPACES.applies_to(parse_version(version))
     return {
         "databases": databases,
         "users": {database: client.users(database) for database in databases},

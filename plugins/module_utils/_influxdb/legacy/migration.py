@@ -23,6 +23,7 @@ from ansible.module_utils.common.text.converters import to_native, to_text
 from ..._errors import FleetError, name_list
 from ..._host.progress import speed
 from ..._text import plural
+from ..._version_rules.influxdb import MIGRATING_VERSIONS, V0_7
 from .client import ARGUMENTS, STILL_0_7, parse_version
 from .forecast import Series, expected_errors, read_indexes  # noqa: F401 (read by type comments)
 from .log import RotatingLog
@@ -45,7 +46,6 @@ OPTIONS = dict(
     reconnect_timeout={"type": "int", "default": 300},
 )
 
-MIGRATING_VERSIONS = ("0.8.0", "0.8.1", "0.8.2", "0.8.3")
 START_LIMIT = 10.0
 """Seconds within which an accepted migration must appear in the log."""
 SYNC_LIMIT = 120.0
@@ -131,7 +131,7 @@ class Migration(object):
         # type: (float, bool) -> Dict[str, Any]
         version = self._client.version()
         self._storage.require()
-        if check_mode and parse_version(version)[:2] == (0, 7):
+        if check_mode and parse_version(version)[:2] == V0_7.series:
             self._require_databases()
             self._refuse_unmigratable()
             return dict(self._result(changed=True), warnings=[STILL_0_7])

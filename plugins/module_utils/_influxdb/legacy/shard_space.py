@@ -28,7 +28,8 @@ from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ..._errors import FleetError
 from ..._text import plural
-from .client import CHANGES_SPACES, HAS_SPACES, parse_version, require_legacy, segment
+from ..._version_rules.influxdb import CHANGES_SHARD_SPACES, SHARD_SPACES
+from .client import parse_version, require_legacy, segment
 from .shard_regex import EVERYTHING, check_regex, parts_of, relation, shape
 
 try:
@@ -178,7 +179,7 @@ class ShardSpace(object):
         self._databases = sorted({to_text(database) for database in databases})
         self._name = to_text(name)
         self._version = client.version()
-        require_legacy(self._version, HAS_SPACES)
+        require_legacy(self._version, SHARD_SPACES.at)
 
     def present(self, values, check_mode, force=False):
         # type: (Dict[str, Any], bool, bool) -> Dict[str, Any]
@@ -334,7 +335,7 @@ class ShardSpace(object):
 
     def _require_changeable(self):
         # type: () -> None
-        if parse_version(self._version) < CHANGES_SPACES:
+        if not CHANGES_SHARD_SPACES.applies_to(parse_version(self._version)):
             raise FleetError(
                 "InfluxDB {0} cannot change the shard space {1}".format(self._version, to_native(self._name)),
                 "0.8.2 or 0.8.3",
@@ -435,7 +436,7 @@ def _require_database(databases, database):
 def read_spaces(client, database, data_age):
     # type: (Any, Optional[str], Optional[str]) -> Dict[str, Any]
     """Return the spaces of one database or of all, and their findings."""
-    require_legacy(client.version(), HAS_SPACES)
+    require_legacy(client.version(), SHARD_SPACES.at)
     databases = client.databases()
     if database is not None:
         _require_database(databases, database)

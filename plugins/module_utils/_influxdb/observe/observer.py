@@ -27,7 +27,8 @@ from ..._host.command import run_command
 from ..._runtime.current import runtime
 from ..._service import rule
 from ..._service.observer import Observer
-from ..api.metadata import WRITE_LIMITS_SINCE, version_tuple
+from ..._version_rules.influxdb import EXPLAIN, META_DB, POLICY_WRITE_LIMITS, REPORTS_SETTINGS
+from ..api.metadata import version_tuple
 from ..api.node_client import Api
 from ..clients.reader_v1 import V1Reader
 from ..server import rehearsal, settings
@@ -40,8 +41,6 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-REPORTS_SETTINGS_SINCE = [1, 3]
-"""The first version whose SHOW DIAGNOSTICS has settings."""
 START_SECONDS = 60
 START_SCRIPT = "influxd-systemd-start.sh"
 MISSING = re.compile("^fails: .*not found")
@@ -192,9 +191,9 @@ class InfluxdbObserver(Observer):
         """Observe the configured settings, corrected by those that the server reports, and the write limits."""
         observed = self._configured()
         values = observed["settings"]
-        if self._api.version >= REPORTS_SETTINGS_SINCE:
+        if REPORTS_SETTINGS.applies_to(self._api.version):
             settings.apply_diagnostics(values, self._api.query(u"SHOW DIAGNOSTICS"))
-        if self._api.version >= WRITE_LIMITS_SINCE:
+        if POLICY_WRITE_LIMITS.applies_to(self._api.version):
             values.update(policies.write_limits(self._api))
         self._meta_dir = runtime().layout.host_path(values.get("[meta] dir", ""))
         return observed
@@ -219,7 +218,7 @@ class InfluxdbObserver(Observer):
         index = self._index()
         queries = scheduled.continuous_queries(self._api)
         # Queries are planned after the change only if they were before it.
-        explains = self.baseline.get("explains", self.explains) and self._api.version >= scheduled.EXPLAINS_SINCE
+        explains = self.baseline.get("explains", self.explains) and EXPLAIN.applies_to(self._api.version)
         states, unchecked = scheduled.query_states(self._api, queries, explains)
         users = self._api.query(u"SHOW USERS")
         administrators = {to_native(user["user"]): rule.ADMINISTRATOR for user in users if user["admin"]}
@@ -263,9 +262,9 @@ class InfluxdbObserver(Observer):
             if "settings" in now:
                 predicted = settings.read(sandbox.command, config, environ, sandbox)
                 _add_consequences(predicted, now)
-                if target_version >= WRITE_LIMITS_SINCE:
+                if POLICY_WRITE_LIMITS.applies_to(target_version):
                     predicted["settings"].update(_write_limits(now["settings"]))
-            if now.get("queries") and is_single and target_version >= [0, 12]:
+            if now.get("queries") and is_single and META_DB.applies_to(target_version):
                 predicted["jobs"] = self._predict_jobs(now, sandbox, config, environ)
         return predicted
 
@@ -274,7 +273,7 @@ class InfluxdbObserver(Observer):
         """Return whether the server has a meta.db, or is of a version that has none."""
         if observation.get("metadata"):
             return True
-        return bool(self._api and self._api.version < [0, 12])
+        return bool(self._api and not META_DB.applies_to(self._api.version))
 
     def _predict_jobs(self, now, sandbox, config, environ):
         # type: (Dict[str, Any], rehearsal.Sandbox, str, Dict[str, str]) -> Dict[str, str]
@@ -286,7 +285,7 @@ class InfluxdbObserver(Observer):
             raise FleetError("{0} does not start with this node's configuration".format(version))
         api = Api(dict(self.params, url="http://" + sandbox.address, certificate=None, username=None, password=None))
         queries = {name: to_text(text) for name, text in now["queries"].items()}
-        explains = now["explains"] and api.version >= scheduled.EXPLAINS_SINCE
+        explains = now["explains"] and EXPLAIN.applies_to(api.version)
         if explains:
             policies.recreate(self._api, api, u" ".join(queries.values()))
         # The comparison after the start plans the unchecked ones again.

@@ -27,10 +27,11 @@ from ..._host.paths import list_dir
 from ..._runtime.current import runtime
 from ..._service import rule
 from ..._service.observer import concealed
+from ..._version_rules.influxdb import REPORTS_SETTINGS
 from ..server import settings
 from ..v2 import settings as v2_settings
 from .cluster_observer import MixedClusterApi
-from .observer import REPORTS_SETTINGS_SINCE, InfluxdbObserver
+from .observer import InfluxdbObserver
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -67,7 +68,7 @@ class _Observer(InfluxdbObserver):
     def _reported(self):
         # type: () -> Dict[str, Any]
         api = MixedClusterApi(self.params)
-        if api.version < REPORTS_SETTINGS_SINCE:
+        if not REPORTS_SETTINGS.applies_to(api.version):
             return {"reported": {}}
         return {"reported": settings.reported(api.query(u"SHOW DIAGNOSTICS"))}
 

@@ -27,7 +27,8 @@ from ..._errors import FleetError
 from ..._runtime.current import runtime
 from ..._service import answers
 from ..._service.observer import digest
-from ..api.metadata import INTERNAL, NAMES_KEPT_SINCE
+from ..._version_rules.influxdb import RESTART_HIDES_NAMES
+from ..api.metadata import INTERNAL
 from ..api.query import UNQUOTABLE, QueryFailed, literal, quote
 from ..api.timestamps import BILLION, format_time, parse_time
 from ..v2.api2 import Api2
@@ -134,7 +135,7 @@ class InfluxdbReads(answers.Source):
         if UNQUOTABLE.search(measurement):
             return False
         # After a restart, early versions hide some, or serve them under an escaped name.
-        if tuple(self._api.version) < NAMES_KEPT_SINCE:
+        if RESTART_HIDES_NAMES.applies_to(self._api.version):
             return not any(character in measurement for character in u" ,\\")
         return True
 

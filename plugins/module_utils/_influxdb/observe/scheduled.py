@@ -13,6 +13,7 @@ import re
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._service.rule import RUNS
+from ..._version_rules.influxdb import SUBSCRIPTION_STATISTICS
 from ..api.query import QueryFailed
 from ..server.settings import query_name
 
@@ -22,7 +23,6 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SELECT = re.compile(u" BEGIN (SELECT .*) END$", re.DOTALL)
-EXPLAINS_SINCE = [1, 4]
 NOT_STARTED = "not started"
 """The state of a subscription that the server has not set up."""
 
@@ -85,7 +85,7 @@ def subscriptions(api):
     for row in rows:
         database = row["_name"]
         policy = row["retention_policy"]
-        is_running = (database, policy, row["name"]) in started or api.version < [1, 0]
+        is_running = (database, policy, row["name"]) in started or not SUBSCRIPTION_STATISTICS.applies_to(api.version)
         name = u'subscription "{0}" on "{1}"."{2}"'.format(row["name"], database, policy)
         states[to_native(name)] = RUNS if is_running else NOT_STARTED
     return states

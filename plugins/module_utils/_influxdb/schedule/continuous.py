@@ -30,6 +30,7 @@ import time
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError, problem_of
+from ..._version_rules.influxdb import IDLE_CQ_STATISTICS
 from ..api.query import QueryFailed
 from ..api.timestamps import BILLION
 from ..server.settings import query_name
@@ -356,7 +357,7 @@ class QueryCatchUp(object):
         # A server on which they are turned off has no statistics for them. Before 1.0, it has none until one has run.
         if self._api.query(u"SHOW STATS FOR 'cq'"):
             return True
-        if self._api.version < [1, 0]:
+        if not IDLE_CQ_STATISTICS.applies_to(self._api.version):
             cause = "this version does not show whether they are enabled"
             self._account.not_checked("whether continuous queries have missed an interval", cause)
         return False

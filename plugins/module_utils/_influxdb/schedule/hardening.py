@@ -23,7 +23,6 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-STRICTER_SINCE = [2, 9]
 ADDED_RANGES = (
     "0.0.0.0/8",
     "100.64.0.0/10",

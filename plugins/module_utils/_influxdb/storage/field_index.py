@@ -25,7 +25,6 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-LOG_SINCE = (1, 11)
 INDEX = "fields.idx"
 LOG = "fields.idxl"
 MAGIC = b"\0\6\1\3"

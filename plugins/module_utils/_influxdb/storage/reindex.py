@@ -22,7 +22,8 @@ import os
 from ..._host import files, links
 from ..._host.error_output import failure_text
 from ..._host.paths import list_dir, move_aside, os_path, path_text
-from ..formats.series_file import COMPACTS_SINCE, SERIES, is_compacted
+from ..._version_rules.influxdb import BUILDS_TSI1, COMPACTS_SERIES_FILES, FIELD_INDEX_LOG, SERVER_REBUILDS_TSI1, TABLE
+from ..formats.series_file import SERIES, is_compacted
 from . import field_index
 
 try:
@@ -30,18 +31,14 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-TSI_FORMATS = ((1, 4), (1, 5), (1, 7))
-"""Versions whose tsi1 files earlier ones misread. 1.7 changed the content without changing the format number."""
 
-INMEM2TSI_SINCE = (1, 4)
-SERVER_REBUILDS_SINCE = (1, 5)
 INDEX = "index"
 
 
 def tsi_format_changes(old, new):
     # type: (Tuple[int, ...], Tuple[int, ...]) -> bool
     """Return whether version old cannot use the tsi1 files of version new."""
-    return any(old < since <= new for since in TSI_FORMATS)
+    return any(old < since <= new for since in TABLE.series_with("new_tsi1_format"))
 
 
 class Reindex(object):
@@ -74,7 +71,7 @@ class Reindex(object):
         """Make one database's indexes readable. Return what was done, or "" if nothing was needed."""
         shards = _shards(database)
         tsi1_shards = [shard for shard in shards if os.path.isdir(os.path.join(shard, INDEX))]
-        has_compacted_series = self.new >= COMPACTS_SINCE and is_compacted(database)
+        has_compacted_series = COMPACTS_SERIES_FILES.applies_to(self.new) and is_compacted(database)
         has_newer_format = bool(tsi1_shards) and tsi_format_changes(self.old, self.new)
 
         had_field_logs = self._apply_field_logs(shards)
@@ -96,7 +93,7 @@ class Reindex(object):
     def _apply_field_logs(self, shards):
         # type: (List[str]) -> bool
         """Apply the change logs of the field indexes if only the new version reads them. Return whether any existed."""
-        if not self.old < field_index.LOG_SINCE <= self.new:
+        if not FIELD_INDEX_LOG.is_crossed(self.old, self.new):
             return False
         had_log = False
         for shard in shards:
@@ -114,10 +111,10 @@ class Reindex(object):
     def _to_tsi1(self, shards):
         # type: (List[str]) -> str
         """Have the tsi1 indexes rebuilt, or else fall back to inmem for all shards. Return the outcome."""
-        if self.old < INMEM2TSI_SINCE:
+        if not BUILDS_TSI1.applies_to(self.old):
             return self._to_inmem(shards) + " (this version cannot build tsi1 from existing data)"
         for shard in shards:
-            if self.old >= SERVER_REBUILDS_SINCE:
+            if SERVER_REBUILDS_TSI1.applies_to(self.old):
                 empty_index(shard, self.data)
                 continue
             error = self._inmem2tsi(shard)

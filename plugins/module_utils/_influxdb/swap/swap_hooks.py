@@ -4,7 +4,7 @@
 
 """The storage option of node_swap: protect InfluxDB's series files and indexes across a version change.
 
-From COMPACTS_SINCE, the packaged start scripts compact the series files, which can corrupt a tsi1 index. The compaction
+From 1.11, the packaged start scripts compact the series files, which can corrupt a tsi1 index. The compaction
 guard prevents that. A version needs it if the configuration or any shard has a tsi1 index, unless compaction_guard is
 false. An upgrade installs the guard if the new version needs it, and removes it otherwise.
 
@@ -23,7 +23,8 @@ from ..._host.paths import matches, os_path
 from ..._release import FORM
 from ..._swap.backup import Backup
 from ..._swap.hooks import Hooks
-from ..formats.series_file import COMPACTS_SINCE, SERIES
+from ..._version_rules.influxdb import COMPACTS_SERIES_FILES
+from ..formats.series_file import SERIES
 from ..storage.compaction_guard import CompactionGuard
 from ..storage.reindex import Reindex
 
@@ -74,14 +75,14 @@ class StorageHooks(Hooks):
         # type: (bool) -> bool
         if restarts and self._needs_guard(self._old_version):
             return self.guard.install()
-        if self._old_version >= COMPACTS_SINCE and self._was_guarded():
+        if COMPACTS_SERIES_FILES.applies_to(self._old_version) and self._was_guarded():
             return self.guard.install()
         return self.guard.remove()
 
     def _needs_guard(self, version):
         # type: (Tuple[int, ...]) -> bool
         """Return whether the start of a version could corrupt an index, and the operator allows the guard."""
-        if version < COMPACTS_SINCE or not self._params.get("compaction_guard", True):
+        if not COMPACTS_SERIES_FILES.applies_to(version) or not self._params.get("compaction_guard", True):
             return False
         # An inmem index is rebuilt at each start, so a compaction cannot corrupt it.
         return self._params["index_version"] == "tsi1" or self._has_tsi1_shard()

@@ -22,7 +22,8 @@ import time
 from ansible.module_utils.common.text.converters import container_to_text, to_native, to_text
 
 from ..._errors import FleetError, name_list
-from ..api.metadata import INTERNAL, WRITE_LIMITS, WRITE_LIMITS_SINCE, read_metadata, version_tuple
+from ..._version_rules.influxdb import POLICY_WRITE_LIMITS
+from ..api.metadata import INTERNAL, WRITE_LIMITS, read_metadata, version_tuple
 from ..api.query import literal, quote
 from ..metastore.completeness import nanoseconds
 from .statements import same_query
@@ -137,7 +138,7 @@ def _plan(wanted, existing, passwords, params, client):
             continue
         plan.add_database(database)
         for policy, key in _write_limits(database):
-            is_supported = version_tuple(client.ping()["version"]) >= WRITE_LIMITS_SINCE
+            is_supported = POLICY_WRITE_LIMITS.applies_to(version_tuple(client.ping()["version"]))
             plan.add_write_limit(database["name"], policy, key, is_supported, params["write_limits"])
         if params["continuous_queries"]:
             plan.add_continuous_queries(database, client.parse_error)

@@ -27,6 +27,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 from ..._errors import FleetError
 from ..._http import connection
 from ..._http.client import HttpClient
+from ..._version_rules.influxdb import ONLINE_RESTORE
 from ..api import query
 from ..cluster.hinted_handoff import SHORT_PAUSE, wait_until_drained
 
@@ -215,7 +216,7 @@ class NodeApi(query.QueryReader):
         # type: (Dict[str, Any]) -> None
         super(NodeApi, self).__init__(server["timeout"])
         self._client = HttpClient(server, query.SERVER)
-        self.version = [1, 5]  # a target that takes files has at least this
+        self.version = list(ONLINE_RESTORE.at)  # a target that takes files has at least this
 
     def _response(self, params):
         # type: (Dict[str, str]) -> Iterator[bytes]

@@ -25,6 +25,7 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._errors import FleetError, problem_of
 from ..._host.store import native
 from ..._release import is_open_cluster
+from ..._version_rules.influxdb import ONLINE_RESTORE
 from ..api.metadata import read_shards, version_tuple
 from ..api.timestamps import parse_time
 from ..cluster.backup_service import BackupService
@@ -56,7 +57,6 @@ Endpoint = collections.namedtuple("Endpoint", ["address", "service", "uses_tls"]
 SINGLE_SERVER = 0
 """Stands for the id of a server that is no data node."""
 FAILURES = (EnvironmentError, ValueError, tarfile.TarError)
-RESTORES_SINCE = [1, 5]
 CREATION_SECONDS = 10
 CREATION_PAUSE = 0.02
 END_OF_ARCHIVE = b"\0" * 2 * tarfile.BLOCKSIZE
@@ -91,7 +91,7 @@ class Replicas(object):
                 addresses[row["id"]] = (host, port)
             return addresses
         is_single_server = len(params["data_nodes"]) == 1
-        if params["backup_port"] and is_single_server and version_tuple(version) >= RESTORES_SINCE:
+        if params["backup_port"] and is_single_server and ONLINE_RESTORE.applies_to(version_tuple(version)):
             return {SINGLE_SERVER: (params["data_nodes"][0]["host"], params["backup_port"])}
         raise FleetError("The target is neither InfluxDB Cluster nor one server from 1.5 on with backup_port")
 

@@ -18,6 +18,7 @@ import collections
 import json
 import zlib
 
+from ..._version_rules.influxdb import CASTS
 from ..api.query import halves, quote
 from ..api.selection import thinned
 from ..formats import column, keys
@@ -64,7 +65,7 @@ class Count(collections.namedtuple("Count", "shard selection fields function sum
         tallies = {}  # type: Dict[Key, Tally]
         fields_by_measurement = dict(self.fields)
         database, policy = api.names(*place_of(self.selection))
-        text = self._text(policy, has_casts=api.version >= [1, 0])
+        text = self._text(policy, has_casts=CASTS.applies_to(api.version))
         for series in api.series(text, database):
             tags = _tags_of(series)
             if not self.selection.matches(tags):  # a damaged index selects other series too

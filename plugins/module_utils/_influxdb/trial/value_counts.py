@@ -27,6 +27,7 @@ import time
 from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ..._host.paths import os_path
+from ..._version_rules.influxdb import EMPTY_NAME_MEANS_ALL
 from ..api.metadata import INTERNAL
 from ..api.query import UNQUOTABLE, QueryFailed, quote, repeated
 from ..api.selection import Selection
@@ -330,8 +331,8 @@ class ValueCounter(object):
 def _show_fields(api, database, policy):
     # type: (Any, str, str) -> Dict[Tuple[str, str], Optional[str]]
     """Return the type of each measurement and field; None if it is unknown or differs between shards."""
-    # From 1.5 the empty name stands for all measurements. With /.*/ the server scans all of them for each.
-    measurements = u'""' if api.version >= [1, 5] else u"/.*/"
+    # With /.*/ the server scans all measurements for each of them.
+    measurements = u'""' if EMPTY_NAME_MEANS_ALL.applies_to(api.version) else u"/.*/"
     types = {}  # type: Dict[Tuple[str, str], Optional[str]]
     for row in api.query(u"SHOW FIELD KEYS FROM {0}.{1}".format(quote(policy), measurements), database):
         name = (row["_name"], row["fieldKey"])

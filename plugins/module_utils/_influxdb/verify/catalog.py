@@ -20,6 +20,7 @@ import os
 
 from ..._host.paths import path_text
 from ..._host.store import native
+from ..._version_rules.influxdb import V2
 from ..api.metadata import INTERNAL, read_metadata, read_shards
 from ..formats import meta_file as metastore
 from ..v2 import store
@@ -207,7 +208,7 @@ def _database_items(database):
 def shown(api):
     # type: (Any) -> Set[str]
     """Return the objects that a server lists, by their names in messages."""
-    if api.version >= [2]:
+    if V2.applies_to(api.version):
         return set(api.listed())
     metadata = native(read_metadata(api))
     names = {name for name, _definition in _user_items(metadata["users"])}

@@ -31,6 +31,7 @@ from ..._host import workers
 from ..._host.command import run_command
 from ..._host.paths import os_path
 from ..._host.store import native
+from ..._version_rules.influxdb import META_DB
 from ..api import node_client
 from ..api.metadata import INTERNAL
 from ..api.query import QueryFailed
@@ -84,7 +85,6 @@ ALLOCATIONS_PER_COLLECTION = 200000
 """A batch of probes is many objects without cycles, which the garbage collector would visit again and again."""
 PARALLEL_BYTES = 4 << 20
 """Less is not worth a second process."""
-META_DB_SINCE = [0, 12]
 QUERY_ERROR = ""
 """Takes the place of a tag key where the queries for the tags have failed."""
 
@@ -390,7 +390,7 @@ class Job(object):
     def uses_meta_db(self):
         # type: () -> bool
         """Return whether the server's metadata is in files that catalog.py reads. That includes 2.x."""
-        return not self.params["cluster"] and self.api.version >= META_DB_SINCE
+        return not self.params["cluster"] and META_DB.applies_to(self.api.version)
 
     def metadata_disagreements(self):
         # type: () -> List[catalog.Disagreement]

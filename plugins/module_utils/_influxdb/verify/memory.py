@@ -28,6 +28,7 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._host import procfs
 from ..._host.paths import list_dir, os_path, path_text, status
 from ..._runtime.current import runtime
+from ..._version_rules.influxdb import SHARD_STATISTICS
 from ..api.query import QueryFailed
 from ..api.timestamps import BILLION, parse_time
 from ..formats.meta_file import varint
@@ -60,7 +61,7 @@ def open_shards(api):
 
     Return None if the server reports no shard.
     """
-    if api.version < [1, 0]:
+    if not SHARD_STATISTICS.applies_to(api.version):
         return None
     try:
         rows = api.query(u"SHOW STATS FOR 'tsm1_wal'")

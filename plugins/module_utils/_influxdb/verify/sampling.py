@@ -36,6 +36,7 @@ __metaclass__ = type
 import os
 
 from ..._host.paths import os_path
+from ..._version_rules.influxdb import CURRENT_SERIES_COUNTS, SERIES_FILES
 from ..formats.errors import Damaged
 from ..formats.outline import Outline
 from ..formats.shard import is_tsi1
@@ -53,10 +54,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 # Up to these bytes of TSM indexes and values in the WAL, querying every series of a shard takes less than a second.
 SMALL_INDEX = 1 << 20
 SMALL_WAL = 20000
-SERIES_FILE_SINCE = [1, 5]
-"""Earlier versions build inmem from the TSM files alone, so it cannot lack a series. They count only by database."""
-COUNTS_UNTIL = [2]
-"""From this version on, the number of series in a shard is up to 30 seconds old, and 0 after a start."""
 
 
 class Sampling(object):
@@ -139,7 +136,7 @@ class Sampling(object):
         if self._queries_all or not _is_large(outline):
             return False
         if not self._is_tsi1(path):
-            return self._has_counts() or self._api.version < SERIES_FILE_SINCE
+            return self._has_counts() or not SERIES_FILES.applies_to(self._api.version)
         if not self._has_counts():
             return False
         if self._trial_follows:
@@ -152,7 +149,7 @@ class Sampling(object):
     def _index_has_all(self, path, stored_series):
         # type: (str, int) -> bool
         """Return whether there is evidence that a shard's index has all of its stored series."""
-        if self._api.version < SERIES_FILE_SINCE:
+        if not SERIES_FILES.applies_to(self._api.version):
             return True
         expected = stored_series
         if self._is_tsi1(path) and not self._trial_follows:
@@ -187,7 +184,7 @@ class Sampling(object):
     def _has_counts(self):
         # type: () -> bool
         """Return whether the server's version reports the current number of series in each shard."""
-        return bool(SERIES_FILE_SINCE <= self._api.version < COUNTS_UNTIL)
+        return SERIES_FILES.applies_to(self._api.version) and CURRENT_SERIES_COUNTS.applies_to(self._api.version)
 
     def _is_tsi1(self, path):
         # type: (str) -> bool

@@ -25,7 +25,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from ..api.metadata import NAMES_KEPT_SINCE
+from ..._version_rules.influxdb import CASTS, RESTART_HIDES_NAMES, SHORT_QUERIES
 from ..api.query import QueryFailed, halves, literal, quote
 from ..api.selection import MICROSECOND, Selection
 from ..api.timestamps import format_time
@@ -134,9 +134,10 @@ class ShardQueries(object):
         self._is_chunked = False
         self._failure_counts = collections.Counter()  # type: Dict[str, int]  # by measurement
         self._served_fields = set()  # type: Set[Tuple[str, str]]  # each with its measurement
-        self._is_before_1_0 = api.version < [1, 0]
-        self._tag_cast = u"" if self._is_before_1_0 else u"::tag"
-        self._field_cast = u"" if self._is_before_1_0 else u"::field"
+        self._has_casts = CASTS.applies_to(api.version)
+        self._needs_short_queries = SHORT_QUERIES.applies_to(api.version)
+        self._tag_cast = u"::tag" if self._has_casts else u""
+        self._field_cast = u"::field" if self._has_casts else u""
 
     def query(self, probes):
         # type: (List[Probe]) -> None
@@ -165,9 +166,8 @@ class ShardQueries(object):
         """Return whether the probes of a measurement are to be queried."""
         if self.limited:
             return False
-        # Versions before 0.13 do not find a measurement with a space or comma in its name after a restart.
         if u" " in measurement or u"," in measurement:
-            return tuple(self._api.version) >= NAMES_KEPT_SINCE
+            return not RESTART_HIDES_NAMES.applies_to(self._api.version)
         return True
 
     def _query_batch(self, batch):
@@ -176,7 +176,7 @@ class ShardQueries(object):
         failing = {name for name, count in self._failure_counts.items() if count >= CONFIRMED_ALONE}
         statements = self._statements(batch, separate=failing)
         can_split = len(batch) > 1
-        if can_split and self._is_before_1_0 and sum(len(text) for text in statements) > CHARACTERS_PER_URL:
+        if can_split and self._needs_short_queries and sum(len(text) for text in statements) > CHARACTERS_PER_URL:
             self._query_halves(batch)
             return
         try:
@@ -326,8 +326,8 @@ class ShardQueries(object):
         first = min(times)
         last = max(times)
         # The end is exclusive, and a Selection for a version before 1.0 has whole microseconds.
-        end = last + (MICROSECOND if self._is_before_1_0 else 1)
-        selection = Selection.of((self._database, self._policy), None, first, end, not self._is_before_1_0)
+        end = last + (1 if self._has_casts else MICROSECOND)
+        selection = Selection.of((self._database, self._policy), None, first, end, self._has_casts)
         columns = u",".join(quote(field) + self._field_cast for field in fields)
         sources = u",".join(self._source(measurement) for measurement in measurements)
         if first == last:

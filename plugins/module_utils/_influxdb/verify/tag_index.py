@@ -21,6 +21,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
+from ..._version_rules.influxdb import V2
 from ..api.query import UNQUOTABLE, literal, quote
 from ..formats import keys
 
@@ -50,7 +51,7 @@ def wrong_selections(api, task):
         return {}
     database, policy = names
     passed = task.memo.setdefault("passed", {})
-    if api.version >= [2]:
+    if V2.applies_to(api.version):
         samples = _sample_from_series(api, database, quote(policy))
     else:
         samples = _sample_from_tag_values(api, database, quote(policy))

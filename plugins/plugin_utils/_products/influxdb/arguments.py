@@ -6,32 +6,24 @@
 
 from __future__ import annotations
 
-from typing import Any, NamedTuple
+from collections.abc import Sequence
+from typing import Any, cast
 
 from ....module_utils._influxdb.api.metadata import INTERNAL
+from ....module_utils._version_rules.influxdb import TABLE
 from ..._records import Facts
-from ..._versions import Release, release
+from ..._versions import release
 from .records import InfluxNode, Server
 from .unit import WRAPPER
 from .verification import local_url
 
-SERIES_FILES_SINCE: Release = (1, 5)
-"""Earlier versions mistake partitions 00 to 07 of a series file for shards 0 to 7, which hides those shards."""
+MISREAD_FILES = {
+    row.series: cast(Sequence[tuple[str, str]], row.fields["misread_files"])
+    for row in TABLE.rows
+    if row.fields["misread_files"]
+}
+"""By series, the files that it adds and earlier versions silently misread: a directory's setting and a pattern."""
 
-
-class Addition(NamedTuple):
-    """Files that a version adds, and that earlier versions silently misread."""
-
-    since: Release
-    directory_setting: str
-    pattern: str
-
-
-ADDITIONS = (
-    Addition(SERIES_FILES_SINCE, "data_dir", "*/_series"),
-    Addition(SERIES_FILES_SINCE, "wal_dir", "*/_series"),
-)
-"""A series file can be moved aside, because it is rebuilt from the data. For tsi1 and field indexes, see indexes.py."""
 
 SERVICE_FOLDERS = ("/var/log/influxdb",)
 """Directories besides the data whose owner the package's scripts change."""
@@ -75,11 +67,12 @@ def databases(node: InfluxNode) -> list[str]:
 
 
 def left_by_new(node: Server, old: str, new: str) -> list[dict[str, str]]:
-    """Return the files that node_swap moves aside in a rollback from new to old."""
+    """Return the files that node_swap moves aside in a rollback from new to old. For indexes, see indexes.py."""
     files = []
-    for addition in ADDITIONS:
-        if release(old) < addition.since <= release(new):
-            files.append({"folder": node["settings"][addition.directory_setting], "pattern": addition.pattern})
+    for series, misread_files in MISREAD_FILES.items():
+        if release(old) < series <= release(new):
+            for directory_setting, pattern in misread_files:
+                files.append({"folder": node["settings"][directory_setting], "pattern": pattern})
     return files
 
 

@@ -19,6 +19,12 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from ....module_utils._errors import problem_of, split_remedy
+from ....module_utils._version_rules.influxdb import (
+    BASIC_BACKUPS,
+    CHECKS_TLS_MODES,
+    PORTABLE_BACKUPS,
+    TSI1_CRASH_VERSIONS,
+)
 from ..._node.checks import finding
 from ..._records import Facts, Finding
 from ..._versions import Release, dotted, release, same
@@ -29,18 +35,12 @@ from .storage_checks import STORAGE_CHECKS
 from .tls_files import CERTIFICATE_LIMIT, KEY_LIMIT, mode_remedy
 
 BACKUP_KINDS: Mapping[str, Release] = {
-    "metadata": (0, 10),
-    "legacy": (0, 10),
-    "portable": (1, 5),
-    "none-acknowledged": (0, 10),
+    "metadata": BASIC_BACKUPS.at,
+    "legacy": BASIC_BACKUPS.at,
+    "portable": PORTABLE_BACKUPS.at,
+    "none-acknowledged": BASIC_BACKUPS.at,
 }
 """The first version that supports each kind of backup."""
-
-TSI1_CRASH_VERSIONS = ((1, 12, 2), (1, 12, 3))
-"""Their tsi1 index can crash under concurrent writes and queries. 1.12.4 fixes that."""
-
-TLS_MODES_CHECKED_SINCE: Release = (1, 12, 3)
-"""From this version, influxd does not start if the mode of a TLS file is too open (pkg/tlsconfig/certconfig.go)."""
 
 
 def check(node: InfluxNode, target_version: str, subjects: Collection[str] = ()) -> list[Finding]:
@@ -298,7 +298,7 @@ def _superseded(node: InfluxNode, target: Target) -> str | None:
 
 
 def _target_checks_tls_modes(node: InfluxNode, target: Target) -> bool:
-    if target.release < TLS_MODES_CHECKED_SINCE:
+    if not CHECKS_TLS_MODES.applies_to(target.release):
         return False
     uses_https = bool(fact(node, "settings.http.https"))
     return uses_https and not fact(node, "settings.http.ignores_modes")

@@ -25,10 +25,10 @@ from ....module_utils._clients.verdict import Break
 from ....module_utils._evidence import unknown
 from ....module_utils._influxdb.api.metadata import INTERNAL
 from ....module_utils._influxdb.clients import behavior, routes
+from ....module_utils._version_rules.influxdb import TOKEN_HEADER, V2
 from ..._records import Facts, Finding
 from ..._versions import release
 from . import differences
-from .differences import V2
 
 RECURRING_COUNT = 3
 RECURRING_SECONDS = 600
@@ -129,7 +129,7 @@ class Move:
 
     @cached_property
     def _is_conversion(self) -> bool:
-        return release(self.source) < V2 <= release(self.target)
+        return V2.is_crossed(release(self.source), release(self.target))
 
     def _risk_to_unseen_clients(self) -> coverage.Change:
         """Return what is at stake for clients that were not seen."""
@@ -185,10 +185,10 @@ class Move:
             return _lost_statement(use) if endpoint in routes.STATEMENTS else self._lost_endpoint(use)
         if self._is_conversion:
             return self._login_to_v2(use)
-        if target < V2 <= source:
+        if V2.is_crossed(target, source):
             return self._login_to_v1(use, before_upgrade)
 
-        loses_token_header = target < routes.TOKEN_HEADER_SINCE <= source
+        loses_token_header = TOKEN_HEADER.is_crossed(target, source)
         if loses_token_header and endpoint in (routes.QUERY, routes.WRITE):
             if use["login"] in (routes.IN_HEADER, UNKNOWN_LOGIN):
                 return self._refused_login("Token USER:PASSWORD")
@@ -219,10 +219,10 @@ class Move:
         effect = f"{self.target} does not serve {endpoint}"
         if is_input and use["login"]:  # for an input, this field has the address
             effect += f" on {use['login']}"
-        if release(self.target) >= V2 and routes.ROUTES[endpoint].v2 == routes.WEB:
+        if V2.applies_to(release(self.target)) and routes.ROUTES[endpoint].v2 == routes.WEB:
             effect += "; its web interface answers 200 and discards the request"
 
-        manages_v2_buckets = endpoint == "/api/v2/buckets" and release(self.source) >= V2
+        manages_v2_buckets = endpoint == "/api/v2/buckets" and V2.applies_to(release(self.source))
         if endpoint == routes.MANAGEMENT or manages_v2_buckets:
             # The counters cannot tell a program from an operator who once created a token.
             return Break("clients-management", "warning", effect, INSTEAD["/api/v2/buckets"])

@@ -22,6 +22,14 @@ from typing import Any, NamedTuple
 
 from ....module_utils._errors import FleetError
 from ....module_utils._influxdb.server.settings import same
+from ....module_utils._version_rules.influxdb import (
+    ADMIN_INTERFACE,
+    META_BIND_ADDRESS,
+    NEEDS_EXPLICIT_PATHS,
+    OLD_VARIABLES,
+    ROW_LIMIT_OFF,
+    V1_CONFIG,
+)
 from ..._node.checks import finding
 from ..._records import Finding
 from ..._toml import MARK, TomlEditor, is_secret, parse, source_text, unwrap
@@ -33,18 +41,6 @@ from .settings import Address
 
 ReportEntry = dict[str, Any]
 
-OLDEST_TARGET: Release = (1, 0)
-"""The merge writes the section names and the listener arrays that came with this version."""
-OLD_VARIABLES_IGNORED_SINCE: Release = (1, 0)
-"""From this version, the environment variable of a moved key, such as INFLUXDB_CLUSTER_*, has no effect."""
-PATHS_ADDED_BEFORE: Release = (1, 0)
-"""An earlier version's file is edited to name all of keys.PATHS, because a server with other paths starts empty."""
-TOP_BIND_ADDRESS_SINCE: Release = (0, 12)
-"""Earlier versions use the top-level bind-address for backups only if that of [meta] is empty."""
-ROW_LIMIT_OFF_SINCE: Release = (1, 2, 2)
-"""The default of max-row-limit changes to unlimited, because it truncated results (influxdata/influxdb#8050)."""
-ADMIN_REMOVED_IN: Release = (1, 3)
-"""The first version without the web administration interface."""
 
 OLD_ROW_LIMIT = 10000
 
@@ -102,7 +98,7 @@ def merge(
     variables. With keep, the user's file gets only the edits that it needs, unless its syntax is beyond the editor.
     """
     target = release(to_version)
-    if target < OLDEST_TARGET:
+    if not V1_CONFIG.applies_to(target):
         raise FleetError(
             f"Cannot merge a configuration for {to_version}", "1.0 or a later version", "choose another target"
         )
@@ -198,7 +194,7 @@ class _Merger:
     def edit_own_file(self, text: str) -> Merge | None:
         """Edit the user's file where a value must be added, moved, or kept from taking effect. None if that fails."""
         self._choose(with_defaults=True)
-        if self.source < PATHS_ADDED_BEFORE:
+        if NEEDS_EXPLICIT_PATHS.applies_to(self.source):
             default_paths = {place: _Choice(place, path) for place, path in keys.PATHS.items()}
             self.chosen = {**default_paths, **self.chosen}
 
@@ -275,7 +271,7 @@ class _Merger:
 
     def _adopt_variables_of_moved_keys(self) -> None:
         """Treat the environment variable of a moved key as a value of the file, because the target ignores it."""
-        if self.source >= OLD_VARIABLES_IGNORED_SINCE:
+        if not OLD_VARIABLES.applies_to(self.source):
             return
         for place, row in keys.BY_PLACE.items():
             value = self.environment.get(keys.variable(place))
@@ -284,7 +280,7 @@ class _Merger:
 
     def _adopt_top_bind_address(self) -> None:
         """Fill an empty bind-address of [meta] with the top-level one, which the old version then uses."""
-        if self.source < TOP_BIND_ADDRESS_SINCE and self.old.plain_value(_OLD_BACKUP_ADDRESS) == "":
+        if META_BIND_ADDRESS.applies_to(self.source) and self.old.plain_value(_OLD_BACKUP_ADDRESS) == "":
             default_address = self.defaults.values[_BACKUP_ADDRESS]
             self.old.values[_OLD_BACKUP_ADDRESS] = self.old.values.pop(_BACKUP_ADDRESS, default_address)
 
@@ -490,10 +486,6 @@ class _Merger:
         yield from self._dropped_findings()
         yield from self._environment_findings()
 
-    def _crosses(self, version: Release) -> bool:
-        """Return whether the upgrade starts before a version, and ends at it or later."""
-        return self.source < version <= self.target
-
     def _backup_address_findings(self) -> Iterator[Finding]:
         for change in self._changed_defaults():
             if change["key"] == label(_BACKUP_ADDRESS):
@@ -513,7 +505,7 @@ class _Merger:
             return
         limit = self.old.plain_value(place)
         is_carried = place in self.chosen
-        default_changes = self._crosses(ROW_LIMIT_OFF_SINCE)
+        default_changes = ROW_LIMIT_OFF.is_crossed(self.source, self.target)
         if not is_carried and default_changes:
             message = (
                 f"max-row-limit = {limit} is the old default and is not carried over:"
@@ -530,7 +522,7 @@ class _Merger:
             yield finding("config-max-row-limit", "warning", message, remedy)
 
     def _admin_findings(self) -> Iterator[Finding]:
-        if self._crosses(ADMIN_REMOVED_IN) and self._old_setting(("admin", "enabled")) is True:
+        if ADMIN_INTERFACE.is_crossed(self.source, self.target) and self._old_setting(("admin", "enabled")) is True:
             yield finding(
                 "config-admin",
                 "warning",

@@ -20,6 +20,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ....module_utils._influxdb.server.settings import same
+from ....module_utils._version_rules.influxdb import LISTENER_ARRAYS
 from ..._node.checks import finding
 from ..._records import Finding
 from ..._toml import MARK, TomlEditor, parse, source_text, unwrap
@@ -30,8 +31,6 @@ from .keys import Place
 from .node import has_raft
 
 PLAIN_TABLES = ("collectd", "opentsdb")
-LISTENER_ARRAYS_SINCE: Release = (0, 13)
-"""Earlier versions have only one table for each of PLAIN_TABLES, so they cannot take an array of entries."""
 
 
 @dataclass(frozen=True)
@@ -170,7 +169,7 @@ class _Carrier:
         saved_entries = self._comparable_entries(self.saved, name)
         if plain_entries(current_entries) == plain_entries(saved_entries):
             return
-        if name in PLAIN_TABLES and self.old < LISTENER_ARRAYS_SINCE:
+        if name in PLAIN_TABLES and not LISTENER_ARRAYS.applies_to(self.old):
             self.lost.append(f"the changes to [[{name}]]")
             return
         self.edits.append(f"[[{name}]]")

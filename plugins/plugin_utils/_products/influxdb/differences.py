@@ -12,11 +12,10 @@ from ....module_utils._clients.behavior import Row
 from ....module_utils._clients.usage import UNKNOWN_LOGIN
 from ....module_utils._influxdb.api.metadata import INTERNAL
 from ....module_utils._influxdb.clients import behavior, routes
+from ....module_utils._version_rules.influxdb import TOKEN_HEADER, V2
 from ..._records import Facts
 from ..._versions import release
 
-V2 = (2,)
-"""2.x always requires a login, and has other kinds of login than 1.x. Clients notice a change across it either way."""
 LOGINS_TO_V2 = ("login-none", "login-header", "login-api-v2", "internal-database")
 LOGINS_TO_V1 = ("login-api-token", "precision-us")
 
@@ -41,11 +40,12 @@ def behavior_rows(source: str, target: str) -> list[Row]:
 def login_rows(source: str, target: str) -> tuple[str, ...]:
     """Return the names of the rows for logins and requests that the target may refuse."""
     old, new = release(source), release(target)
-    if old < V2 <= new:
+    # 2.x always requires a login, and has other kinds of login than 1.x. Clients notice a change either way.
+    if V2.is_crossed(old, new):
         return LOGINS_TO_V2
-    if new < V2 <= old:
+    if V2.is_crossed(new, old):
         return LOGINS_TO_V1
-    if new < routes.TOKEN_HEADER_SINCE <= old:
+    if TOKEN_HEADER.is_crossed(new, old):
         return ("login-header",)
     return ()
 

@@ -18,8 +18,8 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ....module_utils._influxdb.api.metadata import INTERNAL
-from ....module_utils._influxdb.formats.series_file import COMPACTS_SINCE
-from ....module_utils._influxdb.storage.reindex import INMEM2TSI_SINCE, tsi_format_changes
+from ....module_utils._influxdb.storage.reindex import tsi_format_changes
+from ....module_utils._version_rules.influxdb import BUILDS_TSI1, COMPACTS_SERIES_FILES
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding, Recovery, Severity
 from ..._versions import release, same
@@ -83,7 +83,7 @@ def _compacted_databases(node: Server) -> Sequence[str]:
 
 def _compacted_by(node: Server, version: str) -> Sequence[str]:
     """Return the databases with a compacted series file, if the start scripts of a version compact them."""
-    if release(version) < COMPACTS_SINCE:
+    if not COMPACTS_SERIES_FILES.applies_to(release(version)):
         return ()
     return _compacted_databases(node)
 
@@ -137,7 +137,7 @@ def _rebuild_findings(node: Server, old: str, new: str, severity: Severity) -> l
     if tsi_format_changes(release(old), release(new)):
         unreadable_tsi1 = [database for database, used in types.items() if "tsi1" in used]
 
-    if unreadable_tsi1 and release(old) < INMEM2TSI_SINCE:
+    if unreadable_tsi1 and not BUILDS_TSI1.applies_to(release(old)):
         message = (
             f"A rollback to {old} changes the index of {some(unreadable_tsi1)} from tsi1 to inmem:"
             f" {old} cannot build tsi1 from existing data"

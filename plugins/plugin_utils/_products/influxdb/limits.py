@@ -16,6 +16,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ....module_utils._version_rules.influxdb import ROW_LIMIT_OFF
 from ..._node.checks import finding
 from ..._records import Finding
 from ..._versions import Release, dotted
@@ -28,8 +29,6 @@ LONG_STRINGS: Place = ("data", "skip-field-size-validation")
 
 The client tables announce it.
 """
-ROW_LIMIT_OFF_SINCE: Release = (1, 2, 2)
-"""From this version, max-row-limit is unlimited by default, so an upgrade need not turn it off."""
 
 
 @dataclass(frozen=True)
@@ -52,7 +51,7 @@ LIMITS = (
     Limit(("data", "max-series-per-database"), "series-limits", "refuse new series beyond 1,000,000"),
     Limit(("data", "max-values-per-tag"), "series-limits", "refuse new values of a tag beyond 100,000"),
     Limit(("http", "max-body-size"), "request-limits", "refuse writes larger than 25 MB"),
-    Limit(("http", "max-row-limit"), "request-limits", "truncate results at 10,000 rows", until=ROW_LIMIT_OFF_SINCE),
+    Limit(("http", "max-row-limit"), "request-limits", "truncate results at 10,000 rows", until=ROW_LIMIT_OFF.at),
 )
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from ....module_utils._errors import FleetError
-from ....module_utils._influxdb.api.metadata import NAMES_KEPT_SINCE
+from ....module_utils._version_rules.influxdb import ASSUMED_DEFAULTS_VERSION, META_DB, RESTART_HIDES_NAMES
 from ..._node.changes import swap_id, unfinished
 from ..._records import Facts, NodeInfo
 from ..._toml import slurp_text
@@ -17,10 +17,6 @@ from ..._versions import parse, release
 from . import settings as influxdb_settings
 from .records import InfluxNode, Server
 from .unit import keeps_unit
-
-ASSUMED_VERSION = "1.8.10"
-"""The version whose defaults apply until the package or the server reports one."""
-
 
 SHARDS = ("formats", "b1", "tsi1", "others", "elsewhere", "misread", "data_bytes", "wal_bytes", "meta_bytes", "shards")
 """The results of influxdb_shard_info that the checks and the backup use."""
@@ -35,10 +31,6 @@ OSS_PATHS = ("influxdb", "influxdb_metastore", "influxdb2", "influxdb_to_2")
 
 REVIVAL = "revive-"
 """Prefix of the id of a swap that reinstalls the old version over a failed manual upgrade."""
-
-
-RAFT_BEFORE = (0, 12)
-"""The first version that keeps its metadata in meta.db. It does not start on the raft.db of earlier ones."""
 
 
 def config_path(info: NodeInfo, packaged: str = influxdb_settings.PACKAGED_PATH) -> str:
@@ -70,7 +62,7 @@ def configured(info: InfluxNode, config: Facts, path: str, on_host: Callable[[st
         "resume": resume,
         "version": version,
     }
-    defaults_version = version if parse(version) else ASSUMED_VERSION
+    defaults_version = version if parse(version) else ASSUMED_DEFAULTS_VERSION
     try:
         text = slurp_text(config, path)
         node["settings"] = influxdb_settings.settings(text, info["environment"], defaults_version, path, on_host)
@@ -173,7 +165,7 @@ def extra_queries(node: InfluxNode) -> list[str]:
     """Return the gather items of influxdb_info that only old versions need."""
     # The module skips the members by the version that runs, which need not be the package's.
     queries = ["members"]
-    hides_measurements = bool(node["version"]) and release(node["version"]) < NAMES_KEPT_SINCE
+    hides_measurements = bool(node["version"]) and RESTART_HIDES_NAMES.applies_to(release(node["version"]))
     runs_replaced_binary = any(process.get("deleted") for process in node.get("processes", ()))
     if hides_measurements or runs_replaced_binary:
         queries.append("measurements")
@@ -191,4 +183,4 @@ def version_mismatch(info: Facts, wanted: str) -> str:
 
 def has_raft(version: str) -> bool:
     """Return whether a version keeps its metastore in raft.db."""
-    return bool(version) and release(version) < RAFT_BEFORE
+    return bool(version) and not META_DB.applies_to(release(version))

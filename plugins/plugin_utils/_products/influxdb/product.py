@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from ....module_utils._influxdb.formats.series_file import COMPACTS_SINCE
+from ....module_utils._version_rules.influxdb import COMPACTS_SERIES_FILES
 from ..._node.product import Installation, Product, StartNeeds, crosses, package_footprint
 from ..._records import Facts
 from .scope import InfluxDB
@@ -37,7 +37,7 @@ def _needs_compaction_guard(facts: Facts, node: Facts, shards: Facts) -> bool:
     has_tsi1_shards = any(shard.get("index") == "tsi1" for shard in shards.get("shards", ()))
     if settings.get("index_version") != "tsi1" and not has_tsi1_shards:
         return False
-    _source_compacts, target_compacts = crosses(facts, COMPACTS_SINCE)
+    _source_compacts, target_compacts = crosses(facts, COMPACTS_SERIES_FILES.at)
     return target_compacts
 
 

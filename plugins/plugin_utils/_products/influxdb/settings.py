@@ -21,6 +21,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ....module_utils._errors import FleetError
+from ....module_utils._version_rules.influxdb import META_BIND_ADDRESS
 from ..._toml import MARK, parse, unwrap
 from ..._versions import Release, release
 from . import keys
@@ -28,8 +29,6 @@ from .keys import Place
 
 PACKAGED_PATH = "/etc/influxdb/influxdb.conf"
 
-TOP_BIND_ADDRESS_SINCE: Release = (0, 12)
-"""For backups, earlier versions prefer the bind-address of [meta] (v0.10.3 cmd/influxd/run/server.go)."""
 
 MAX_PORT = 65535
 _GO_TRUE = ("1", "t", "T", "TRUE", "true", "True")
@@ -237,7 +236,7 @@ def _parse_bool(value: str) -> bool:
 
 def _rpc_bind(lookup: Lookup) -> str:
     """Return the bind address of the backup service."""
-    if lookup.release < TOP_BIND_ADDRESS_SINCE:
+    if META_BIND_ADDRESS.applies_to(lookup.release):
         meta_address = lookup.text(("meta", "bind-address"), ":8088")
         if meta_address:
             return meta_address

@@ -16,25 +16,23 @@ from __future__ import annotations
 
 import re
 
-from ....module_utils._influxdb.api.metadata import INTERNAL, NAMES_KEPT_SINCE
+from ....module_utils._influxdb.api.metadata import INTERNAL
 from ....module_utils._text import plural
+from ....module_utils._version_rules.influxdb import (
+    BUILDTSI,
+    FIRST_TSI1_SERIES,
+    META_DB,
+    REFUSES_FIRST_TSI1,
+    RESTART_HIDES_NAMES,
+    SERIES_FILES,
+    TSM_ONLY,
+)
 from ..._node.checks import some
 from ..._records import Facts
-from ..._versions import Release, release
+from ..._versions import release
 from .check_runner import Check, Target
 from .membership import CLUSTER_REMEDY, cluster_problem
-from .node import RAFT_BEFORE
 from .records import InfluxNode
-
-TSM_ONLY_SINCE: Release = (0, 11)
-"""The first version that cannot open shards in the formats b1 and bz1."""
-SERIES_FILES_SINCE: Release = (1, 5)
-"""The first version with series files. Earlier ones mistake their partitions for shards."""
-FIRST_TSI1_SERIES: Release = (1, 3)
-TSI1_MANIFEST_CHANGED_IN: Release = (1, 4)
-"""From this version, the server refuses the tsi1 index of FIRST_TSI1_SERIES (influxdata/influxdb#9106)."""
-BUILDTSI_SINCE: Release = (1, 5)
-"""From this version, influx_inspect builds a tsi1 index with buildtsi instead of inmem2tsi."""
 
 OLD_FORMATS = ("b1", "bz1")
 
@@ -42,24 +40,24 @@ UNFINISHED_CONVERSION = re.compile(r"/[0-9]+\.tsm$")
 """Suffix of a shard that influx_tsm is still writing."""
 
 HIDDEN_BY_RESTART = re.compile("[ ,]")
-"""The characters in a measurement's name for which versions before NAMES_KEPT_SINCE hide it after a restart."""
+"""The characters in a measurement's name for which versions with RESTART_HIDES_NAMES hide it after a restart."""
 
 
 def _target_opens_only_tsm(node: InfluxNode, target: Target) -> bool:
-    return target.release >= TSM_ONLY_SINCE
+    return TSM_ONLY.applies_to(target.release)
 
 
 def _restart_hides_measurements(node: InfluxNode, target: Target) -> bool:
-    return release(node["version"]) < NAMES_KEPT_SINCE
+    return RESTART_HIDES_NAMES.applies_to(release(node["version"]))
 
 
 def _misreads_series_files(node: InfluxNode, target: Target) -> bool:
-    return release(node["version"]) < SERIES_FILES_SINCE
+    return not SERIES_FILES.applies_to(release(node["version"]))
 
 
 def _target_refuses_running_tsi1(node: InfluxNode, target: Target) -> bool:
     running_series = release(node["version"])[:2]
-    return running_series == FIRST_TSI1_SERIES and target.release >= TSI1_MANIFEST_CHANGED_IN
+    return running_series == FIRST_TSI1_SERIES and REFUSES_FIRST_TSI1.applies_to(target.release)
 
 
 def _old_shards(node: InfluxNode, target: Target) -> str | None:
@@ -188,7 +186,7 @@ def _unreadable_tsi1(node: InfluxNode, target: Target) -> str | None:
 
 
 def _tsi1_remedy(node: InfluxNode, target: Target) -> str:
-    if target.release < BUILDTSI_SINCE:
+    if not BUILDTSI.applies_to(target.release):
         tool = "inmem2tsi -datadir SHARD -waldir WAL-OF-SHARD"
     else:
         tool = "buildtsi -datadir DATA -waldir WAL"
@@ -282,7 +280,7 @@ def _metastore_lost(node: InfluxNode, target: Target) -> str | None:
 
 
 def _raft_removed(node: InfluxNode, target: Target) -> str | None:
-    if node["raft_db"] or not node.get("server") or release(node["version"]) >= RAFT_BEFORE:
+    if node["raft_db"] or not node.get("server") or META_DB.applies_to(release(node["version"])):
         return None
     return (
         f"The raft.db of {node['version']} was removed while the server runs: all metadata is lost as soon as it stops"
@@ -290,7 +288,7 @@ def _raft_removed(node: InfluxNode, target: Target) -> str | None:
 
 
 def _raft_left(node: InfluxNode, target: Target) -> str | None:
-    if not node["raft_db"] or release(node["version"]) < RAFT_BEFORE:
+    if not node["raft_db"] or not META_DB.applies_to(release(node["version"])):
         return None
     return (
         f"{node['version']} is installed, and the meta directory still holds the raft.db of 0.10 or 0.11, on which it does not"

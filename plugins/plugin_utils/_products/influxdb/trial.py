@@ -22,18 +22,16 @@ from ....module_utils._errors import name_list, split_remedy
 from ....module_utils._evidence import is_gap, not_checked
 from ....module_utils._influxdb.trial.resources import size
 from ....module_utils._verdict import accepted_ids, gaps, objection
+from ....module_utils._version_rules.influxdb import FIRST_WITHOUT_TRIAL
 from ..._inputs.values import target_version
 from ..._node.checks import blocker_messages, finding
 from ..._records import Facts, Finding
 from ..._toml import mask
-from ..._versions import Release, parse, release, same
+from ..._versions import parse, release, same
 from .node import has_raft
 from .records import InfluxNode
 from .trial_queries import describe_query, query_findings
 from .verification import first_few
-
-FIRST_UNSUPPORTED_TARGET: Release = (3,)
-"""A trial can start only 1.x and 2.x."""
 
 FIGURES = (
     "startup_seconds",
@@ -103,7 +101,7 @@ def _rehearsal_refusal(node: InfluxNode, target: str, package: Facts) -> str:
     if reason := _why_unsupported(node, target):
         return reason
     running = node["version"]
-    is_valid_target = parse(target) and release(running) <= release(target) < FIRST_UNSUPPORTED_TARGET
+    is_valid_target = parse(target) and release(running) <= release(target) < FIRST_WITHOUT_TRIAL
     if not is_valid_target:
         return f"The node runs {running}. The target must be that version or a later 1.x or 2.x, not {target}."
     if node["resume"]:

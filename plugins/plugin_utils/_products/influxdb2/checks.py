@@ -18,19 +18,16 @@ from typing import NamedTuple
 
 from ....module_utils._errors import name_list, problem_of
 from ....module_utils._evidence import not_checked, unknown
+from ....module_utils._version_rules.influxdb import TASKS_NEED_ORG, V2
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding, Severity
-from ..._versions import Release, release
+from ..._versions import release
 from ..influxdb.checks import ApiFailure
 from .node import Node2
 
 CONFIG_PATH = "/etc/influxdb/config.toml"
 """The package's script writes this file if it is missing or empty."""
 
-V2: Release = (2,)
-"""Earlier versions have another layout of data and metadata, and their own users."""
-TASKS_NEED_ORG_SINCE: Release = (2, 5)
-"""From this version, a start looks up each task's runs in a bucket of its organization, and fails without it."""
 
 NAMES_SHOWN = 20
 TASKS_SHOWN = 5
@@ -97,7 +94,7 @@ def api_findings(node: Node2, severity: Severity = "error") -> list[Finding]:
 
 def storage_findings(node: Node2) -> list[Finding]:
     """Return an error if the next start would not find what the server serves."""
-    if release(node["version"]) < V2:
+    if not V2.applies_to(release(node["version"])):
         message = f"influxdb2 was installed while {node['version']} runs, and its next start would be empty"
         remedy = "install the package of the running version again, and run again"
         return [finding("package-mismatch", "error", message, remedy)]
@@ -154,7 +151,7 @@ def _start_findings(names_by_kind: Facts, version: str, severity: Severity) -> l
         names = names_by_kind.get(obstacle.kind)
         if not names:
             continue
-        if obstacle.kind == "tasks" and release(version) < TASKS_NEED_ORG_SINCE:
+        if obstacle.kind == "tasks" and not TASKS_NEED_ORG.applies_to(release(version)):
             continue
         message = f"The server runs, but {version} would not start with {obstacle.description}: {', '.join(names)}"
         findings.append(finding("start-prevented", severity, message, f"do not restart the server; {obstacle.remedy}"))
@@ -213,7 +210,7 @@ def snapshot_required(why: str, remedy: str) -> Finding:
 
 def loss_findings(losses: Facts, source: str) -> list[Finding]:
     """Return the findings for what a rollback to the version source loses. losses is from influxdb2_change_info."""
-    returns_to_1x = release(source) < V2
+    returns_to_1x = not V2.applies_to(release(source))
     findings = []
     if lost := losses["lost"]:
         message = (

@@ -29,16 +29,15 @@ from ....module_utils._influxdb.v2 import settings as v2_settings
 from ....module_utils._influxdb.v2.translation import dropped, translate, unused
 from ....module_utils._service.observer import digest
 from ....module_utils._service.rule import ALLOWED, REFUSED
+from ....module_utils._version_rules.influxdb import LOGIN_CHECKS_LENGTH
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding
-from ..._versions import Release, release
+from ..._versions import release
 from .checks import CONFIG_PATH, NAMES_SHOWN
 
 ENVIRONMENT_PATH = "/etc/default/influxdb2"
 PACKAGED_DIRECTORY = "/var/lib/influxdb"
 
-LOGIN_CHECKS_LENGTH_SINCE: Release = (2, 7, 6)
-"""From this version, a login with a password of fewer than 8 characters fails, also for a converted user."""
 
 PASSWORD_LENGTHS = range(8, 73)
 """In bytes: what the setup of 2.x accepts."""
@@ -224,7 +223,7 @@ def password_findings(change_info: Facts, target: str, admin_user: str, gets_use
         is_password_known = requires_login and name == admin_user
         if privileges and not is_password_known:
             users.append(name)
-    if users and release(target) >= LOGIN_CHECKS_LENGTH_SINCE:
+    if users and LOGIN_CHECKS_LENGTH.applies_to(release(target)):
         yield _blocker(
             "passwords-short",
             f"{target} refuses a password of fewer than 8 characters, and the stored hash does not show the length for these users:"

@@ -23,6 +23,7 @@ from ....module_utils._influxdb.api.metadata import INTERNAL
 from ....module_utils._influxdb.api.timestamps import parse_time
 from ....module_utils._influxdb.cluster.survival import has_majority, readable
 from ....module_utils._release import number
+from ....module_utils._version_rules.influxdb_clustered import CHECKS_KEY_MODE, NEEDS_SHARED_SECRET
 from ..._node.changes import is_current
 from ..._node.checks import finding, of_restart, some
 from ..._records import Change, Facts, Finding, Severity
@@ -51,11 +52,6 @@ SHARD_PROBLEMS: Mapping[str, Severity] = {
 Every other problem concerns members, and is an error: a second node going down could stop the cluster.
 """
 
-TLS_MODE_CHECK_SINCE = (1, 12)
-"""From this version on, a node inspects the mode of its private key (InfluxDB 1.12.3, pkg/tlsconfig/certconfig.go)."""
-
-SHARED_SECRET_SINCE = (1, 6, 4)
-"""From this version of InfluxDB Enterprise on, a meta node with authentication needs a shared secret to start."""
 
 PERMISSION_BITS = 0o777
 NANOSECONDS_PER_SECOND = 10**9
@@ -144,7 +140,7 @@ def _check_secret(node: EnterpriseNode, target: str) -> list[Finding]:
     settings = node["settings"]
     if not settings.get("auth") or settings["secret"]:
         return []
-    if not is_enterprise(node) or release(target) < SHARED_SECRET_SINCE:
+    if not is_enterprise(node) or not NEEDS_SHARED_SECRET.applies_to(release(target)):
         return []
     message = f"The meta node requires authentication but has no shared secret, without which {target} does not start"
     remedy = (
@@ -184,7 +180,7 @@ def tls_file_findings(node: EnterpriseNode, target: str, result: Facts) -> list[
 
     result is that of the module stat: either of a loop over paths, or of one call for the API's private key.
     """
-    if release(target) < TLS_MODE_CHECK_SINCE:
+    if not CHECKS_KEY_MODE.applies_to(release(target)):
         return []
     findings = []
     for file_result in result.get("results", [result]):

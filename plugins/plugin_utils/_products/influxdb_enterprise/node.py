@@ -19,6 +19,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ....module_utils._release import is_open_cluster, number
+from ....module_utils._version_rules.influxdb_clustered import CLUSTER, ENTERPRISE
 from ..._node.changes import open_entry, package_facts, recovery, revision_facts, swap_id, unfinished, unverified
 from ..._records import Facts, NodeSummary, Recovery, Verification
 from ..._toml import MARK, parse, slurp_text
@@ -47,20 +48,12 @@ CONFIGURATIONS: Mapping[str, str] = {
 
 WIDEST_CERTIFICATE_MODE = 0o644
 WIDEST_KEY_MODE = 0o600
-"""The widest modes of TLS files with which a node starts, from checks.TLS_MODE_CHECK_SINCE on."""
+"""The widest modes of TLS files with which a node starts, in the versions with CHECKS_KEY_MODE."""
 
 RANKS_PER_GROUP = 1000
 """The range of fleet_rank within each group: meta followers, the leader, data nodes."""
 
 INTERRUPTED_RANK = -1
-
-# Version rules
-
-METADATA_SINCE = (1, 2)
-"""Older versions of InfluxDB Enterprise cannot read this one's metadata (InfluxDB Enterprise 1.2, Upgrading)."""
-
-HANDOFF_SINCE = (1, 3)
-"""From this version on, hinted handoff has one queue per shard (InfluxDB Enterprise 1.3 release notes)."""
 
 
 def product(node: EnterpriseNode) -> str:
@@ -85,14 +78,22 @@ def _has_meta_ping(node: EnterpriseNode) -> bool:
     return not is_enterprise(node)
 
 
+def _changes_format(node: EnterpriseNode, field: str, old: str, new: str) -> bool:
+    """Return whether an upgrade enters a series whose row in the product's table of version rules sets a field."""
+    if is_enterprise(node):
+        return any(release(old) < series <= release(new) for series in ENTERPRISE.series_with(field))
+    # The series of InfluxDB Cluster are not those of its embedded InfluxDB.
+    return any(release(number(old)) < series <= release(number(new)) for series in CLUSTER.series_with(field))
+
+
 def rewrites_metadata(node: EnterpriseNode, old: str, new: str) -> bool:
     """Return whether the old version cannot read the new version's metadata."""
-    return is_enterprise(node) and release(old) < METADATA_SINCE <= release(new)
+    return _changes_format(node, "new_metadata_format", old, new)
 
 
 def needs_joint_rollback(node: EnterpriseNode, old: str, new: str) -> bool:
     """Return whether the old version cannot read the metadata or the hinted handoff queues of the new one."""
-    changes_queues = is_enterprise(node) and release(old) < HANDOFF_SINCE <= release(new)
+    changes_queues = _changes_format(node, "new_handoff_format", old, new)
     return changes_queues or rewrites_metadata(node, old, new)
 
 

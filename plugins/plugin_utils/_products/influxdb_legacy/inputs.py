@@ -16,20 +16,9 @@ from typing import cast
 
 from ....module_utils._service import rule
 from ....module_utils._service.listeners import name_of
+from ....module_utils._version_rules.influxdb import COLLECTD_PLUGIN, DISABLED_UDP_RUNS, INPUT_ADDRESSES, UDP_SERVERS
 from ..._records import Facts, Finding
 from ..._versions import Release, release
-
-UDP_SERVERS_SINCE = (0, 7, 1)
-"""Earlier versions ignore the plugin udp_servers."""
-
-UDP_ENABLED_SINCE = (0, 8)
-"""From UDP_SERVERS_SINCE until this version, a UDP input runs even if it is not enabled."""
-
-COLLECTD_SINCE = (0, 8, 4)
-"""Earlier versions ignore the plugin collectd."""
-
-ADDRESS_SINCE = (0, 8, 5)
-"""From this version on, Graphite and collectd have an address of their own."""
 
 
 def check_inputs(inputs: Sequence[Facts], running: str, other: str) -> list[Finding]:
@@ -54,7 +43,7 @@ def _listeners(inputs: Sequence[Facts], version: Release) -> dict[str, str]:
 
 
 def _bind_address(input_: Facts, version: Release) -> str:
-    reads_own_address = version >= ADDRESS_SINCE and input_["plugin"] in ("graphite", "collectd")
+    reads_own_address = INPUT_ADDRESSES.applies_to(version) and input_["plugin"] in ("graphite", "collectd")
     if reads_own_address and input_["address"]:
         return input_["address"]
     return input_["default_address"] or "0.0.0.0"
@@ -62,10 +51,10 @@ def _bind_address(input_: Facts, version: Release) -> str:
 
 def _runs(input_: Facts, version: Release) -> bool:
     plugin = input_["plugin"]
-    if plugin == "udp_servers" and version < UDP_SERVERS_SINCE:
+    if plugin == "udp_servers" and not UDP_SERVERS.applies_to(version):
         return False
-    if plugin == "collectd" and version < COLLECTD_SINCE:
+    if plugin == "collectd" and not COLLECTD_PLUGIN.applies_to(version):
         return False
-    if plugin in ("udp", "udp_servers") and UDP_SERVERS_SINCE <= version < UDP_ENABLED_SINCE:
+    if plugin in ("udp", "udp_servers") and UDP_SERVERS.applies_to(version) and DISABLED_UDP_RUNS.applies_to(version):
         return True
     return bool(input_["enabled"])

@@ -16,6 +16,7 @@ from typing import Any
 
 from ....module_utils._errors import FleetError
 from ....module_utils._release import canonical
+from ....module_utils._version_rules.influxdb import SHARD_SPACES
 from ..._node.changes import open_entry, package_facts, recovery, swap_id, unfinished
 from ..._records import Change, Facts, Node, NodeInfo, NodeSummary, Recovery
 from ..._toml import slurp_text
@@ -30,9 +31,6 @@ TEMPORARY = "# Temporary file of dbfleet.upgrade, which keeps clients out. Do no
 """The first line of the configuration that keeps clients out."""
 
 DEFAULT_API_PORT = 8086
-
-SHARD_DB_V2_SINCE = (0, 8)
-"""From this version on, shards are in shard_db_v2 and belong to shard spaces. Those of 0.7 must be migrated."""
 
 
 class LegacyNode(Node):
@@ -238,7 +236,7 @@ def with_downtime(swap: Facts, stopped: float, now: float) -> dict[str, Any]:
 def is_08(version: str) -> bool:
     """Return whether a version is 0.8 or later. A text that is not a version is not."""
     parsed = parse(version)
-    return parsed is not None and parsed.release >= SHARD_DB_V2_SINCE
+    return parsed is not None and SHARD_SPACES.applies_to(parsed.release)
 
 
 def is_migration(change_id: str) -> bool:

@@ -8,20 +8,21 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from ....module_utils._version_rules.influxdb import LEGACY_SERVER, SHARD_SPACES
 from ..._node.product import Installation, Product, StartNeeds, crosses, package_footprint
 from ..._records import Facts
-from .node import SHARD_DB_V2_SINCE
+from ..._versions import dotted
 from .scope import InfluxLegacy
 from .steps import backup, inspection, rollback, server, upgrade, verify
 
-FIRST_UNSUPPORTED_VERSION = "0.9.0"
+FIRST_UNSUPPORTED_VERSION = dotted(LEGACY_SERVER.at)
 """From this version on, a package of the same name is not an installation for this role."""
 
 
 def footprint(facts: Facts) -> Iterator[str]:
     """Yield what a change does on a host, for the plan."""
     yield from package_footprint(facts)
-    source_is_08, _target_is_08 = crosses(facts, SHARD_DB_V2_SINCE)
+    source_is_08, _target_is_08 = crosses(facts, SHARD_SPACES.at)
     if not source_is_08:
         yield "Replaces the configuration while clients are turned away, and puts it back"
         yield "Creates shard spaces, and leaves the shards of 0.7 with a marker in each"

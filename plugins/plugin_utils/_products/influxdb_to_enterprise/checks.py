@@ -19,19 +19,20 @@ from collections.abc import Sequence
 from ....module_utils._errors import problem_of, split_remedy
 from ....module_utils._evidence import not_checked, unknown
 from ....module_utils._release import is_open_cluster
+from ....module_utils._version_rules.influxdb import PORTABLE_BACKUPS
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding
 from ..._versions import release
 from ..influxdb import estimates
 from ..influxdb.check_runner import fact
-from ..influxdb.checks import BACKUP_KINDS, elsewhere_findings
+from ..influxdb.checks import elsewhere_findings
 from ..influxdb.records import InfluxNode
 from ..influxdb_enterprise.checks import of_cluster, refused
 from ..influxdb_enterprise.node import DATA
 from . import service
 from .migration import Migration, created_databases, databases
 
-RESTORE_SINCE = BACKUP_KINDS["portable"]
+RESTORE_SINCE = PORTABLE_BACKUPS.at
 """influxd-ctl restores a portable backup, so the server and the cluster both need a version that has this format."""
 
 

@@ -16,17 +16,15 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Any
 
+from .....module_utils._version_rules.influxdb import V2
 from ...._ansible import console
 from ...._node.checks import blocker_messages
 from ...._records import Facts, Finding, Result
-from ...._versions import Release, release
+from ...._versions import release
 from ..scope import InfluxDB
 from ..trial import QUESTION, missing_trial, trial_outcome, trial_refusal
 from ..trial_queries import input_findings, not_run
 from .data import query_deferred
-
-V2: Release = (2,)
-"""A rollback across this version undoes a conversion, for which there is no trial."""
 
 
 def trial_id(db: InfluxDB) -> str:
@@ -115,7 +113,7 @@ def _why_no_trial(db: InfluxDB) -> str:
     if db.restores:
         return "the snapshot replaces the current data"
     undone = db.fleet.recovery["last"] if db.fleet.direction == "rollback" else None
-    if undone and release(undone["source"]) < V2 <= release(db.node["version"]):
+    if undone and V2.is_crossed(release(undone["source"]), release(db.node["version"])):
         return "a rollback from 2.x to 1.x has no trial"
     return "the findings of this node prevent a trial"
 

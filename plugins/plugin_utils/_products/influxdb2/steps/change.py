@@ -18,6 +18,7 @@ import posixpath
 
 from .....module_utils._errors import FleetError, name_list
 from .....module_utils._influxdb.schedule.health import NO_RUN_YET
+from .....module_utils._version_rules.influxdb import V1_PREFIX
 from ...._node import outage, packages
 from ...._node.gates import fail_on, require_swapped
 from ...._records import Facts
@@ -37,8 +38,6 @@ WRITTEN_BY_SCRIPTS = (CONFIG_PATH, ENVIRONMENT_PATH)
 REMOVED_BY_SCRIPTS = "/etc/default/influxdb"
 """The removal of either package deletes the environment file of 1.x on some distributions."""
 
-V1_PREFIX = "1."
-"""A change to 2.x from a version that begins like this is a conversion, whose result is read back."""
 
 DIFFERENCES_SHOWN = 5
 

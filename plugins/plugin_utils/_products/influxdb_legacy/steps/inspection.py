@@ -11,6 +11,7 @@ import posixpath
 import shlex
 import time
 
+from .....module_utils._version_rules.influxdb import MIGRATED_VERSION_PREFIX
 from ...._node import packages
 from ...._node.changes import read_note
 from ...._node.state import api_answer, node_state, record_state
@@ -24,9 +25,6 @@ from .verify import read_records
 
 DF_MARK = "dbfleet-df"
 """Separates the output of df from what a login script prints."""
-
-MIGRATED_VERSION_PREFIX = "0.7"
-"""The beginning of the versions whose upgrade is a migration, because 0.8 has another format of shards."""
 
 
 def detect(db: InfluxLegacy) -> None:
