@@ -101,10 +101,11 @@ import os
 from ..module_utils import _limits
 from ..module_utils._couchdb.api.api import api_version
 from ..module_utils._couchdb.config import config_checks, erlang, package_scripts
-from ..module_utils._couchdb.config.config import LAST_KEY_WINS, ini_files
+from ..module_utils._couchdb.config.config import ini_files
 from ..module_utils._errors import run_module
 from ..module_utils._host.command import run_command
 from ..module_utils._runtime.current import runtime
+from ..module_utils._version_rules.couchdb import LAST_KEY_WINS
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -130,7 +131,7 @@ def info(etc, version=None):
         files.append({"path": path, "content": _read(path), "writable": os.access(path, os.W_OK)})
     if version:
         for ini_file in files:
-            ini_file["first_wins"] = api_version({"version": version}) < LAST_KEY_WINS
+            ini_file["first_wins"] = not LAST_KEY_WINS.applies_to(api_version({"version": version}))
 
     vm_args_path = os.path.join(etc, "vm.args")
     vm_args = _read(vm_args_path) if os.path.exists(vm_args_path) else ""

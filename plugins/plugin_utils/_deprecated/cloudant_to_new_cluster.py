@@ -18,11 +18,9 @@ from typing import Any
 
 from ...module_utils._couchdb.api.api import api_version
 from ...module_utils._couchdb.api.names import REPLICATOR, USERS, document_name
+from ...module_utils._version_rules.couchdb import CLUSTERING
 from .._products.cloudant_to_new_cluster import batch, differences, findings, results, state
 from .._records import Facts, Finding, NodeInfo, NodeSummary, Result, Verification
-
-CLUSTERED_SINCE = (2,)
-"""The first version of CouchDB that has cluster members."""
 
 
 def differing(result: Facts, accept: Sequence[str]) -> list[str]:
@@ -186,7 +184,7 @@ def _as_couchdb_info(planned: Facts, name: str) -> Facts:
     side = planned[name]
     if not side["reached"]:
         return {"msg": side["error"]}
-    is_clustered = side["product"] == "cloudant" or api_version({"version": side["api_version"]}) >= CLUSTERED_SINCE
+    is_clustered = side["product"] == "cloudant" or CLUSTERING.applies_to(api_version({"version": side["api_version"]}))
     not_recorded: Facts = {"instance": None, "settings": None, "details": {}, "hash_formats": []}
     databases = []
     if planned["replicates"]:

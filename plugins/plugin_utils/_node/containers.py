@@ -10,6 +10,7 @@ import re
 from collections.abc import Mapping
 
 from ...module_utils._errors import FleetError
+from ...module_utils._version_rules.couchdb import CONTAINER_SUPPORT
 from .._records import Result
 from .._versions import release
 from . import images
@@ -21,7 +22,7 @@ PROGRAMS = {"": ["beam.smp", "influxd"], "influxdb": ["influxd"], "influxdb2": [
 
 _CHANGED_BY_SWAP = ("address", "ports", "account", "reference")
 
-_OLDEST_COUCHDB = (3,)
+_OLDEST_COUCHDB = CONTAINER_SUPPORT.at
 _OLDEST_INFLUXDB = (1,)
 """The first versions that can be changed in a container."""
 

@@ -210,7 +210,7 @@ def _known_series(product: str, version: Version) -> tuple[Release, ...]:
     # The target of a migration is a version of another product than the installed one.
     if product == "influxdb" and version.enterprise:
         return KNOWN["influxdb_cluster" if is_open_cluster(str(version)) else "influxdb_enterprise"]
-    if product == "cloudant" and _major(version.release) > 1:
+    if product == "cloudant" and _major(version.release) > _major(KNOWN["cloudant"][-1]):
         return KNOWN["couchdb"]
     return KNOWN[product]
 

@@ -15,6 +15,14 @@ from ansible.module_utils.common.text.converters import to_text
 
 from ..._errors import FleetError
 from ..._http import connection
+from ..._version_rules.couchdb import (
+    CHOICE_OF_ENGINE,
+    LOCAL_ALIAS,
+    NODE_PROXY,
+    NODE_VERSIONS,
+    SYNC_SHARDS,
+    VERSIONS_QUERY_CLOUSEAU,
+)
 from .api import url_path
 from .database_api import NOT_FOUND_ATTEMPTS, DatabaseApi, document_path
 from .transport import RETRY_PAUSE, Transport
@@ -46,20 +54,6 @@ IN_MEMORY = {"X-Couch-Persist": "false"}
 """The header that keeps a change of the configuration out of the ini file."""
 CHECKPOINTS = "_local/shard-sync"
 """Prefix of the documents in which shard replicas record their internal replication."""
-
-# Versions of the API. Cloudant Local 1.1.0 has that of 2.0.0.
-LOCAL_ALIAS = (2, 2)
-"""From this version on, /_node/_local/ stands for the node that gets the request."""
-SYNC_SHARDS = (2, 3, 1)
-"""The version that introduced /{db}/_sync_shards."""
-NODE_PROXY = (3, 0)
-"""From this version on, /_node/{name}/ replaces the node-local port, and /_node/_local reports the node's name."""
-CHOICE_OF_ENGINE = (3, 0)
-"""The first version that can be built with another JavaScript engine than SpiderMonkey 1.8.5."""
-NODE_VERSIONS = (3, 2)
-"""The version that introduced /_node/{name}/_versions, which reports the JavaScript engine."""
-VERSIONS_QUERY_CLOUSEAU = (3, 4)
-"""From this version on, _versions also queries Clouseau, which crashes the I/O queue of a node without a name."""
 
 
 def connect(params):
@@ -119,10 +113,10 @@ class Client(DatabaseApi):
     def node_name(self):
         # type: () -> Optional[str]
         """Return the node's Erlang name, or None if its version does not report it."""
-        if self.api() < LOCAL_ALIAS:
+        if not LOCAL_ALIAS.applies_to(self.api()):
             return None
         with self._parsing("the request for its name"):
-            if self.api() >= NODE_PROXY:
+            if NODE_PROXY.applies_to(self.api()):
                 return self._get("_node", "_local")["name"]
             # all_nodes are the node itself and those to which it has connections.
             peers = self.system("_local")["distribution"]
@@ -182,7 +176,7 @@ class Client(DatabaseApi):
         # type: () -> Dict[str, Any]
         """Return the response of _all_docs for the node's own database of shard maps."""
         query = "/_all_docs?include_docs=true"
-        if self.api() >= NODE_PROXY:
+        if NODE_PROXY.applies_to(self.api()):
             return self._fetch(self.url, url_path("_node", "_local", "_dbs") + query)
         try:
             return self._fetch(self._node_local_url, "/_dbs" + query)
@@ -220,7 +214,7 @@ class Client(DatabaseApi):
     def sync_shards(self, database):
         # type: (str) -> bool
         """Start internal replication for a database. Return False before 2.3.1, which lacks the endpoint."""
-        if self.api() < SYNC_SHARDS:
+        if not SYNC_SHARDS.applies_to(self.api()):
             return False
         self.request("POST", url_path(database, "_sync_shards"))
         return True
@@ -228,16 +222,16 @@ class Client(DatabaseApi):
     def node_versions(self):
         # type: () -> Dict[str, Any]
         """Return the versions of the node's components, or {} if it lacks the endpoint or the request would harm it."""
-        if self.api() >= VERSIONS_QUERY_CLOUSEAU and "nonode@nohost" in self.membership()["all_nodes"]:
+        if VERSIONS_QUERY_CLOUSEAU.applies_to(self.api()) and "nonode@nohost" in self.membership()["all_nodes"]:
             return {}
         return dict(self.find(url_path("_node", "_local", "_versions")) or {})
 
     def javascript_engine(self):
         # type: () -> Optional[str]
         """Return the engine, such as "spidermonkey 91" or "quickjs", or None if it is unknown, as in 3.0 and 3.1."""
-        if self.api() < CHOICE_OF_ENGINE:
+        if not CHOICE_OF_ENGINE.applies_to(self.api()):
             return "spidermonkey 1.8.5"
-        if self.api() < NODE_VERSIONS:
+        if not NODE_VERSIONS.applies_to(self.api()):
             return None
         engine = self.node_versions().get("javascript_engine", {})
         if engine.get("name") == "spidermonkey":
@@ -276,7 +270,7 @@ class Client(DatabaseApi):
     def _is_mapped(self, database):
         # type: (str) -> bool
         """Return whether a database is in the shard map."""
-        if self.api() < NODE_PROXY:
+        if not NODE_PROXY.applies_to(self.api()):
             return database in self.all_dbs()
         # Unlike /_all_dbs, this works in maintenance mode.
         return self.find(_shard_map_path(database)) is not None
@@ -289,7 +283,7 @@ class Client(DatabaseApi):
         """
         if self._is_tombstone(document_path(database, name)):
             return True
-        if self.api() < NODE_PROXY:  # the clustered port does not expose the shard map
+        if not NODE_PROXY.applies_to(self.api()):  # the clustered port does not expose the shard map
             return database not in self.all_dbs()
         return self._is_tombstone(_shard_map_path(database))
 
@@ -301,7 +295,7 @@ class Client(DatabaseApi):
     def _replica(self, node, shard):
         # type: (str, str) -> Tuple[str, str]
         """Return the base URL and path of a node's shard replica."""
-        if self.api() >= NODE_PROXY:
+        if NODE_PROXY.applies_to(self.api()):
             return self.url, url_path("_node", node, shard)
         return self._node_local_url, url_path(shard)
 

@@ -11,6 +11,7 @@ __metaclass__ = type
 import json
 
 from ..._errors import FleetError
+from ..._version_rules.couchdb import DBS_INFO
 from .api import Api, url_path, url_value
 from .transport import RETRY_PAUSE
 
@@ -29,12 +30,6 @@ NOT_FOUND_ATTEMPTS = 5
 """Reads of a database that is listed and not found, as it is while the members create or delete it in turn."""
 ALL_REPLICAS = 99
 """A read quorum, which the server caps at the number of replicas."""
-
-# Versions of the API. Cloudant Local 1.1.0 has that of 2.0.0.
-SCHEDULER = (2, 1)
-"""The version that introduced /_scheduler. Before it, only a replication's document shows the state of its job."""
-DBS_INFO = (2, 2)
-"""The version that introduced /_dbs_info, which returns the info of many databases at once."""
 
 
 def document_path(database, name, *segments):
@@ -67,7 +62,7 @@ class DatabaseApi(Api):
         # type: (List[str]) -> Dict[str, Dict[str, Any]]
         """Return the info of several databases by name, without those that no longer exist."""
         bulk_infos = {}  # type: Dict[str, Dict[str, Any]]
-        if self.api() >= DBS_INFO:
+        if DBS_INFO.applies_to(self.api()):
             bulk_infos = self._bulk_info(names)
         infos = {}
         for name in names:

@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ..._version_rules.couchdb import BULK_GET
 from .api import url_path
 from .changes import follow
 
@@ -21,8 +22,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 LONGEST = 1000
 """Escaped bytes that every version accepts. The limit is the server's receive buffer, usually 8 KiB."""
-BULK_GET = (1, 7)
-"""The version that introduced _bulk_get, which takes the ids in the request's body."""
 RETRIES = 2
 """How often an interrupted changes feed is resumed."""
 
@@ -36,7 +35,7 @@ def is_long(name):
 def copy(source, target, databases):
     # type: (DatabaseApi, DatabaseApi, DatabaseNames) -> int
     """Copy the documents with long ids of which the target lacks a leaf revision, and return their number."""
-    if source.api() < BULK_GET:
+    if not BULK_GET.applies_to(source.api()):
         return 0
     leaves = {}  # type: Dict[str, List[str]]
     for rows, _sequence in follow(source, databases.source, since=0, retries=RETRIES):

@@ -11,6 +11,7 @@ __metaclass__ = type
 import collections
 
 from ..._errors import FleetError
+from ..._version_rules.couchdb import NEW_HASHES
 from .api import url_path
 from .names import AUTH_DESIGN
 
@@ -23,8 +24,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 SHOWN = 3
 """Users that are named for each hash format."""
-NEW_HASHES = (3, 4)
-"""The version that added pbkdf2_prf and the scheme simple+pbkdf2."""
 PREFIX = "org.couchdb.user:"
 """How the id of a user's document begins."""
 CHANGED_BY_REHASH = ("password_scheme", "pbkdf2_prf", "iterations", "derived_key", "password_sha", "_rev")
@@ -92,7 +91,7 @@ def rejection(entry, version, settings):
         return ""
     if scheme not in ("pbkdf2", "simple+pbkdf2"):
         return u"the scheme {0} is unknown".format(scheme)
-    if version < NEW_HASHES and (scheme, entry["prf"]) != ("pbkdf2", "sha"):
+    if (scheme, entry["prf"]) != ("pbkdf2", "sha") and not NEW_HASHES.applies_to(version):
         return u"{0} with {1} needs CouchDB 3.4".format(scheme, entry["prf"])
     minimum = settings.get("chttpd_auth/min_iterations", "")
     maximum = settings.get("chttpd_auth/max_iterations", "")

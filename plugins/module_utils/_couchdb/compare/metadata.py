@@ -11,6 +11,7 @@ __metaclass__ = type
 import re
 
 from ..._errors import FleetError
+from ..._version_rules.couchdb import CLUSTERED_PURGE, CREATION_TIME, LOCAL_DOCS, SHARD_UUIDS
 from ..api.api import url_path
 from .view_digest import hashed, is_partitioned
 
@@ -22,19 +23,8 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 EVERY_VERSION = ()
-LOCAL_DOCS = (2, 1)
-"""From this version on, a server must be able to list _local documents. An earlier one may lack _local_docs."""
-CLUSTERED_PURGE = (2, 3)
-"""The version that brought _purge to clusters, and with it _purged_infos_limit."""
-CREATION_TIME = (3,)
-"""From this version on, instance_start_time is "0" or, since 3.3, the database's creation time.
 
-In CouchDB 1 it is when the file was last opened, which changes although the database does not.
-"""
-SHARD_UUIDS = (3, 2)
-"""From this version on, a sequence has the uuids of the shards, and so shows that a database was recreated."""
-
-LIMITS = (("_revs_limit", EVERY_VERSION), ("_purged_infos_limit", CLUSTERED_PURGE))
+LIMITS = (("_revs_limit", EVERY_VERSION), ("_purged_infos_limit", CLUSTERED_PURGE.at))
 """The limits of a database, each with the version that introduced it."""
 INTERNAL = re.compile(r"_local/(shard-sync-|purge-(mem3|mrview|dreyfus|nouveau|hastings)-)")
 """Ids of the _local documents that a server keeps for its own replicas and indexes."""
@@ -55,10 +45,10 @@ class Metadata(object):
         self.security = client.security(database)
         self.local = local_hashes(client, database)
         self._created = 0
-        if client.api() >= CREATION_TIME:
+        if CREATION_TIME.applies_to(client.api()):
             self._created = int(self.info.get("instance_start_time") or 0)
         first_rows = []  # type: List[Dict[str, Any]]
-        if client.api() < SHARD_UUIDS:
+        if not SHARD_UUIDS.applies_to(client.api()):
             # Only the content shows that the database was recreated.
             first_rows = list(client.rows(url_path(database, "_all_docs") + "?limit=100"))
         self._first_rows_hash = hashed(first_rows)
@@ -124,7 +114,7 @@ def local_hashes(client, database):
         return {body["_id"]: hashed(body) for body in local_documents(client, database)}
     except FleetError as error:
         # Servers without the endpoint take _local_docs for an illegal or missing document id.
-        if client.api() < LOCAL_DOCS and error.facts.get("http_status") in (400, 404):
+        if not LOCAL_DOCS.applies_to(client.api()) and error.facts.get("http_status") in (400, 404):
             return None
         raise
 

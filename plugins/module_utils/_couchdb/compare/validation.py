@@ -21,10 +21,11 @@ import re
 import uuid
 
 from ..._errors import FleetError, name_list
+from ..._version_rules.couchdb import CLUSTERED_PURGE
 from ..api.api import url_path
 from ..api.database_api import ALL_REPLICAS, document_path
 from ..api.names import BUILT_IN
-from .metadata import CLUSTERED_PURGE, sequence_number
+from .metadata import sequence_number
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -179,7 +180,7 @@ def _delete_temporary_revision(target, database, leaf, purge):
     tombstone_hash = leaf_hash.replace(ACTIVE, REMOVED)
     history = {"start": generation, "ids": [tombstone_hash, leaf_hash]}
     target.write(database, [{"_id": leaf["_id"], "_deleted": True, "_revisions": history}], new_edits=False)
-    if not purge or target.api() < CLUSTERED_PURGE:
+    if not purge or not CLUSTERED_PURGE.applies_to(target.api()):
         return
     # A database with several replicas keeps the tombstone, without which a lagging one could bring the revision back.
     if target.database(database)["cluster"]["n"] == 1:

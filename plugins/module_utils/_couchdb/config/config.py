@@ -33,11 +33,6 @@ DATA_DIRECTORIES = (("couchdb", "database_dir"), ("couchdb", "view_index_dir"))
 IDENTITY_OPTIONS = ("-name", "-setcookie")
 """The options of vm.args by which a node belongs to its cluster."""
 
-LAST_KEY_WINS = (3, 3)
-"""From this version on, CouchDB uses the last of a file's repeated keys.
-
-Earlier ones, on which Cloudant Local builds, use the first.
-"""
 
 SECTION = re.compile(r"^[ \t]*\[(.+)\][ \t\r]*$")
 CONTINUED = re.compile(r"^[ \t]+[^ \t\r=;][^=]*$")

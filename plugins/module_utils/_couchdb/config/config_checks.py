@@ -19,8 +19,9 @@ __metaclass__ = type
 import os
 
 from ..._errors import name_list
+from ..._version_rules.couchdb import READS_BOTH
 from . import config, damage, defaults, erlang, ini, live_file, marked, package_scripts
-from .own_settings import FORMATS, FORMATS_FILE, READS_BOTH, OwnSettings, backup_directory, release
+from .own_settings import FORMATS, FORMATS_FILE, OwnSettings, backup_directory, release
 
 try:
     from typing import Any, Dict, Iterable, List, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
@@ -109,7 +110,7 @@ def _kept_formats_findings(etc, own, version):
     for path in config.ini_files(etc):
         if marked.keeps_formats(live_file.read(path)):
             return [_marked_block_finding(path)]
-    if own.has_formats() and release(version) >= READS_BOTH:
+    if own.has_formats() and READS_BOTH.applies_to(release(version)):
         return [_former_formats_finding(own, version)]
     return []
 

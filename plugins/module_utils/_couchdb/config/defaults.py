@@ -4,20 +4,20 @@
 
 """The defaults of a CouchDB version, from its own default.ini, where most of them are comments.
 
-Reading the file covers versions that this code has never seen. The tables below add only what the files do not show:
-keys that are listed late, sections that moved, changes that are undocumented, and the requests that a new default
-refuses. A default that is neither in default.ini nor in a table is not seen, and neither is one for which default.ini
-lists several values. A name is a pair of section and key, and a label is "[section] key".
+Reading the file covers versions that this code has never seen. LISTED_LATE and known_defaults.py add only what the
+files do not show: keys that are listed late, sections that moved, changes that are undocumented, and the requests that
+a new default refuses. A default that is in none of these is not seen, and neither is one for which default.ini lists
+several values. A name is a pair of section and key, and a label is "[section] key".
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import collections
 import re
 
 from . import ini
+from .known_defaults import DEFAULTS, FORMER_SECTIONS
 
 try:
     from typing import Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
@@ -37,33 +37,6 @@ LISTED_LATE = {
     "view_updater": ("queue_item_cap", "queue_memory_cap"),
 }
 """Keys that CouchDB 2.3 already reads, and that only a later default.ini lists."""
-FORMER_SECTIONS = {"chttpd": ("httpd", "couch_httpd_auth"), "chttpd_auth": ("couch_httpd_auth",)}
-"""Where the keys of a section were before 3.2, and where later versions still look for them."""
-
-JWT_REQUIRES_EXPIRY = (3, 4)
-"""From this version on, a token needs the claim exp by default."""
-LOGIN_LOCKOUT = (3, 4)
-"""From this version on, repeated failed logins lock a user out by default."""
-
-ChangedDefault = collections.namedtuple("ChangedDefault", ["since", "name", "before", "after"])
-UNDOCUMENTED = (
-    ChangedDefault(since=JWT_REQUIRES_EXPIRY, name=("jwt_auth", "required_claims"), before="", after="exp"),
-    ChangedDefault(since=LOGIN_LOCKOUT, name=("chttpd_auth_lockout", "mode"), before="off", after="enforce"),
-)
-"""Changes that the files do not show, because the older one has only an example or lacks the key."""
-
-REFUSING = {
-    "[chttpd_auth_lockout] mode": {
-        "enforce": "after five failed logins, the user gets 403 at that address for five minutes"
-    },
-    "[jwt_auth] required_claims": {
-        "exp": "tokens without exp are rejected; CouchDB ignores an empty value, so set sig to accept them"
-    },
-    "[chttpd] admin_only_all_dbs": {"true": "only administrators can list databases"},
-    "[couchdb] default_security": {"admin_only": "only administrators can use a new database"},
-    "[couchdb] users_db_security_editable": {"false": "_users/_security cannot be changed"},
-}
-"""The defaults that refuse requests: the effect by label and value."""
 SIZE_LIMIT = re.compile(r"\[(couchdb|c?httpd|purge)\] max_\w*(size|length|number)")
 """The labels of the limits on a request."""
 
@@ -71,13 +44,26 @@ SIZE_LIMIT = re.compile(r"\[(couchdb|c?httpd|purge)\] max_\w*(size|length|number
 def effects(old, new):
     # type: (Dict[str, str], Dict[str, str]) -> Dict[str, str]
     """Return which requests the new defaults refuse. The arguments and the result are by label."""
+    known_refusals = _known_refusals()
     refusals = {}
     for label, value in new.items():
-        if value in REFUSING.get(label, {}):
-            refusals[label] = REFUSING[label][value]
+        if (label, value) in known_refusals:
+            refusals[label] = known_refusals[label, value]
     for label, value in new.items():
         if SIZE_LIMIT.match(label) and _limit(value) < _limit(old.get(label, "")):
             refusals[label] = "larger requests are rejected"
+    return refusals
+
+
+def _known_refusals():
+    # type: () -> Dict[Tuple[str, str], str]
+    """Return which requests a default refuses, by label and value."""
+    refusals = {}
+    for default in DEFAULTS:
+        label = "[{0}] {1}".format(default.section, default.key)
+        for change in default.changes:
+            if change.refusal:
+                refusals[label, change.value] = change.refusal
     return refusals
 
 
@@ -93,8 +79,9 @@ def applying(text, version, settings):
     # type: (str, Tuple[int, ...], Dict[Name, str]) -> Dict[Name, str]
     """Return the defaults of a version, given its default.ini, except those that have no effect with these settings."""
     defaults = {name: value for name, value in documented(text).items() if value is not None}
-    for change in UNDOCUMENTED:
-        defaults[change.name] = change.before if version < change.since else change.after
+    for default in DEFAULTS:
+        if not default.is_documented:
+            defaults[default.section, default.key] = default.value_in(version)
 
     has_jwt = "jwt_authentication_handler" in settings.get(("chttpd", "authentication_handlers"), "")
     relevant = {}

@@ -20,6 +20,7 @@ import collections
 import re
 
 from ..._errors import FleetError, name_list
+from ..._version_rules.couchdb import INI_DIALECTS, LAST_KEY_WINS, NO_DELETION, SEMICOLON_IN_VALUES
 from . import config
 
 try:
@@ -29,18 +30,6 @@ try:
     Version = Tuple[int, ...]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
-
-FIRST_KEY_WINS = (3, 2)
-"""Stands for all versions before config.LAST_KEY_WINS, which use the first of a file's repeated keys."""
-SEMICOLON_IN_VALUES = (3, 3, 3)
-"""From 3.3.0 until this version, every semicolon starts a comment."""
-NO_DELETION = (3, 4)
-"""From this version on, CouchDB skips a key without a value.
-
-Before it, such a key unsets that of earlier files. That is how the API deletes.
-"""
-DIALECTS = (FIRST_KEY_WINS, config.LAST_KEY_WINS, SEMICOLON_IN_VALUES, NO_DELETION)
-"""One version for each way to read a file."""
 
 # What starts a comment.
 SEMICOLON_AFTER_BLANK = r"(^|[ \t]);"
@@ -79,7 +68,8 @@ def effective(texts, version):
     settings = {}  # type: Dict[Name, str]
     for text in texts:
         entries = _entries(text, version)
-        if version < NO_DELETION:
+        if not NO_DELETION.applies_to(version):
+            # A key without a value unsets that of earlier files. That is how the API deletes.
             for name, value in entries:
                 if not value:
                     settings.pop(name, None)
@@ -92,9 +82,9 @@ def effective(texts, version):
 def _entries(text, version):
     # type: (str, Version) -> List[Tuple[Name, str]]
     """Return the names and values that a version reads in one file. Of several with one name, the last counts."""
-    if version < config.LAST_KEY_WINS:
+    if not LAST_KEY_WINS.applies_to(version):
         return [(name, setting.value) for name, setting in config.parse_ini(text, first_wins=True).items()]
-    comment = ANY_SEMICOLON if version < SEMICOLON_IN_VALUES else SEMICOLON_AFTER_BLANK
+    comment = SEMICOLON_AFTER_BLANK if SEMICOLON_IN_VALUES.applies_to(version) else ANY_SEMICOLON
     return [(name_of(line), line.value) for line in scan(text, comment) if line.key]
 
 
@@ -209,7 +199,7 @@ def require_same(path, before, after, own):
     # type: (str, str, str, Iterable[Name]) -> None
     """Fail unless every version reads the same from both texts, apart from the own keys."""
     changed = set()  # type: Set[Name]
-    for version in DIALECTS:
+    for version in INI_DIALECTS:
         old = dict(_entries(before, version))
         new = dict(_entries(after, version))
         changed.update(name for name in set(old) | set(new) if old.get(name) != new.get(name))

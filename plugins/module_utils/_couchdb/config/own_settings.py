@@ -27,6 +27,7 @@ import re
 from ..._host import files, run_state, store
 from ..._packages import package_manager
 from ..._runtime.current import runtime
+from ..._version_rules.couchdb import READS_BOTH
 from ..api.api import api_version
 from . import config, damage, ini, live_file, marked
 
@@ -37,8 +38,6 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-READS_BOTH = (3, 4)
-"""The first version that reads the checksums and password hashes that 3.4 and 3.5 write."""
 
 FORMATS_FILE = "default.d/00-dbfleet-rollback.ini"
 """Every other file but default.ini overrides it, and the configuration API never writes to it."""
@@ -144,14 +143,14 @@ class OwnSettings(object):
 
         members has the versions of the cluster's members.
         """
-        if release(source) < READS_BOTH <= release(version):
+        if READS_BOTH.is_crossed(release(source), release(version)):
             return True
         readers = [version] + list(members) + rollback_versions(self._state_dir)
         # Once they were off, newer files may exist, so they are never turned on again: their absence is what refuses
         # the rollback.
         if not self.has_formats():
             return False
-        return any(release(reader) < READS_BOTH for reader in readers)
+        return any(not READS_BOTH.applies_to(release(reader)) for reader in readers)
 
     def planned(self, with_formats):
         # type: (bool) -> List[str]
@@ -179,7 +178,7 @@ class OwnSettings(object):
     def settle(self, version, apply):
         # type: (str, bool) -> List[str]
         """Let a node that serves with version restart in service. Return the changed paths."""
-        keeps_formats = self.has_formats() and release(version) >= READS_BOTH
+        keeps_formats = self.has_formats() and READS_BOTH.applies_to(release(version))
         changed = self._set_formats(keeps_formats, apply)
         record = store.read_json(self._record_path)
         for path in self._paths:
@@ -261,7 +260,7 @@ def _readable(text, version):
     # type: (str, str) -> str
     """Remove the marked blocks, and spell the administrators' hashes as version does."""
     text = _unmarked(text)
-    if release(version) >= READS_BOTH:
+    if READS_BOTH.applies_to(release(version)):
         return text
     for name in _administrators_with_new_sha1_prefix(text):
         hashes = [value.replace(NEW_SHA1_PREFIX, OLD_SHA1_PREFIX, 1) for value in ini.values(text, name)]

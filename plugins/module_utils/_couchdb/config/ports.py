@@ -18,7 +18,7 @@ import collections
 import socket
 
 from ..._service.listeners import name_of
-from ..api.client import NODE_PROXY
+from ..._version_rules.couchdb import NODE_PROXY, PROMETHEUS
 
 try:
     from typing import Dict, Optional, Tuple  # noqa: F401 (read by type comments)
@@ -39,8 +39,6 @@ TLS_PORT = 6984
 PROMETHEUS_PORT = 17986
 EPMD_PORT = "4369"
 
-PROMETHEUS = (3, 2)
-"""The first version with the Prometheus endpoint, which can have a port of its own."""
 
 Server = collections.namedtuple("Server", ["port_name", "address"])
 
@@ -85,8 +83,8 @@ def _configured(settings, version):
         return Server(port_name, settings.get((address_section, "bind_address"), "any"))
 
     # /_node/{name}/ has replaced the node-local port, which is off by default since then.
-    has_node_local = version < NODE_PROXY or settings.get(("httpd", "enable")) == "true"
-    has_prometheus = version >= PROMETHEUS and settings.get(("prometheus", "additional_port")) == "true"
+    has_node_local = not NODE_PROXY.applies_to(version) or settings.get(("httpd", "enable")) == "true"
+    has_prometheus = PROMETHEUS.applies_to(version) and settings.get(("prometheus", "additional_port")) == "true"
     has_tls = bool(tls_port(settings))
     servers = [
         server("httpd", NODE_LOCAL_PORT, has_node_local, address_section="httpd"),

@@ -9,9 +9,10 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ..._errors import FleetError
+from ..._version_rules.couchdb import NODE_PROXY
 from ..api import pair, users
 from ..api.api import url_path
-from ..api.client import ARGUMENTS, NODE_PROXY, release
+from ..api.client import ARGUMENTS, release
 from ..api.database_api import document_path
 from ..api.names import AUTH_DESIGN, REPLICATOR, USERS, is_cluster_local, is_replicator, matching
 from ..compare import validation
@@ -120,7 +121,7 @@ def _replications(client, databases):
 def _instance(client):
     # type: (Client) -> Optional[str]
     """Return a text that identifies the running cluster, or None before 3.0."""
-    if client.api() < NODE_PROXY:
+    if not NODE_PROXY.applies_to(client.api()):
         return None
     # It includes when the first node opened the shard map. Copied ini files and cloned disks share all else.
     first_node = client.membership()["all_nodes"][0]

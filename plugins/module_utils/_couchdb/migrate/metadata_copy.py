@@ -19,6 +19,7 @@ __metaclass__ = type
 import itertools
 
 from ..._errors import FleetError, name_list
+from ..._version_rules.couchdb import LOCKED_USERS_SECURITY, PARTITIONS
 from ..api import pair
 from ..api.api import url_path
 from ..api.names import USERS
@@ -41,10 +42,6 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SPEC = pair.spec(parallel=10, baselines={"type": "dict", "default": {}})
-PARTITIONS = (3, 0)
-"""The version that introduced partitioned databases."""
-LOCKED_USERS_SECURITY = (3, 0)
-"""From this version on, _users/_security is read-only unless [couchdb] users_db_security_editable is true."""
 BATCH = 100
 """_local documents per write."""
 
@@ -84,7 +81,7 @@ def _can_match_partitioning(source_info, target, target_info):
     if target_info:
         return is_partitioned(target_info) == is_partitioned(source_info)
     if is_partitioned(source_info):
-        return target.api() >= PARTITIONS
+        return PARTITIONS.applies_to(target.api())
     return True
 
 
@@ -164,7 +161,7 @@ class MetadataCopy(object):
             return False
         if self._in_source.mark()["security"] == self._in_target.mark()["security"]:
             return False
-        if self._databases.target == USERS and self._target.api() >= LOCKED_USERS_SECURITY:
+        if self._databases.target == USERS and LOCKED_USERS_SECURITY.applies_to(self._target.api()):
             return self._target.config("_local", "couchdb", "users_db_security_editable") == "true"
         return True
 

@@ -26,6 +26,7 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._errors import FleetError, name_list
 from ..._host.job import monotonic
 from ..._text import plural
+from ..._version_rules.couchdb import CUMULATIVE_STATS, TARGET_CREATION_TIME
 from ..api import long_ids, pair, users
 from ..api.api import url_path
 from ..api.database_api import ALL_REPLICAS
@@ -58,13 +59,6 @@ SPEC = pair.spec(
     former_sources={"type": "list", "elements": "str", "default": []},
 )
 
-CUMULATIVE_STATS = (3, 0)
-"""From this version on, a job's doc_write_failures includes those of earlier jobs between the same databases."""
-CREATION_TIME = (3, 0)
-"""From this version on, instance_start_time is "0" or, since 3.3, the database's creation time.
-
-In CouchDB 1 it is when the file was last opened, which does not show that the database was recreated.
-"""
 
 REMEDIES = (
     (("unauthorized", "forbidden"), "check that both users are server administrators"),
@@ -376,7 +370,7 @@ class Replication(object):
             rejected = info_of(job_of(self._target, earlier)).get("doc_write_failures") or 0
             # Versions before 2.1 do not allow an update.
             self._delete(earlier["_id"])
-        self._rejected_before = rejected if self._target.api() >= CUMULATIVE_STATS else 0
+        self._rejected_before = rejected if CUMULATIVE_STATS.applies_to(self._target.api()) else 0
         document = dict(self._wanted)
         if self._rejected_before:
             document[REFUSED_BEFORE] = self._rejected_before
@@ -415,7 +409,7 @@ class Replication(object):
             if error.facts["reason"] != "not-found":
                 raise
             return True
-        if self._target.api() < CREATION_TIME:
+        if not TARGET_CREATION_TIME.applies_to(self._target.api()):
             return False
         completed = calendar.timegm(time.strptime(job["last_updated"], "%Y-%m-%dT%H:%M:%SZ"))
         return int(created) > completed

@@ -10,7 +10,7 @@ __metaclass__ = type
 
 from threading import Lock
 
-from ..api.database_api import SCHEDULER
+from ..._version_rules.couchdb import SCHEDULER
 from ..compare.metadata import sequence_number
 
 try:
@@ -40,7 +40,7 @@ def job_of(target, document):
     # type: (Client, Dict[str, Any]) -> Job
     """Return the job of a replication document: from the scheduler, or before 2.1 from the document itself."""
     name = document["_id"]
-    if target.api() < SCHEDULER:
+    if not SCHEDULER.applies_to(target.api()):
         info = dict(document.get("_replication_stats") or {}, error=document.get("_replication_state_reason"))
         return {"doc_id": name, "state": document.get("_replication_state"), "info": info}
     job = target.replication(name)
@@ -85,7 +85,7 @@ class JobList(object):
     def equivalent_job(self, target, document):
         # type: (Client, Dict[str, Any]) -> Optional[Job]
         """Return an active job that does what a replication document asks for, or None."""
-        if target.api() < SCHEDULER:
+        if not SCHEDULER.applies_to(target.api()):
             return None
         for job in self._all_jobs(target):
             if job["state"] in ACTIVE and _is_equivalent(job, document):

@@ -23,7 +23,7 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._errors import FleetError, name_list
 from ..._http import connection
 from ..._text import plural
-from ..api.client import NODE_PROXY
+from ..._version_rules.couchdb import NODE_PROXY
 from .node import read_node
 
 try:
@@ -333,7 +333,7 @@ def _read_database(client, name):
 def _hides_databases(client):
     # type: (Any) -> bool
     """Return whether /_all_dbs lists none of the databases in the shard map."""
-    if client.api() < NODE_PROXY:  # the clustered port does not expose the shard map
+    if not NODE_PROXY.applies_to(client.api()):  # the clustered port does not expose the shard map
         return False
     mapped = set(client.shard_maps())
     return bool(mapped) and mapped.isdisjoint(client.all_dbs())

@@ -9,6 +9,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ..._haproxy.statistics import resolve
+from ..._version_rules.couchdb import NODE_API
 from ..api.client import release
 
 try:
@@ -22,8 +23,6 @@ SECTIONS = ("couchdb", "cloudant")
 """CouchDB reads the maintenance flag in the first section. Some of Cloudant's documentation sets it in the second."""
 KEY = "maintenance_mode"
 
-NODE_API = (2, 0)
-"""The first version with /_node/{name}/. Cloudant Local has it from 1.1.0."""
 
 NEED_ERLANG_NAME = ("name", "maintenance", "replication")
 """The values of the option gather that need the node's Erlang name."""
@@ -100,7 +99,7 @@ def _read_by_name(client, name, gather):
     # type: (Client, Optional[str], List[str]) -> Dict[str, Any]
     """Return the name, and the parts below /_node/{name}/. Those are None if the name or that API is missing."""
     info = {"name": name}  # type: Dict[str, Any]
-    has_node_api = client.api() >= NODE_API
+    has_node_api = NODE_API.applies_to(client.api())
     if "maintenance" in gather:
         info["maintenance"] = None
         if has_node_api and name:

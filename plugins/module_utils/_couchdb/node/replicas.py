@@ -13,7 +13,8 @@ import collections
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
-from .node import NODE_API, read_node
+from ..._version_rules.couchdb import NODE_API
+from .node import read_node
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
@@ -81,7 +82,7 @@ class Node(object):
     def _replication_jobs(self, connected):
         # type: (List[str]) -> Optional[int]
         """Return the number of internal replication jobs, or None if the node cannot be queried for it."""
-        if self.client.api() < NODE_API:
+        if not NODE_API.applies_to(self.client.api()):
             return None
         if self.name not in connected:  # member_problems reports the wrong name
             return None

@@ -21,7 +21,7 @@ import collections
 import functools
 
 from ..._errors import FleetError
-from ..api.client import NODE_PROXY
+from ..._version_rules.couchdb import NODE_PROXY
 
 try:
     from typing import Any, Callable, Dict, Iterable, List, Optional, Set  # noqa: F401 (read by type comments)
@@ -64,7 +64,7 @@ class SecuritySync(object):
         MIN_ROUNDS rounds. The last round only reads.
         """
         # Before 3.0, the clustered port exposes neither the shard map nor the shards.
-        self._exposes_shards = self._own_client.api() >= NODE_PROXY
+        self._exposes_shards = NODE_PROXY.applies_to(self._own_client.api())
         if self._exposes_shards:
             self._maps = self._own_client.shard_maps()
             databases = sorted(self._maps)

@@ -30,8 +30,8 @@ from ..._clients.usage import Tally, new_usage, new_use
 from ..._errors import FleetError
 from ..._host import procfs
 from ..._runtime.current import runtime
+from ..._version_rules.couchdb import NODE_PROXY
 from ..api.api import url_path
-from ..api.client import NODE_PROXY
 from . import routes, search
 
 try:
@@ -182,7 +182,7 @@ class CouchdbReader(Reader):
     def read(self, since):
         # type: (float) -> Dict[str, Any]
         """Return the usage since a time: from the log, with the counters if the log does not show all requests."""
-        has_node_port = self._client.api() < NODE_PROXY
+        has_node_port = not NODE_PROXY.applies_to(self._client.api())
         log_level = self._settings.get(("log", "level"), "info")
         is_filtered = bool(LEVELS_WITHOUT_REQUESTS.match(log_level))
         self._client.find("/")  # the request that the log must show

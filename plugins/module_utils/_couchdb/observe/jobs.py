@@ -23,6 +23,7 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ..._service import rule
 from ..._service.observer import digest
+from ..._version_rules.couchdb import SCHEDULER
 from ..api.api import url_path
 from ..api.paging import documents
 
@@ -34,8 +35,6 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SCHEDULER = (2, 1)
-"""The first version with /_scheduler."""
 UNLIMITED = "?limit=1000000"
 
 PREFIX = "the replication "
@@ -82,7 +81,7 @@ def observe(client, is_outdated=None):
 def _transient_job_ids(client):
     # type: (Any) -> List[str]
     """Return the continuous jobs without a document that run on this node."""
-    if client.api() < SCHEDULER:
+    if not SCHEDULER.applies_to(client.api()):
         return []
     own_name = client.node_name()
     job_ids = []
@@ -114,7 +113,7 @@ def _add_jobs_of_database(observation, client, database, is_outdated):
 def _scheduler_entries(client, database):
     # type: (Any, str) -> Dict[str, Json]
     """Return what the scheduler reports for a replicator database, by document id."""
-    if client.api() < SCHEDULER:
+    if not SCHEDULER.applies_to(client.api()):
         return {}
     response = client.find(url_path("_scheduler", "docs", database) + UNLIMITED) or {}
     return {entry["doc_id"]: entry for entry in response.get("docs", ())}

@@ -10,9 +10,9 @@ __metaclass__ = type
 
 import re
 
+from ..._version_rules.couchdb import READS_BOTH, TABLE, WRAPPED_HASHES
 from ..api.api import url_path
 from ..api.paging import documents
-from ..config.own_settings import READS_BOTH
 
 try:
     from typing import Any, Dict, Tuple  # noqa: F401 (read by type comments)
@@ -21,9 +21,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-WRAPPED_SINCE = (3, 5)
-"""The first version that reads the scheme simple+pbkdf2."""
-HASH_VERSIONS = (READS_BOTH, WRAPPED_SINCE)
+HASH_VERSIONS = TABLE.series_with("new_password_hash")
 """The versions that added a kind of hash."""
 
 UNREADABLE = u"hashed with {0}, which needs CouchDB {1[0]}.{1[1]}"
@@ -40,7 +38,7 @@ def reads_fewer(version, other):
 def of_administrators(settings, version):
     # type: (Dict[Tuple[str, str], str], Version) -> Dict[str, str]
     """Return the reason for each administrator whose hash a version cannot check."""
-    if version >= READS_BOTH:
+    if READS_BOTH.applies_to(version):
         return {}
     unreadable = {}
     for (section, name), value in settings.items():
@@ -49,7 +47,7 @@ def of_administrators(settings, version):
         # An old version takes such a hash for the password itself.
         match = SHA2_HASH.match(value)
         if match:
-            unreadable[name] = UNREADABLE.format(match.group(1), READS_BOTH)
+            unreadable[name] = UNREADABLE.format(match.group(1), READS_BOTH.at)
     return unreadable
 
 
@@ -58,13 +56,15 @@ def of_users(client, database, version):
     """Return the reason for each user whose hash a version cannot check. A missing database has no users."""
     if client.find(url_path(database)) is None:
         return {}
+    reads_wrapped = WRAPPED_HASHES.applies_to(version)
+    reads_sha2 = READS_BOTH.applies_to(version)
     unreadable = {}
     for user in documents(client, database):
         name = user["_id"].partition(":")[2]  # org.couchdb.user:NAME
         scheme = user.get("password_scheme")
         hash_function = user.get("pbkdf2_prf", "sha")
-        if scheme == "simple+pbkdf2" and version < WRAPPED_SINCE:
-            unreadable[name] = UNREADABLE.format(scheme, WRAPPED_SINCE)
-        elif scheme == "pbkdf2" and hash_function != "sha" and version < READS_BOTH:
-            unreadable[name] = UNREADABLE.format(hash_function, READS_BOTH)
+        if scheme == "simple+pbkdf2" and not reads_wrapped:
+            unreadable[name] = UNREADABLE.format(scheme, WRAPPED_HASHES.at)
+        elif scheme == "pbkdf2" and hash_function != "sha" and not reads_sha2:
+            unreadable[name] = UNREADABLE.format(hash_function, READS_BOTH.at)
     return unreadable

@@ -30,10 +30,12 @@ from ..._packages import staging
 from ..._runtime.current import runtime
 from ..._service import listeners, rule
 from ..._service.observer import Observer, conceal, digest
-from ..api.client import LOCAL_ALIAS, connect_locally
+from ..._version_rules.couchdb import LAST_KEY_WINS, LOCAL_ALIAS, NO_DELETION, READS_BOTH
+from ..api.client import connect_locally
 from ..config import config, defaults, erlang, ini, live_file, ports
 from ..config.ini import label
-from ..config.own_settings import FORMATS, FORMATS_TEXT, READS_BOTH, release
+from ..config.known_defaults import ALL_DBS, BY_NAME
+from ..config.own_settings import FORMATS, FORMATS_TEXT, release
 from . import jobs, logins, search
 from .clients import CouchdbReader
 from .job_logins import JobLogins
@@ -53,8 +55,6 @@ ADMINISTRATOR_PATHS = ("/_all_dbs", "/_active_tasks")
 ANONYMOUS_PATHS = PUBLIC_PATHS + ADMINISTRATOR_PATHS
 """The requests made without credentials."""
 
-ADMIN_ONLY_ALL_DBS = (3, 0)
-"""From this version on, [chttpd] admin_only_all_dbs is true by default."""
 
 DELETED = "(deleted)"
 """The value of a key that a later ini file unsets."""
@@ -221,7 +221,7 @@ class CouchdbObserver(CloudantObserver):
         texts = self._read_ini_files()
         saved = ini.effective([texts.default_ini] + texts.others, version)
         # Without /_node/_local, the files have to stand for the running server.
-        live = self._reported_settings() if version >= LOCAL_ALIAS else saved
+        live = self._reported_settings() if LOCAL_ALIAS.applies_to(version) else saved
         self._live_settings = live
 
         observation = _described(_with_deletions(live, texts.others, version), texts.default_ini, version)
@@ -230,7 +230,7 @@ class CouchdbObserver(CloudantObserver):
         observation["version"] = list(version)
 
         # The evidence is read in one dialect, whichever version runs.
-        configured = ini.effective(texts.others, config.LAST_KEY_WINS)
+        configured = ini.effective(texts.others, LAST_KEY_WINS.at)
         observation["configured"] = {label(name): digest(value) for name, value in configured.items()}
         observation["keys_by_file"] = _keys_by_file(erlang.ini_files(self.etc, arguments))
         observation["unsaved"] = [label(name) for name in set(saved) | set(live) if saved.get(name) != live.get(name)]
@@ -321,7 +321,7 @@ class CouchdbObserver(CloudantObserver):
         target_default_ini = self._target_default_ini(is_rollback=target < version)
         default_ini = target_default_ini or texts.default_ini
         # An upgrade across READS_BOTH adds our file that keeps the former formats.
-        formats_text = FORMATS_TEXT if version < READS_BOTH <= target else ""
+        formats_text = FORMATS_TEXT if READS_BOTH.is_crossed(version, target) else ""
         next_settings = ini.effective([default_ini, formats_text] + texts.others, target)
 
         prediction = _described(_with_deletions(next_settings, texts.others, target), default_ini, target)
@@ -482,7 +482,7 @@ def _keys_by_file(paths):
     """Return the keys that each ini file sets. A file without any is left out."""
     keys_by_file = {}
     for path in paths:
-        settings = ini.effective([live_file.read(path)], config.LAST_KEY_WINS)
+        settings = ini.effective([live_file.read(path)], LAST_KEY_WINS.at)
         if settings:
             keys_by_file[path] = sorted(label(name) for name in settings)
     return keys_by_file
@@ -514,7 +514,7 @@ def _with_deletions(settings, texts, version):
     # type: (Settings, List[str], Version) -> Settings
     """Return the settings, plus DELETED for each key that they lack because a later file unsets it in this version."""
     # The default does not describe such a key, because default.ini may only have an example.
-    deleted = set(ini.effective(texts, ini.NO_DELETION)) - set(ini.effective(texts, version))
+    deleted = set(ini.effective(texts, NO_DELETION.at)) - set(ini.effective(texts, version))
     marked = dict.fromkeys(deleted, DELETED)
     marked.update(settings)
     return marked
@@ -560,7 +560,7 @@ def _is_open(path, server):
     if path in PUBLIC_PATHS:
         return True
     if path == "/_all_dbs":
-        default = "true" if server.version >= ADMIN_ONLY_ALL_DBS else "false"
+        default = BY_NAME[ALL_DBS].value_in(server.version)
         if settings.get(("chttpd", "admin_only_all_dbs"), default) != "true":
             return True
     # On a server without administrators, everyone is one.

@@ -22,8 +22,8 @@ import re
 from ..._errors import FleetError
 from ..._host.store import native
 from ..._service import answers
+from ..._version_rules.couchdb import NODE_PROXY
 from ..api.api import url_path
-from ..api.client import NODE_PROXY
 from ..api.names import is_cluster_local
 
 try:
@@ -182,7 +182,7 @@ class CouchdbReads(answers.Source):
 
         That is DELETED, or the suffix of its shards, which holds its creation time.
         """
-        if self._client.api() < NODE_PROXY:
+        if not NODE_PROXY.applies_to(self._client.api()):
             return {}
         listing = self._client.node_local(
             "POST", "_local", ["_dbs", "_all_docs"], "?include_docs=true", {"keys": databases}

@@ -19,6 +19,7 @@ __metaclass__ = type
 import collections
 
 from ..._clients.behavior import Across, AnyOf, Row, Sign
+from ..._version_rules import couchdb as rules
 
 try:
     from typing import Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
@@ -73,34 +74,34 @@ ROUTES = {
     DATABASE: _route(),
     DOCUMENT: _route(),
     WRITE: _route(),
-    NODE_PORT: _route(until=(3, 0), instead="/_node/_local/ on the clustered port, as an administrator"),
-    NODE_DATABASE: _route(since=(3, 0), instead="port 5986"),
-    "/_all_dbs": _route(restricted=(3, 0)),
+    NODE_PORT: _route(until=rules.V3_0.series, instead="/_node/_local/ on the clustered port, as an administrator"),
+    NODE_DATABASE: _route(since=rules.V3_0.series, instead="port 5986"),
+    "/_all_dbs": _route(restricted=rules.V3_0.series),
     "/_cluster_setup": _route(),
-    "/_dbs_info": _route(since=(2, 2), instead="GET /DB", restricted=(3, 3)),
-    "GET /_dbs_info": _route(since=(3, 3), instead="POST /_dbs_info with keys"),
-    "/_nouveau_analyze": _route(since=(3, 4), instead="/_search_analyze"),
-    "/_reshard": _route(since=(3, 0)),
-    "/_scheduler": _route(since=(2, 1), instead="/_active_tasks"),
-    "/_search_analyze": _route(since=(3, 0)),
-    "/_node/NODE/_config/_reload": _route(since=(3, 0), instead="a restart"),
-    "/_node/NODE/_prometheus": _route(since=(3, 2), instead="/_node/NODE/_stats"),
-    "/_node/NODE/_restart": _route(since=(2, 3), instead="the service manager"),
-    "/_node/NODE/_smoosh": _route(since=(3, 4), instead="/_active_tasks"),
-    "/_node/NODE/_versions": _route(since=(3, 2), instead="GET /"),
-    "/DB/_nouveau_cleanup": _route(since=(3, 4), instead="/DB/_search_cleanup"),
-    "/DB/_partition": _route(since=(3, 0), instead="global queries"),
-    "/DB/_purge": _route(since=(2, 3), restricted=(2, 3, 1)),
-    "/DB/_purged_infos": _route(since=(3, 4)),
-    "/DB/_purged_infos_limit": _route(since=(2, 3), restricted=(2, 3, 1)),
-    "/DB/_search_cleanup": _route(since=(3, 0)),
-    "/DB/_sync_shards": _route(since=(2, 3, 1)),
-    "/DB/VIEW/queries": _route(since=(2, 2), instead="one request per query"),
-    DESIGN + "_nouveau": _route(since=(3, 4), instead="_search with Clouseau"),
-    DESIGN + "_nouveau_info": _route(since=(3, 4), instead="_search_info"),
-    DESIGN + "_search": _route(since=(3, 0)),
-    DESIGN + "_search_disk_size": _route(since=(3, 0)),
-    DESIGN + "_search_info": _route(since=(3, 0)),
+    "/_dbs_info": _route(since=rules.V2_2.series, instead="GET /DB", restricted=rules.V3_3.series),
+    "GET /_dbs_info": _route(since=rules.V3_3.series, instead="POST /_dbs_info with keys"),
+    "/_nouveau_analyze": _route(since=rules.V3_4.series, instead="/_search_analyze"),
+    "/_reshard": _route(since=rules.V3_0.series),
+    "/_scheduler": _route(since=rules.V2_1.series, instead="/_active_tasks"),
+    "/_search_analyze": _route(since=rules.V3_0.series),
+    "/_node/NODE/_config/_reload": _route(since=rules.V3_0.series, instead="a restart"),
+    "/_node/NODE/_prometheus": _route(since=rules.V3_2.series, instead="/_node/NODE/_stats"),
+    "/_node/NODE/_restart": _route(since=rules.V2_3.series, instead="the service manager"),
+    "/_node/NODE/_smoosh": _route(since=rules.V3_4.series, instead="/_active_tasks"),
+    "/_node/NODE/_versions": _route(since=rules.V3_2.series, instead="GET /"),
+    "/DB/_nouveau_cleanup": _route(since=rules.V3_4.series, instead="/DB/_search_cleanup"),
+    "/DB/_partition": _route(since=rules.V3_0.series, instead="global queries"),
+    "/DB/_purge": _route(since=rules.V2_3.series, restricted=rules.ADMIN_ONLY_PURGE.at),
+    "/DB/_purged_infos": _route(since=rules.V3_4.series),
+    "/DB/_purged_infos_limit": _route(since=rules.V2_3.series, restricted=rules.ADMIN_ONLY_PURGE.at),
+    "/DB/_search_cleanup": _route(since=rules.V3_0.series),
+    "/DB/_sync_shards": _route(since=rules.SYNC_SHARDS.at),
+    "/DB/VIEW/queries": _route(since=rules.V2_2.series, instead="one request per query"),
+    DESIGN + "_nouveau": _route(since=rules.V3_4.series, instead="_search with Clouseau"),
+    DESIGN + "_nouveau_info": _route(since=rules.V3_4.series, instead="_search_info"),
+    DESIGN + "_search": _route(since=rules.V3_0.series),
+    DESIGN + "_search_disk_size": _route(since=rules.V3_0.series),
+    DESIGN + "_search_info": _route(since=rules.V3_0.series),
 }
 ROUTES.update(_unchanged_routes())
 
@@ -112,7 +113,7 @@ BEHAVIOR = [
         ["/_replicate"],
         "refuses a request to /_replicate that has no login of its own",
         "log in for the request itself, besides the credentials in its body",
-        changes=[Across((3, 3, 3))],
+        changes=[Across(rules.REPLICATE_NEEDS_LOGIN.at)],
         sign=Sign(method="POST", user=""),
         finding="clients-unauthorized",
         severity="blocker",
@@ -122,7 +123,7 @@ BEHAVIOR = [
         ["/DB/_changes"],
         'may report "pending" above 0 at the end of a feed with filter=_design',
         'stop when "results" is empty',
-        changes=[Across((3, 4))],
+        changes=[Across(rules.V3_4.series)],
         sign=Sign(parameters={"filter": "_design"}),
     ),
     Row(
@@ -130,7 +131,7 @@ BEHAVIOR = [
         ["/DB/_design_docs", "/DB/_local_docs"],
         "leaves out the rows for keys of another kind in _design_docs and _local_docs",
         "match rows by their key, or use _all_docs",
-        changes=[Across((3, 4))],
+        changes=[Across(rules.V3_4.series)],
         sign=AnyOf(Sign(method="POST"), Sign(parameters={"keys": ".+"})),
     ),
     Row(
@@ -139,7 +140,7 @@ BEHAVIOR = [
         "returns no rows, in place of all, from _all_docs for a key or an upper bound that is not a string, "
         "such as endkey={}",
         "send ids as JSON strings, and leave out a bound that is open",
-        changes=[Across((3, 4))],
+        changes=[Across(rules.V3_4.series)],
         sign=AnyOf(
             Sign(parameters={"key": NOT_A_STRING}),
             Sign(parameters={"endkey": NOT_A_STRING}),
@@ -153,7 +154,7 @@ BEHAVIOR = [
         ["/DB/_explain"],
         'answers _explain with [] in place of "all_fields", and a number for opts.r',
         "accept both forms",
-        changes=[Across((3, 4))],
+        changes=[Across(rules.V3_4.series)],
         sign=Sign(),
     ),
     Row(
@@ -161,7 +162,7 @@ BEHAVIOR = [
         ["/_node/NODE/_versions"],
         "has erlang.version in place of erlang_version in _versions",
         "read either key",
-        changes=[Across((3, 3))],
+        changes=[Across(rules.V3_3.series)],
         sign=Sign(),
     ),
     # No log shows the following.
@@ -170,7 +171,7 @@ BEHAVIOR = [
         [WRITE],
         "stores an attachment without checking its Content-MD5",
         'compare the "digest" after an upload',
-        changes=[Across((3, 4))],
+        changes=[Across(rules.V3_4.series)],
     ),
     Row(
         "metrics-renamed",
@@ -178,14 +179,14 @@ BEHAVIOR = [
         "drops or renames metrics in _prometheus and _stats, "
         "such as couchdb_open_databases_total and cluster_is_stable",
         "compare the names that dashboards and alerts use with those of the new version",
-        changes=[Across((3, 4))],
+        changes=[Across(rules.V3_4.series)],
     ),
     Row(
         "proxy-roles",
         [DOCUMENT, WRITE],
         "also grants the roles that follow a comma and a space in X-Auth-CouchDB-Roles",
         "check the roles that an authenticating proxy sends",
-        changes=[Across((3, 3))],
+        changes=[Across(rules.V3_3.series)],
     ),
 ]
 

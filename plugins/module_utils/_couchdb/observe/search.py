@@ -17,6 +17,7 @@ __metaclass__ = type
 
 from ..._errors import FleetError, name_list
 from ..._service import rule
+from ..._version_rules.couchdb import CLOUSEAU, NOUVEAU
 from ..compare import view_digest
 from ..compare.view_digest import SERVICES, index_path
 
@@ -27,8 +28,8 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SINCE = {"search": (3, 0), "nouveau": (3, 4)}
-"""The first version that can use each search service: 3.0 added the endpoints for Clouseau, and 3.4 Nouveau."""
+SERVICE_RULES = {"search": CLOUSEAU, "nouveau": NOUVEAU}
+"""The versions that can use each search service, by its feature."""
 ENGINES = ("quickjs",)
 """Listed as features, but they have a finding of their own."""
 FEATURE = u"the feature {0}"
@@ -174,7 +175,7 @@ def predict(now, target):
     """Return the features without the indexes whose service a rollback's version lacks."""
     lost = set()
     for name, index in now["search_indexes"].items():
-        if target < SINCE[index["feature"]] <= tuple(now["version"]):
+        if SERVICE_RULES[index["feature"]].is_crossed(target, now["version"]):
             lost.add(name)
     return {name: state for name, state in now["features"].items() if name not in lost}
 
@@ -187,7 +188,7 @@ def left_behind(before, version):
     """
     if version >= tuple(before.get("version", ())):
         return []
-    required = [FEATURE.format(feature) for feature, since in SINCE.items() if since <= version]
+    required = [FEATURE.format(feature) for feature, service in SERVICE_RULES.items() if service.applies_to(version)]
     required.extend(before.get("search_indexes", ()))
     return [{"kind": "features", "name": name} for name in before.get("features", ()) if name not in required]
 

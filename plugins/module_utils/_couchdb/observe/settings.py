@@ -4,11 +4,12 @@
 
 """The settings that a server reports, without those that only operators notice, by "section/key".
 
-The API leaves out every key that no ini file sets. DEFAULTS completes it, above all with defaults that changed between
-versions, so that two versions can be compared. A key in a section from before 3.2 appears under its current section.
+The API leaves out every key that no ini file sets. COMPARED of config/known_defaults.py completes it, above all with
+defaults that changed between versions, so that two versions can be compared. A key in a section from before 3.2 appears
+under its current section.
 
-Only read_config() returns secrets. Elsewhere, a value outside DEFAULTS is shown only if its name does not sound secret,
-and it is a number, a switch or in a public section; any other is "set". A changed default that DEFAULTS lacks is not
+Only read_config() returns secrets. Elsewhere, a value outside COMPARED is shown only if its name does not sound secret,
+and it is a number, a switch or in a public section; any other is "set". A changed default that COMPARED lacks is not
 seen, and only one node of a cluster is read.
 """
 
@@ -16,7 +17,6 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import collections
 import hashlib
 import hmac
 import re
@@ -24,95 +24,23 @@ import re
 from ansible.module_utils.common.text.converters import to_bytes
 
 from ..._errors import FleetError
+from ..._version_rules.couchdb import CHOICE_OF_ENGINE, CLUSTERING, LOCAL_ALIAS, NODE_VERSIONS, UNCLUSTERED_PREFIXES
 from ..api.api import url_path
-from ..api.client import LOCAL_ALIAS, release
+from ..api.client import release
+from ..config.known_defaults import CLAIMS, COMPARED, ERLANG_VIEWS, FORMER_SECTIONS, HANDLERS
 
 try:
     from typing import Any, Collection, Dict, Optional, Tuple  # noqa: F401 (read by type comments)
+
+    from ..config.known_defaults import Default  # noqa: F401
 
     Config = Dict[str, Dict[str, str]]
     Version = Tuple[int, ...]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-# The versions that changed a default, from default.ini and the config:get calls of each.
-SMALLER_DOCUMENTS = (3, 0)
-"""Documents over 8 MB are rejected."""
-CLOSED_BY_DEFAULT = (3, 0)
-"""New databases and /_all_dbs are for administrators, and the _security of _users is read-only."""
-LIMITED_ATTACHMENTS = (3, 2)
-"""Attachments over 1 GiB are rejected."""
-STRONGER_HASHES = (3, 4)
-"""Passwords are hashed with SHA-256 and 600,000 iterations, and a login replaces an older hash."""
-HASH_UPGRADE_OFF = (3, 4, 1)
-"""A login no longer replaces the hash, because that prevented a rollback to 3.3."""
-HASH_UPGRADE_ON_AGAIN = (3, 5)
-"""A login replaces the hash again, because 3.4 can read the new one."""
-LOGIN_LOCKOUT = (3, 4)
-"""Repeated failed logins lock a user out."""
-JWT_REQUIRES_EXPIRY = (3, 4)
-"""A token needs the claim exp."""
-
-# The versions that changed how settings are read or reported.
-CLUSTERING = (2,)
-"""The first version with a node-local port beside the clustered one."""
-ENGINE_DEPENDS_ON_BUILD = (3, 0)
-"""Every earlier version uses SpiderMonkey 1.8.5."""
-REPORTS_ENGINE = (3, 2)
-"""The first version with _versions, which names the JavaScript engine."""
-
-UNLIMITED = "infinity"
-UPGRADE_HASH = "chttpd_auth/upgrade_hash_on_auth"
-CLAIMS = "jwt_auth/required_claims"
-HANDLERS = "chttpd/authentication_handlers"
-ERLANG_VIEWS = "native_query_servers/enable_erlang_query_server"
 ENGINE = "query_servers/javascript"
 
-Default = collections.namedtuple("Default", ["name", "original", "changes"])
-"""A setting's default in the oldest versions, and its later defaults by the version that introduced them."""
-
-DEFAULTS = (
-    Default("couchdb/max_document_size", "4294967296", {SMALLER_DOCUMENTS: "8000000"}),
-    Default("couchdb/max_attachment_size", UNLIMITED, {LIMITED_ATTACHMENTS: "1073741824"}),
-    Default("couchdb/max_document_id_length", UNLIMITED, {}),
-    Default("couchdb/max_partition_size", "10737418240", {}),
-    Default("couchdb/default_security", "everyone", {CLOSED_BY_DEFAULT: "admin_only"}),
-    Default("couchdb/users_db_security_editable", "true", {CLOSED_BY_DEFAULT: "false"}),
-    Default("couchdb/database_dir", "", {}),
-    Default("cluster/n", "3", {}),
-    Default("chttpd/max_http_request_size", "4294967296", {}),
-    Default("chttpd/max_uri_length", UNLIMITED, {}),
-    Default("chttpd/enable_cors", "false", {}),
-    Default("chttpd/allow_jsonp", "false", {}),
-    Default("chttpd/secure_rewrites", "true", {}),
-    Default("chttpd/admin_only_all_dbs", "false", {CLOSED_BY_DEFAULT: "true"}),
-    Default("chttpd/require_valid_user", "false", {}),
-    Default("chttpd/require_valid_user_except_for_up", "false", {}),
-    Default(HANDLERS, "cookie, default", {}),
-    Default("chttpd_auth/authentication_db", "_users", {}),
-    Default("chttpd_auth/timeout", "600", {}),
-    Default("chttpd_auth/allow_persistent_cookies", "true", {}),
-    Default("chttpd_auth/cookie_domain", "", {}),
-    Default("chttpd_auth/same_site", "", {}),
-    Default("chttpd_auth/proxy_use_secret", "false", {}),
-    Default("chttpd_auth/public_fields", "", {}),
-    Default("chttpd_auth/users_db_public", "false", {}),
-    Default("chttpd_auth/min_iterations", "1", {}),
-    Default("chttpd_auth/max_iterations", "1000000000", {}),
-    Default("chttpd_auth/iterations", "10", {STRONGER_HASHES: "600000"}),
-    Default("chttpd_auth/pbkdf2_prf", "sha", {STRONGER_HASHES: "sha256"}),
-    Default(UPGRADE_HASH, "false", {STRONGER_HASHES: "true", HASH_UPGRADE_OFF: "false", HASH_UPGRADE_ON_AGAIN: "true"}),
-    Default("chttpd_auth_lockout/mode", "off", {LOGIN_LOCKOUT: "enforce"}),
-    Default(CLAIMS, "", {JWT_REQUIRES_EXPIRY: "exp"}),
-    Default("couch_peruser/enable", "false", {}),
-    Default("mango/default_limit", "25", {}),
-    Default(ERLANG_VIEWS, "false", {}),
-    Default("query_server_config/reduce_limit", "true", {}),
-    Default("query_server_config/query_limit", UNLIMITED, {}),
-    Default("query_server_config/partition_query_limit", UNLIMITED, {}),
-)
-FORMER_SECTIONS = {"chttpd": ("httpd", "couch_httpd_auth"), "chttpd_auth": ("couch_httpd_auth",)}
-"""Where most of these settings were before 3.2, and where later versions still look for them."""
 CURRENT_SECTIONS = {"httpd": "chttpd", "couch_httpd_auth": "chttpd_auth"}
 """The section under which the other keys of a former section are reported."""
 PER_PORT = ("authentication_handlers", "require_valid_user", "authentication_db")
@@ -145,7 +73,7 @@ def is_clustered(welcome):
     if release(welcome)["product"] == "cloudant":
         return True
     version = welcome.get("version") or ""
-    return not version.startswith(("0.", "1."))
+    return not version.startswith(UNCLUSTERED_PREFIXES)
 
 
 def read_config(client):
@@ -163,7 +91,7 @@ def read_config(client):
 
 def _config_path(client):
     # type: (Any) -> str
-    if client.api() >= LOCAL_ALIAS:
+    if LOCAL_ALIAS.applies_to(client.api()):
         return "/_node/_local/_config"
     if not is_clustered(client.welcome()):
         return "/_config"
@@ -182,7 +110,7 @@ def public(client, config):
 def hidden_digests(config, key):
     # type: (Config, str) -> Dict[str, str]
     """Return a keyed digest of each value that is reported only as "set". Without the key, it allows no guessing."""
-    names_with_default = {default.name for default in DEFAULTS}
+    names_with_default = {default.name for default in COMPARED}
     digests = {}
     for name, value in _configured(config, keys_with_default=()).items():
         if name in names_with_default or _is_shown(name, value):
@@ -197,7 +125,7 @@ def hidden_digests(config, key):
 def effective(config, version):
     # type: (Config, Version) -> Dict[str, str]
     """Return the settings in a _config response, completed with the defaults of an API version."""
-    with_default = {default.name: _effective_value(default, config, version) for default in DEFAULTS}
+    with_default = {default.name: _effective_value(default, config, version) for default in COMPARED}
     if "erlang" in config.get("native_query_servers", {}):
         with_default[ERLANG_VIEWS] = "true"
     if "jwt" not in with_default[HANDLERS]:  # without that handler, no claim is checked
@@ -213,10 +141,11 @@ def effective(config, version):
 
 def _effective_value(default, config, version):
     # type: (Default, Config, Version) -> str
-    """Return the configured value of a setting in DEFAULTS, or else the version's default, in a comparable form."""
-    section, key = default.name.split("/")
+    """Return the configured value of a setting in COMPARED, or else the version's default, in a comparable form."""
+    section = default.section
+    key = default.key
     sections = [section]
-    if key not in PER_PORT or version < CLUSTERING:
+    if key not in PER_PORT or not CLUSTERING.applies_to(version):
         sections += FORMER_SECTIONS.get(section, ())
     for candidate in sections:
         value = config.get(candidate, {}).get(key)
@@ -225,15 +154,7 @@ def _effective_value(default, config, version):
         # An empty value counts only for a setting whose original default is empty.
         if value or value == default.original:
             return _comparable(key, value)
-    return _comparable(key, _default_of_version(default, version))
-
-
-def _default_of_version(default, version):
-    # type: (Default, Version) -> str
-    for since in sorted(default.changes, reverse=True):
-        if version >= since:
-            return default.changes[since]
-    return default.original
+    return _comparable(key, default.value_in(version))
 
 
 def _comparable(key, value):
@@ -276,9 +197,9 @@ def _is_shown(name, value):
 def _engine(client):
     # type: (Any) -> str
     """Return the JavaScript engine with its version, or "unknown"."""
-    if client.api() < ENGINE_DEPENDS_ON_BUILD:
+    if not CHOICE_OF_ENGINE.applies_to(client.api()):
         return "spidermonkey 1.8.5"
-    if client.api() < REPORTS_ENGINE:
+    if not NODE_VERSIONS.applies_to(client.api()):
         return "unknown"
     engine = client.node_versions().get("javascript_engine")
     if not engine:

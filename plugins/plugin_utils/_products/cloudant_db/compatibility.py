@@ -4,36 +4,32 @@
 
 """Findings about behavior that changes between CouchDB versions.
 
-Each rule names the first version with the new behavior. Settings with which the target would not start are errors. A
-repeated key whose value would change is a blocker. Changed defaults, removed APIs and another JavaScript engine never
-stop a run.
+The versions are in _version_rules/couchdb.py. Settings with which the target would not start are errors. A repeated key
+whose value would change is a blocker. Changed defaults, removed APIs and another JavaScript engine never stop a run.
 
 The rules read the node's ini files and vm.args, and the new package's dependencies and file names. They do not see
-whether a client depends on the old behavior (clients.py looks at that), nor any change that is not listed here.
+whether a client depends on the old behavior (clients.py looks at that), nor any change that has no rule.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from typing import NamedTuple
 
 from ....module_utils._couchdb.config import config
+from ....module_utils._couchdb.config.known_defaults import DEFAULTS, Change, Default
+from ....module_utils._version_rules.couchdb import (
+    CHOICE_OF_ENGINE,
+    LAST_KEY_WINS,
+    NEEDS_ADMINISTRATOR,
+    NEEDS_COOKIE,
+    OLD_APIS,
+    QUICKJS,
+)
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding, Severity
 from ..._versions import Release, release
 from .configuration import effective_settings, operator_files, setting, setting_label
-
-NEEDS_ADMINISTRATOR = (3, 0)
-"""The first version that refuses to start without an administrator."""
-NEEDS_COOKIE = (3, 2)
-"""The first version that refuses to start with FORMER_DEFAULT_COOKIE."""
-REMOVES_OLD_APIS = (3, 0)
-"""The first version without port 5986, replication endpoints without a URL, and the fields disk_size and data_size."""
-OFFERS_NEWER_SPIDERMONKEY = (3, 0)
-"""The first version that can be built with another JavaScript engine than LEGACY_ENGINE."""
-OFFERS_QUICKJS = (3, 4)
-"""The first version in which [couchdb] js_engine can select QuickJS."""
 
 FORMER_DEFAULT_COOKIE = "monster"
 LEGACY_ENGINE = "spidermonkey 1.8.5"
@@ -41,30 +37,10 @@ MOZJS = re.compile(r"mozjs-?(?P<version>\d+)|couch-js")
 """Matches SpiderMonkey's packages and libraries. couch-js is the rpm of 1.8.5."""
 
 
-class ChangedDefault(NamedTuple):
-    since: Release  # the first version with the new default
-    section: str
-    key: str
-    former_value: str  # keeps the old behavior
-    effect: str  # of the new default
-
-
-CHANGED_DEFAULTS = (
-    ChangedDefault((3, 0), "couchdb", "max_document_size", "4294967296", "documents over 8 MB are rejected"),
-    ChangedDefault(
-        (3, 0), "couchdb", "default_security", "admin_local", "new databases are accessible to administrators only"
-    ),
-    ChangedDefault((3, 0), "couchdb", "users_db_security_editable", "true", "_users/_security is read-only"),
-    ChangedDefault((3, 0), "chttpd", "admin_only_all_dbs", "false", "/_all_dbs requires an administrator"),
-    ChangedDefault((3, 0), "cluster", "q", "8", "new databases get 2 shards instead of 8"),
-    ChangedDefault((3, 2), "couchdb", "max_attachment_size", "infinity", "attachments over 1 GiB are rejected"),
-)
-
-
 def start_findings(configured: Facts, target: str) -> list[Finding]:
     """Return errors for settings that keep the target from starting, given a result of cloudant_config_info."""
     findings = []
-    if release(target) >= NEEDS_ADMINISTRATOR and not _has_administrator(configured["files"]):
+    if NEEDS_ADMINISTRATOR.applies_to(release(target)) and not _has_administrator(configured["files"]):
         findings.append(
             finding(
                 "administrator-none",
@@ -73,7 +49,7 @@ def start_findings(configured: Facts, target: str) -> list[Finding]:
                 "add one: PUT /_node/_local/_config/admins/NAME with the password as a JSON string, on each node",
             )
         )
-    if release(target) >= NEEDS_COOKIE and _has_default_cookie(configured["vm_args"]):
+    if NEEDS_COOKIE.applies_to(release(target)) and _has_default_cookie(configured["vm_args"]):
         findings.append(
             finding(
                 "cookie-monster",
@@ -98,13 +74,13 @@ def behavior_findings(files: Sequence[Facts], source: str, target: str) -> list[
     old = release(source)
     new = release(target)
     findings = _changed_default_findings(files, source, target)
-    if old < REMOVES_OLD_APIS <= new:
+    if OLD_APIS.is_crossed(old, new):
         message = (
             "CouchDB 3 removes port 5986, replication endpoints without a URL, and the fields disk_size and data_size"
         )
         remedy = "use /_node/_local, full URLs and the field sizes instead"
         findings.append(finding("api-removed", "warning", message, remedy))
-    if old < config.LAST_KEY_WINS <= new:
+    if LAST_KEY_WINS.is_crossed(old, new):
         findings += _repeated_key_findings(files, source, target)
     return findings
 
@@ -114,16 +90,30 @@ def _changed_default_findings(files: Sequence[Facts], source: str, target: str) 
     overridden = effective_settings(operator_files(files))
     effects = []
     overrides = []
-    for default in CHANGED_DEFAULTS:
-        is_changed = release(source) < default.since <= release(target)
+    for default, change in _changes_with_warning():
+        is_changed = change.rule.is_crossed(release(source), release(target))
         if is_changed and (default.section, default.key) not in overridden:
-            effects.append(default.effect)
-            overrides.append(f"{setting_label(default.section, default.key)} = {default.former_value}")
+            effects.append(change.warning)
+            former_value = default.value_in(release(source))
+            overrides.append(f"{setting_label(default.section, default.key)} = {former_value}")
     if not effects:
         return []
     message = f"CouchDB {target} changes defaults: {'; '.join(effects)}"
     remedy = f"to keep the old behavior, set {', '.join(overrides)} in local.ini"
     return [finding("defaults-differ", "warning", message, remedy)]
+
+
+def _changes_with_warning() -> list[tuple[Default, Change]]:
+    """Return the changes of defaults that the preflight warns about, oldest first, each with its setting."""
+    changes = []
+    for default in DEFAULTS:
+        changes += [(default, change) for change in default.changes if change.warning]
+    return sorted(changes, key=_first_version)
+
+
+def _first_version(setting_and_change: tuple[Default, Change]) -> Release:
+    _default, change = setting_and_change
+    return change.rule.at
 
 
 def _repeated_key_findings(files: Sequence[Facts], source: str, target: str) -> list[Finding]:
@@ -160,9 +150,9 @@ def engine_findings(server: Facts, files: Sequence[Facts], package: Facts, targe
 
 def _target_engine(files: Sequence[Facts], package: Facts, target: str) -> str | None:
     """Return the JavaScript engine that the target will use, or None if its package does not show that."""
-    if release(target) < OFFERS_NEWER_SPIDERMONKEY:
+    if not CHOICE_OF_ENGINE.applies_to(release(target)):
         return LEGACY_ENGINE
-    if release(target) >= OFFERS_QUICKJS and setting(operator_files(files), "couchdb", "js_engine") == "quickjs":
+    if QUICKJS.applies_to(release(target)) and setting(operator_files(files), "couchdb", "js_engine") == "quickjs":
         return "quickjs"
     relations = package.get("relations") or {}
     paths = package.get("files") or ()

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ....module_utils._release import canonical
+from ....module_utils._version_rules.couchdb import LOCAL_ALIAS
 from ..._node.changes import last_change, package_facts, revision_facts, swap_id, unfinished
 from ..._records import Change, Facts, HostVars, NodeInfo, NodeSummary, Recovery, Result
 from ..._versions import parse
@@ -17,8 +18,6 @@ PORT = 5984
 SWAP_ID = swap_id("couchdb")
 FIRST_RANK = -1
 """Lower ranks are changed first within a cluster."""
-REPORTS_ERLANG_NAME = (2, 2)
-"""The first version whose API reports a node's own Erlang name: it adds the alias /_node/_local."""
 
 
 class DbNode(NodeInfo):
@@ -161,4 +160,4 @@ def hides_name(info: NodeInfo, product: str) -> bool:
     version = parse(info["package"].get("upstream") or "")
     if product == "cloudant":  # even Cloudant Local 1.1.0 has only the API of CouchDB 2.0
         return True
-    return version is not None and version.release < REPORTS_ERLANG_NAME
+    return version is not None and not LOCAL_ALIAS.applies_to(version.release)

@@ -17,8 +17,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ....module_utils._couchdb.config.marked import FORMATS
-from ....module_utils._couchdb.config.own_settings import READS_BOTH
 from ....module_utils._evidence import not_checked, unknown
+from ....module_utils._version_rules.couchdb import READS_BOTH, TABLE
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding, NodeState, Result
 from ..._versions import parse, release
@@ -27,8 +27,8 @@ from .configuration import setting
 from .detection import SWAP_ID
 from .health import of_cluster
 
-NEW_DISK_FORMATS = ((2, 3), (3, 0))
-"""The versions that raise disk_format_version, to 7 and 8. Earlier versions cannot read the converted files."""
+NEW_DISK_FORMATS = TABLE.series_with("new_disk_format")
+"""The versions that raise disk_format_version. Earlier versions cannot read the converted files."""
 REPLICATE_BACK = "replicate the data into a new cluster of the old version"
 
 
@@ -55,7 +55,7 @@ def is_unreadable(former: str, target: str) -> bool:
     new = parse(target)
     if old is None or new is None:
         return False
-    return old.release < READS_BOTH <= new.release
+    return READS_BOTH.is_crossed(old.release, new.release)
 
 
 def with_lost_passwords(state: NodeState, etc: str) -> NodeState:

@@ -19,13 +19,12 @@ from collections.abc import Sequence
 from ....module_utils._clients.usage import client_name, listing, span
 from ....module_utils._couchdb.api.transport import LOCKOUT, LOCKOUT_REMEDY
 from ....module_utils._couchdb.observe.clients import WRONG_PASSWORD
+from ....module_utils._version_rules.couchdb import LOGIN_LOCKOUT
 from ..._node.checks import finding
 from ..._records import Facts, Finding, Result
 from ..._versions import release
 from .configuration import setting
 
-LOCKS_OUT = (3, 4)
-"""The first version that has [chttpd_auth_lockout]. It enforces the lockout by default."""
 DEFAULT_THRESHOLD = 5
 DEFAULT_LIFETIME_MS = 300_000
 """CouchDB counts failures for this long, from the first one."""
@@ -49,7 +48,7 @@ def with_lockout_named(findings: Sequence[Finding]) -> list[Finding]:
 
 def locks(files: Sequence[Facts], version: str) -> bool:
     """Return whether a version enforces the lockout with these ini files."""
-    if release(version) < LOCKS_OUT:
+    if not LOGIN_LOCKOUT.applies_to(release(version)):
         return False
     mode = setting(files, "chttpd_auth_lockout", "mode") or "enforce"
     return mode == "enforce"

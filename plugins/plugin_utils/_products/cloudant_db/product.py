@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ....module_utils._couchdb.config.own_settings import READS_BOTH
+from ....module_utils._version_rules.couchdb import READS_BOTH
 from ..._node.product import Health, Installation, Product, api_health, crosses, degraded_by, package_footprint
 from ..._records import Facts
 from ..cloudant.local import installer_footprint
@@ -27,7 +27,7 @@ def footprint(facts: Facts) -> Iterator[str]:
     yield "Copies _security objects that the node missed from its peers"
     if facts["fleet_node"].get("package_manager") == "dpkg":
         yield "Sets the debconf answer couchdb/mode to none during the installation"
-    old_reads_new_formats, target_reads_new_formats = crosses(facts, READS_BOTH)
+    old_reads_new_formats, target_reads_new_formats = crosses(facts, READS_BOTH.at)
     if target_reads_new_formats and not old_reads_new_formats:
         yield "Installs 00-dbfleet-rollback.ini, which keeps the formats that the old version reads"
 

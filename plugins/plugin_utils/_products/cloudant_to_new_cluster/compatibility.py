@@ -19,15 +19,15 @@ from collections.abc import Iterator, Sequence
 
 from ....module_utils._couchdb.api.names import USERS
 from ....module_utils._couchdb.compare.view_digest import SERVICES, hashed
-from ....module_utils._couchdb.observe.settings import ENGINE, UPGRADE_HASH
+from ....module_utils._couchdb.config.known_defaults import UPGRADE_HASH
+from ....module_utils._couchdb.observe.settings import ENGINE
 from ....module_utils._evidence import unknown
+from ....module_utils._version_rules.couchdb import PARTITIONS
 from ..._node.checks import finding
 from ..._records import Facts, Finding
 from .checks import api_release, findings_naming, settings_of
 from .sessions import differing_secrets, is_about_sessions
 
-PARTITIONS_SINCE = (3, 0)
-"""The first version that has partitioned databases."""
 DEFAULT_SECURITY = {"admins": {"roles": ["_admin"]}, "members": {"roles": ["_admin"]}}
 """The _security that CouchDB 3 gives a new database."""
 USERS_SECURITY_EDITABLE = "couchdb/users_db_security_editable"
@@ -82,7 +82,7 @@ def _partitioning_differs(name: str, source_mark: Facts, new: Facts) -> bool:
     is_partitioned = source_mark["properties"]["partitioned"]
     if name in new["details"]:
         return is_partitioned != new["details"][name]["mark"]["properties"]["partitioned"]
-    return is_partitioned and api_release(new) < PARTITIONS_SINCE
+    return is_partitioned and not PARTITIONS.applies_to(api_release(new))
 
 
 def _cannot_take_users_security(source_mark: Facts, new: Facts) -> bool:

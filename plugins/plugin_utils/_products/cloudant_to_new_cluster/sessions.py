@@ -13,6 +13,7 @@ Only the first node of each cluster is seen, and not which of these logins the c
 
 from __future__ import annotations
 
+from ....module_utils._version_rules.couchdb import COOKIE_ALGORITHMS
 from ..._node.checks import finding
 from ..._records import Facts, Finding
 from ..._versions import release
@@ -20,8 +21,6 @@ from ..._versions import release
 SECRET = "chttpd_auth/secret"
 ALGORITHMS = "chttpd_auth/hash_algorithms"
 JWT_KEYS = "jwt_keys/"
-ALGORITHMS_SINCE = (3, 3)
-"""The first version that reads the setting ALGORITHMS. Earlier ones sign with SHA-1."""
 DEFAULT_ALGORITHMS = "sha256, sha"
 
 
@@ -78,7 +77,7 @@ def _signature_causes(secrets: list[str], accepts_algorithm: bool) -> list[str]:
 
 def _algorithms(info: Facts) -> list[str]:
     """Return the hash algorithms whose signatures a cluster accepts."""
-    if release(info["api_version"]) < ALGORITHMS_SINCE:
+    if not COOKIE_ALGORITHMS.applies_to(release(info["api_version"])):
         return ["sha"]
     configured = info["settings"].get(ALGORITHMS) or DEFAULT_ALGORITHMS
     return [name.strip() for name in configured.split(",")]
