@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._version_rules.table import Table
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import KNOWN
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import KNOWN, PATHS
 
 PLUGINS = Path(__file__).resolve().parents[2] / "plugins"
 RULES = PLUGINS / "module_utils" / "_version_rules"
@@ -56,6 +56,10 @@ def version_literals(source: str) -> list[int]:
     for node in nodes:
         if isinstance(node, ast.Compare) and isinstance(node.ops[-1], (ast.In, ast.NotIn)):
             enumerations.append(node.comparators[-1])
+        elif isinstance(node, ast.Assign) and isinstance(node.targets[0], ast.Tuple):  # STDIN, STDOUT = 0, 1
+            enumerations.append(node.value)
+        elif isinstance(node, ast.BinOp) and isinstance(node.op, ast.Mult):  # [1] * count
+            enumerations.append(node.left)
     return sorted(node.lineno for node in nodes if is_version_literal(node) and node not in enumerations)
 
 
@@ -69,6 +73,14 @@ def test_each_row_is_a_known_series():
     for product, table in tables().items():
         unknown = set(table.series()) - set(KNOWN[product])
         assert not unknown, f"Add {sorted(unknown)} to KNOWN[{product!r}] in plugin_utils/_plan/paths.py"
+
+
+def test_a_path_to_a_one_way_series_of_cloudant_says_so():
+    paths = [path for path in PATHS if path.product == "cloudant" and not path.is_migration]
+    one_way_series = tables()["cloudant"].series_with("one_way")
+    for path in paths:
+        targets = {span.first[:2] for span in path.to_ranges}
+        assert bool(path.one_way) == bool(targets.intersection(one_way_series)), path.id
 
 
 def test_no_version_literal_is_outside_the_tables():
