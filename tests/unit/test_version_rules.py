@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ast
 import importlib
+import re
 from pathlib import Path
 
 import pytest
@@ -24,10 +25,12 @@ EXCEPTIONS = {
     "module_utils/_version_rules": "the tables themselves",
     "plugin_utils/_plan/paths.py": "the table of paths",
     "plugin_utils/_ansible": "versions of ansible-core, which is not a product",
+    "module_utils/_container/compose_project.py": "versions of Docker Compose, which is not a product",
 }
 
 # No product has a larger major version. The limit tells versions from HTTP statuses, ports and sizes.
 LARGEST_MAJOR = 9
+VERSION_PREFIX = re.compile(r"v?\d\.[\d.]*")
 
 
 def tables() -> dict[str, Table]:
@@ -48,6 +51,14 @@ def is_version_literal(node: ast.AST) -> bool:
     return any(numbers) and numbers[0] <= LARGEST_MAJOR
 
 
+def is_version_prefix_test(node: ast.AST) -> bool:
+    """Return whether an expression is like version.startswith("1.")."""
+    if not isinstance(node, ast.Call) or getattr(node.func, "attr", "") != "startswith":
+        return False
+    prefixes = [part.value for part in ast.walk(node.args[0]) if isinstance(part, ast.Constant)]
+    return any(VERSION_PREFIX.fullmatch(str(prefix)) for prefix in prefixes)
+
+
 def version_literals(source: str) -> list[int]:
     """Return the lines with a version literal. One in a constant or an argument counts too: it is compared elsewhere."""
     nodes = list(ast.walk(ast.parse(source)))
@@ -60,7 +71,9 @@ def version_literals(source: str) -> list[int]:
             enumerations.append(node.value)
         elif isinstance(node, ast.BinOp) and isinstance(node.op, ast.Mult):  # [1] * count
             enumerations.append(node.left)
-    return sorted(node.lineno for node in nodes if is_version_literal(node) and node not in enumerations)
+    literals = [node for node in nodes if is_version_literal(node) and node not in enumerations]
+    prefix_tests = [node for node in nodes if is_version_prefix_test(node)]
+    return sorted(node.lineno for node in literals + prefix_tests)
 
 
 @pytest.mark.parametrize("product", KNOWN)
@@ -81,6 +94,24 @@ def test_a_path_to_a_one_way_series_of_cloudant_says_so():
     for path in paths:
         targets = {span.first[:2] for span in path.to_ranges}
         assert bool(path.one_way) == bool(targets.intersection(one_way_series)), path.id
+
+
+@pytest.mark.parametrize(
+    ("source", "is_reported"),
+    [
+        ("version >= (3, 4)", True),
+        ("api.version < [1, 0]", True),
+        ("SINCE = (2,)", True),
+        ("version in ((1, 12, 2), (1, 12, 3))", True),
+        ('version.startswith(("0.", "1."))', True),
+        ("RULE.applies_to(version)", False),
+        ("REFUSED = (401, 403)", False),
+        ("status in (0, 3)", False),
+        ('address.startswith("127.")', False),
+    ],
+)
+def test_what_counts_as_a_version_literal(source, is_reported):
+    assert bool(version_literals(source)) is is_reported
 
 
 def test_no_version_literal_is_outside_the_tables():
