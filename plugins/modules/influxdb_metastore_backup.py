@@ -45,10 +45,6 @@ options:
     description: Path of the running version's influxd.
     type: path
     default: /usr/bin/influxd
-  host:
-    description: Address and port of the server's backup service (C(bind-address) at the top of its configuration).
-    type: str
-    default: 127.0.0.1:8088
   attempts:
     description: Maximum number of attempts.
     type: int
@@ -59,6 +55,7 @@ options:
     default: 300
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_directories
+  - dbfleet.upgrade.influxdb.backup_service
 seealso:
   - module: dbfleet.upgrade.influxdb_metastore_info
   - module: dbfleet.upgrade.influxdb_metastore_restore
@@ -75,6 +72,7 @@ migrated:
   description: Whether C(meta.db) has already replaced C(raft.db). The other results then describe an earlier backup in O(dest), if any.
   returned: success
   type: bool
+  version_added: 0.2.0
 path:
   description: Path of the verified backup. If check mode skips the backup, this and its other details are null.
   returned: success
