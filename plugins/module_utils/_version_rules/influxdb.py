@@ -82,7 +82,7 @@ INDEXES_SERIES_ONCE = V1_0.begins("A series that several shards create concurren
 SHARD_STATISTICS = V1_0.begins("SHOW STATS has the sizes of each shard and of its WAL.")
 SUBSCRIPTION_STATISTICS = V1_0.begins("SHOW STATS has each subscription that the server has set up.")
 IDLE_CQ_STATISTICS = V1_0.begins("SHOW STATS has enabled continuous queries even before one has run.")
-CHANGES_IN_CONTAINER = V1_0.begins("The version can be changed in a container.", at=(1,))
+CONTAINER_SUPPORT = V1_0.begins("The version can be changed in a container.", at=(1,))
 
 V1_1 = TABLE.row((1, 1), new_tsi1_format=False, misread_files=())
 
@@ -160,4 +160,7 @@ V2_8 = TABLE.row((2, 8), new_tsi1_format=False, misread_files=())
 V2_9 = TABLE.row((2, 9), new_tsi1_format=False, misread_files=())
 STRICTER_HARDENING = V2_9.begins("With hardening-enabled, Flux refuses more address ranges as destinations.")
 
+# Limits that belong to no series.
+OLDEST_LIBRARY = (5, 3)  # Of the Python library influxdb, not of the server.
+MAINTAINED_OLD_MAJOR = 1  # It still gets new minor versions, like the last major version.
 FIRST_WITHOUT_TRIAL = (3,)  # A trial can start only 1.x and 2.x.

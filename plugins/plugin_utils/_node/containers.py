@@ -10,7 +10,7 @@ import re
 from collections.abc import Mapping
 
 from ...module_utils._errors import FleetError
-from ...module_utils._version_rules.couchdb import CONTAINER_SUPPORT
+from ...module_utils._version_rules import couchdb, influxdb
 from .._records import Result
 from .._versions import release
 from . import images
@@ -22,8 +22,8 @@ PROGRAMS = {"": ["beam.smp", "influxd"], "influxdb": ["influxd"], "influxdb2": [
 
 _CHANGED_BY_SWAP = ("address", "ports", "account", "reference")
 
-_OLDEST_COUCHDB = CONTAINER_SUPPORT.at
-_OLDEST_INFLUXDB = (1,)
+_OLDEST_COUCHDB = couchdb.CONTAINER_SUPPORT.at
+_OLDEST_INFLUXDB = influxdb.CONTAINER_SUPPORT.at
 """The first versions that can be changed in a container."""
 
 

@@ -20,6 +20,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from ...module_utils._release import is_open_cluster
+from ...module_utils._version_rules.influxdb import MAINTAINED_OLD_MAJOR
 from .._versions import Release, Version, dotted, parse, release
 from .path import Path
 from .paths import (
@@ -220,7 +221,7 @@ def _is_newer_minor(product: str, version: Version) -> bool:
     known = _known_series(product, version)
     major = _major(version.release)
     # Of most products, only the last major version is developed.
-    is_developed = major == _major(known[-1]) or (product == "influxdb" and major == 1)
+    is_developed = major == _major(known[-1]) or (product == "influxdb" and major == MAINTAINED_OLD_MAJOR)
     if not is_developed:
         return False
     newest_known = max(series for series in known if _major(series) == major)

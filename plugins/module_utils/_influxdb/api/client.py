@@ -19,6 +19,7 @@ from ansible.module_utils.common.text.converters import to_bytes
 from ..._errors import FleetError
 from ..._http import connection, session
 from ..._release import canonical
+from ..._version_rules.influxdb import OLDEST_LIBRARY
 from . import query
 
 IMPORT_ERROR = None
@@ -34,7 +35,6 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-OLDEST_LIBRARY = (5, 3)
 ARGUMENTS = connection.arguments(8086)
 CLUSTER_ARGUMENTS = dict(
     {name: option for name, option in ARGUMENTS.items() if name != "host"},

@@ -35,6 +35,7 @@ PRIMARY_BUCKET = "default"
 """The setup of 2.x requires a bucket. It stays empty."""
 DATABASE_INDEX = b"dbrpbyorganddbindexv1"
 """In the bolt file: the DBRP mappings by organization and database."""
+FIXED_CHANGE_INDEX = 1
 
 # The protobuf field numbers of a meta.db, as in the schema in formats/meta_file.py.
 # Of the whole:
@@ -142,7 +143,7 @@ def skeleton(meta_db):
         DATABASES: databases,
         USERS: users,
         # The counters are fixed, because each new shard group raises them.
-        CHANGE_INDEX: [1],
+        CHANGE_INDEX: [FIXED_CHANGE_INDEX],
         MAX_GROUP_ID: [0],
         MAX_SHARD_ID: [0],
     }  # type: Dict[int, List[Any]]

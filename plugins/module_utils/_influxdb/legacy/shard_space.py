@@ -401,7 +401,7 @@ def require_valid(client, spaces):
                     reason=name.replace("_", "-"),
                 )
 
-    most_replicas = max([1] + [space["replication_factor"] for space in spaces])
+    most_replicas = max(space["replication_factor"] for space in spaces) if spaces else 1
     if most_replicas == 1:
         return
     server_count = len(client.servers())

@@ -194,6 +194,16 @@ def test_only_enterprise_1_1_does_not_read_the_metadata_of_later_versions(
     assert node.rewrites_metadata({"installed": installed}, old, new) is rewritten
 
 
+@pytest.mark.parametrize(("field", "rewritten"), [("new_metadata_format", True), ("new_handoff_format", False)])
+def test_a_new_format_of_influxdb_cluster_goes_by_its_own_version(monkeypatch, field, rewritten):
+    row = next(row for row in node.CLUSTER.rows if row.series == (1, 2))
+    monkeypatch.setitem(row.fields, field, True)
+    cluster_node = {"installed": "1.8.11-c1.2.0"}
+    assert node.rewrites_metadata(cluster_node, "1.8.10-c1.1.2", "1.8.11-c1.2.0") is rewritten
+    assert node.needs_joint_rollback(cluster_node, "1.8.10-c1.1.2", "1.8.11-c1.2.0")
+    assert not node.needs_joint_rollback(cluster_node, "1.8.11-c1.2.0", "1.8.11-c1.2.1")
+
+
 def test_shards_that_the_meta_nodes_do_not_know_are_moved_away() -> None:
     cluster = {"shards": [{"database": "a", "retention_policy": "autogen", "id": 3}]}
     places = [("a", "autogen", 3), ("a", "autogen", 4), ("odd [x]", "autogen", 3)]
