@@ -177,11 +177,12 @@ def test_couchdb(cluster):  # noqa: F811 (the fixture)
 
 
 def test_cloudant_local(local):  # noqa: F811 (the fixture)
-    nodes = local("--nodes", "1", "--balancers", "2")
+    nodes = local("--nodes", "2", "--balancers", "2")
     planted = r"\n; password = planted-comment\n[replicator]\npassword = planted-setting\n"
-    nodes.sh("db1", f"printf '{planted}' >> /opt/cloudant/etc/local.ini")
+    for name in ("db1", "db2"):
+        nodes.sh(name, f"printf '{planted}' >> /opt/cloudant/etc/local.ini")
     upgrades = nodes.run(*VERBOSE), nodes.run(*VERBOSE, playbook="cloudant_lb")
-    require_no_secrets(nodes, ["db1", "lb1", "lb2"], *upgrades)
+    require_no_secrets(nodes, ["db1", "db2", "lb1", "lb2"], *upgrades)
 
 
 def test_a_migration_into_a_couchdb_cluster(move):  # noqa: F811 (the fixture)
