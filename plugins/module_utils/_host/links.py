@@ -100,9 +100,10 @@ def held(path, follow=True):
     """
     real = resolve(path) if follow else path
     descriptor = os.open(real, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
-    pinned = "{0}/{1}".format(DESCRIPTORS, descriptor) if os.path.isdir(DESCRIPTORS) else real
+    has_proc = os.path.isdir(DESCRIPTORS)
+    pinned = "{0}/{1}".format(DESCRIPTORS, descriptor) if has_proc else real
     try:
-        if follow and pinned != real and os.readlink(pinned) != real:
+        if follow and has_proc and os.readlink(pinned) != real:
             raise OSError(errno.ENOENT, "It was moved or replaced while it was opened", real)
         yield pinned
     except EnvironmentError as error:

@@ -78,7 +78,7 @@ def new_record(swap_id, state, run):
 
 def inherit_outages(record, former):
     # type: (Dict[str, Any], Dict[str, Any]) -> None
-    """Keep the latest outages of earlier swaps, whose scheduled work may not be made up yet.
+    """Keep the latest outages of earlier swaps, because the tasks and queries that they skipped may still be due.
 
     Each has the times stopped and up. up is None until a swap has seen the server respond again.
     """
@@ -126,7 +126,7 @@ class Journal(object):
 
     def step(self, name, action):
         # type: (str, Callable[[], Any]) -> Any
-        """Run and record one step, and return the action's result. False means that it had nothing to do."""
+        """Run and record one step, and return the action's result. An action that had nothing to do returns False."""
         entry = {"name": name, "started": self._now(), "seconds": 0.0, "status": "running"}
         started_on_clock = self._clock()
         self.record["steps"].append(entry)

@@ -155,6 +155,7 @@ def is_in_container(info: Facts, role: str) -> bool:
         return not role and any(product["containers"] for product in products)
 
     # The state directory belongs to a container. A package whose server is stopped may be a leftover.
+    # A packaged HAProxy can serve beside the container, and counts only while a change of its own is open.
     for product in products:
         is_serving = product["processes"] and product["package"]["installed"]
         if is_serving and product["service"]["name"] != "haproxy":

@@ -7,7 +7,8 @@
 Every state but consistent and unfinished gets a finding. It is a warning if this run resolves the state. Otherwise it
 is an error if the state is not sound, or if the run is a rollback and would leave the state's change to be undone; else
 it is a warning. The exception is a package that was replaced under its running server, which stops only an upgrade.
-With an error, findings that are only symptoms are dropped. Nothing here calls a module: all rests on detection.
+With an error, findings that are only symptoms are dropped; for a foreign server, all other findings are.
+Nothing here calls a module: all rests on detection.
 """
 
 from __future__ import annotations

@@ -6,7 +6,8 @@
 
 Such a node has nothing to catch up on. Maintenance mode still gives it an exact baseline, and keeps clients from a
 version that misreads the data or admits strangers. The checks for that do not wait for the controller, nor query every
-database. If one fails or cannot run, the node stays in maintenance mode.
+database. If one fails or cannot run, the node stays in maintenance mode. Only a rollback lets the findings of
+HARMLESS_TO_DATA pass.
 
 A node in maintenance mode answers no client's read. So the node goes on to the mode nolb, in which it answers while
 /_up keeps it out of load balancers, and the service is compared again. Without findings, the node returns to the load

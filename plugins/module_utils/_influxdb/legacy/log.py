@@ -48,7 +48,7 @@ FATAL_ERRORS = ("Migration error getting shard", "Error migrating database", "Pr
 """Prefixes of the errors that leave a shard unmarked."""
 ROTATED = re.compile(r"\.[0-9]{3}$")
 DAY = 86400
-"""Maximum seconds between the start of a migration and its first marker."""
+"""A migration is assumed to write its first marker within so many seconds."""
 
 _PendingError = collections.namedtuple("_PendingError", ["line", "is_data_path"])
 """An error from another source than the migrator, which no later line has yet placed within the migration."""
@@ -217,7 +217,7 @@ class MigrationLog(object):
 class RotatingLog(MigrationLog):
     """The log and its rotated files. At midnight the server renames it to PATH.001 or the next free number.
 
-    Files that end more than a day before the first marker (without one, before the last line) are skipped.
+    Files that end more than a day before the first marker (without one, before the log's last change) are skipped.
     """
 
     def __init__(self, path, data_dir):

@@ -225,7 +225,7 @@ class Migration(object):
         self._log.update()
         self._marks = self._storage.marks()
         if not self._unmarked():
-            return self._is_idle()
+            return self._accepts_empty_migration()
         self._require_running()
         return False
 
@@ -237,9 +237,9 @@ class Migration(object):
         while not self._client.is_in_sync() and self._clock() < deadline:
             self._sleep(SYNC_PAUSE)
 
-    def _is_idle(self):
+    def _accepts_empty_migration(self):
         # type: () -> bool
-        """Return whether the server accepts another migration, as it does only when none is running."""
+        """Request another migration, which finds every shard marked. Return whether the server is idle and accepts it."""
         is_accepted = self._client.migrate(self._pause)  # type: bool
         self._log.update()
         return is_accepted

@@ -74,7 +74,7 @@ class Call(object):
                 if self._params["begin"]:
                     self._begin()
             finally:
-                self._lock.release()
+                self._lock.release()  # a spawned process still holds it
         elif self._lock.holder() == self._identity:
             self._started = False
             self._has_work = True
@@ -108,7 +108,7 @@ class Call(object):
         job = self._job_class(self._params, self._state)
         self._has_work = bool(job.due)
         self._bytes_before = job.record["bytes_done"]
-        self._state.write(CANCEL, {})
+        self._state.write(CANCEL, {})  # withdraws an earlier request to cancel
         self._state.write(job.RECORD, job.record)
         if job.due:
             self._started = True

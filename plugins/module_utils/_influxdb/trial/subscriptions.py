@@ -46,12 +46,14 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 ID = "trial-subscriptions"
 NAME = "dbfleet_trial"
-"""Of the database and its policy, and the login, password and path of a destination that has them."""
+"""The name of the test database and its policy. A test destination also uses it as its login, password and path."""
 DESTINATION = re.compile(r"(udp|https?)://([^/]*@)?[^/]*/?(.?)", re.IGNORECASE)
+"""Captures the scheme, the login, and the first character of the path, which shows whether there is one."""
 SKIPS_VERIFICATION = re.compile(r"(?m)^\s*insecure-skip-verify\s*=\s*true")
 WAIT_SECONDS = 10
+"""How long the first point may take."""
 SETTLE_SECONDS = 1
-"""How long the first point may take, and the others after it."""
+"""How long the other points may take after the first."""
 RESEND_SECONDS = 0.1
 """A new subscription starts with a delay, so the points are sent again and again."""
 SHOWN_BYTES = 60
@@ -65,7 +67,7 @@ def kinds_in_use(rows):
     # type: (List[Dict[str, Any]]) -> Dict[Optional[Kind], List[str]]
     """Return the names of the subscriptions in SHOW SUBSCRIPTIONS by the kinds of their destinations.
 
-    None has those with a destination of an unknown form, or without any.
+    The key None has those with a destination of an unknown form, or without any.
     """
     kinds = collections.defaultdict(list)  # type: Dict[Optional[Kind], List[str]]
     for row in rows:
