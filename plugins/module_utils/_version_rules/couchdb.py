@@ -9,13 +9,13 @@ Rules about the HTTP API also apply to Cloudant Local, by the API version that i
 Every row states two fields. They concern upgrades in place, so they are False up to 2.0, to which no such path leads.
 
     new_disk_format    The series raises disk_format_version, and earlier ones cannot read the files that it converts.
-                       The plan then says that the upgrade is one-way, and a rollback is refused.
+                       Preflight then warns with format-one-way, and refuses a rollback with data-format.
     new_password_hash  The series adds a kind of hash that earlier ones cannot check. A rollback then looks for users
                        who would be locked out. _couchdb/observe/logins.py must recognize the hash.
 
 Three more files need a look for each new version. The first two take their versions from here.
 
-    _couchdb/config/known_defaults.py  the defaults of settings, and their changes
+    _couchdb/config/known_defaults.py  the defaults of settings, and their changes; add a setting that it lacks
     _couchdb/observe/routes.py         the endpoints that a version adds, removes, restricts or answers differently
     plugin_utils/_plan/paths.py        KNOWN, and the paths that lead to the version
 """
