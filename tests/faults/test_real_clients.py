@@ -2,9 +2,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Real clients and real servers: each client keeps working or is named beforehand, and works with the plan's settings."""
 
+import importlib
 import re
-import runpy
+import sys
 import time
+import types
 from contextlib import closing
 
 import pytest
@@ -23,12 +25,21 @@ from dbfleet_lab.shell import wait_until
 
 pytestmark = [pytest.mark.vendor, needs_real_servers]
 
+
+def import_routes():
+    """Import the table of routes. The collection itself is not installed in this environment."""
+    package = types.ModuleType("dbfleet_module_utils")
+    package.__path__ = [str(TESTS.parent / "plugins/module_utils")]
+    sys.modules[package.__name__] = package
+    return importlib.import_module(f"{package.__name__}._influxdb.clients.routes")
+
+
+routes = import_routes()
 LATEST_V1 = "1.12.4"
 PACKAGES = {one.version: one.file for one in vendor_packages.packages() if one.product in ("influxdb", "influxdb2")}
 NAMES = ("v1", "v2", "prometheus", "collectd")
 WRITER = ("agents", "lab-agents-pw")
 COLLECTD_PORT = 25826
-TABLE = runpy.run_path(str(TESTS.parent / "plugins/module_utils/_influxdb/clients/routes.py"))
 ARGUMENTS = {
     "ALTER RETENTION POLICY": "p ON d DEFAULT",
     "CREATE CONTINUOUS QUERY": "q ON d BEGIN SELECT mean(v) INTO n FROM m GROUP BY time(1h) END",
@@ -54,7 +65,7 @@ def binary(version, directory):
 
 def treatment(client, path):
     """Return how a server treats a request without a login, in the table's words."""
-    path = {TABLE["MANAGEMENT"]: "/api/v2/tasks", "/debug/pprof": "/debug/pprof/cmdline"}.get(path, path)
+    path = {routes.MANAGEMENT: "/api/v2/tasks", "/debug/pprof": "/debug/pprof/cmdline"}.get(path, path)
     responses = [client.request(method, path, {"seconds": "1"}) for method in ("GET", "POST")]
     if "web interface" in str(responses[0].body):
         return "web"
@@ -73,19 +84,19 @@ def test_the_table_says_what_the_server_does(version, tmp_path):
         if is_v2
         else Influxd(tmp_path, program)
     )
-    paths = [name for name in TABLE["ROUTES"] if name.startswith("/")] + [TABLE["MANAGEMENT"]]
+    paths = [name for name in routes.ROUTES if name.startswith("/")] + [routes.MANAGEMENT]
     with server, closing(Influx(server.host, port=server.port)) as stranger, closing(server.client()) as operator:
         found = {path: treatment(stranger, path) for path in paths}
         if is_v2:
-            assert found == {path: TABLE["ROUTES"][path].v2 for path in paths}
+            assert found == {path: routes.ROUTES[path].v2 for path in paths}
             influxdb2_fixture.set_up(operator)
         served = {path: treatment(operator, path) == "open" for path in paths}
-        for name in TABLE["STATEMENTS"]:
+        for name in routes.STATEMENTS:
             text = "SELECT v INTO n FROM m" if name == "SELECT INTO" else f"{name} {ARGUMENTS.get(name, '')}"
-            assert TABLE["endpoints_of_query"](text) == [name]
+            assert routes.endpoints_of_query(text) == [name]
             response = operator.request("POST", "/query", {"q": text, "db": influxdb2_fixture.BUCKET})
             served[name] = "not implemented" not in str(response.body)
-    assert served == {name: TABLE["is_served"](name, numbers) for name in served}
+    assert served == {name: routes.is_served(name, numbers) for name in served}
 
 
 @pytest.fixture
