@@ -5,7 +5,7 @@
 """Gives a server's files to the user of another image, and back.
 
 Before the first owner changes, a record on disk has both accounts and every file that had a third owner. It is never
-overwritten, so a repeated or resumed change still returns to the original owners. On the way back, only the files of
+overwritten, so a repeated or resumed change still returns to the original owners. In a rollback, only the files of
 the new account change: each gets its recorded owner, or else the old account. Links inside the data are not followed.
 
 Nothing changes if the accounts are the same, or if the new one is root, which can use any file.

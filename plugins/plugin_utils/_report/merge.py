@@ -6,7 +6,7 @@
 
 A node that is in several reports gets its result from the run that ended last, but a dry run never replaces a real one.
 If any node has a real result, those that were only planned become "unknown": no job reported their upgrade. Statuses,
-verdict and advice are then derived anew.
+verdict and advice are then recomputed.
 
 The merge is refused if a slice is missing, if a report has no nodes, or if the remaining plans differ in direction.
 It cannot notice a missing job that was not a slice.

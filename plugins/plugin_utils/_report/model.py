@@ -7,7 +7,7 @@
 The input is cleaned and masked (sanitize.py) and brought into shape (normalize.py). Every node that the plan or the
 results name gets one entry, with a status that is derived from its evidence (status.py). Nodes are sorted worst first.
 
-A saved report is loaded by building it again, so its statuses, verdict and advice are derived anew and not copied.
+A saved report is loaded by building it again, so its statuses, verdict and advice are recomputed and not copied.
 """
 
 from __future__ import annotations

@@ -67,7 +67,7 @@ class Baseline(object):
         # type: () -> Json
         """Start a new baseline on a node that serves, or complete it on a node in maintenance mode.
 
-        A pending baseline is never started anew. Return changed and complete.
+        A pending baseline is never restarted. Return changed and complete.
         """
         saved = read_json(self._shards_file)
         is_serving = self._client.up()["status"] != "maintenance_mode"

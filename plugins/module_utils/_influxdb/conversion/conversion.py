@@ -148,7 +148,7 @@ class Conversion(DataChange):
     @property
     def record(self):
         # type: () -> Dict[str, Any]
-        """The content of conversion.json, which is read anew each time."""
+        """The content of conversion.json, which is read again each time."""
         return read_record(self._backup_dir)
 
     def _save(self, phase, **facts):

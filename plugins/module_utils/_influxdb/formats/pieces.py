@@ -151,7 +151,7 @@ class Cutter(object):
 
     def take(self):
         # type: () -> List[List[Piece]]
-        """Return for each shard its pieces that have keys, and begin anew."""
+        """Return for each shard its pieces that have keys, and start with empty ones."""
         taken = []
         for pieces in self._pieces_by_shard:
             taken.append([piece for piece in pieces if piece.index])

@@ -5,7 +5,7 @@
 """Compares the source's files with what each data node returns: by value, or by checksum if they were sent as files.
 
 Each span takes the cheapest check that applies: the saved result, if neither side has changed since; the checksums of
-its files; the digests of the last transfer; or digests read anew, narrowed down to the values that differ. Each such
+its files; the digests of the last transfer; or fresh digests, narrowed down to the values that differ. Each such
 value gets a kind (see tally.py). Time in which only the target has shards is compared too, to find extra values.
 
 A span that cannot be read is listed as skipped, and never passes for equal. One with missing values is due again for

@@ -50,7 +50,7 @@ class Target(object):
 
     def list_shards(self):
         # type: () -> None
-        """Query the target's shards anew."""
+        """Query the target's shards again."""
         shards = native(read_shards(self.nodes))
         self.extents = {}
         for shard in shards:
