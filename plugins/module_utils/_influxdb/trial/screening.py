@@ -19,7 +19,7 @@ import os
 from ..._host.paths import os_path
 from ..formats.errors import Damaged
 from ..formats.outline import Outline
-from ..formats.shard import wal_bytes
+from ..formats.shard import is_tsi1, wal_bytes
 from ..verify.job import Job
 from ..verify.sampling import Sampling, is_served
 
@@ -80,7 +80,7 @@ class Screening(Job):
             return True
         # A larger WAL is slow to read. Without an index on disk that could lack its series, the size of the cache
         # vouches for it.
-        return os.path.isdir(os.path.join(self.dirs["data"], path, "index"))
+        return is_tsi1(os.path.join(self.dirs["data"], path))
 
     def policy(self, task):
         # type: (Any) -> Dict[str, Any]
