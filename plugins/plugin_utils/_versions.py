@@ -60,7 +60,9 @@ def parse(text: str) -> Version | None:
     match = FORM.match(text.strip())
     if match is None:
         return None
-    enterprise = _numbers(match["enterprise"]) if match["enterprise"] else ()
+    enterprise: Release = ()
+    if match["enterprise"]:
+        enterprise = _numbers(match["enterprise"])
     return Version(base=_numbers(match["release"]), enterprise=enterprise, candidate=match["candidate"] or "")
 
 

@@ -34,7 +34,9 @@ def summary(report: Report, page: str | None, plan_shown: bool = False) -> str:
 
     page is the path of report.html, or None in check mode. plan_shown: the plan's table was printed just before.
     """
-    printed = _stopping_findings(report["plan"]) if plan_shown else {}
+    printed: dict[str, str] = {}
+    if plan_shown:
+        printed = _stopping_findings(report["plan"])
     verdict = report["verdict"]
     for description, finding_id in printed.items():
         verdict = verdict.replace(f": {description}", f": see {finding_id} above")

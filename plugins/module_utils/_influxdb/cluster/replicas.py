@@ -137,9 +137,10 @@ class Comparison(object):
                 self.values[shard_id, address] += summaries[address].value_counts[shard_id]
 
         suspects = [pair for pair in self._undecided(pairs) if _digests_differ(pair, summaries)]
-        # A value of an unknown shard may belong on any node of the group, also on one that has no difference.
-        has_unknown_shard = any(summary.digests[UNKNOWN_SHARD] for summary in summaries.values())
-        witnesses = pairs if has_unknown_shard else []
+        witnesses = []  # type: List[Pair]
+        if any(summary.digests[UNKNOWN_SHARD] for summary in summaries.values()):
+            # A value of an unknown shard may belong on any node of the group, also on one that has no difference.
+            witnesses = pairs
         windows = [scan]
         while windows and self._undecided(suspects):
             window = windows.pop()
