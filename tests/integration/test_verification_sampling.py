@@ -226,7 +226,7 @@ def test_the_tags_are_queried_again_only_if_the_series_file_has_changed(server, 
     server.write("db", "m,host=3500 a=1 1")
     change.restart()
     policies = []
-    monkeypatch.setattr(tag_index, "wrong_selections", lambda _api, task: policies.append(task.path) or {})
+    monkeypatch.setattr(tag_index, "wrong_selections", lambda _api, task, _tags: policies.append(task.path) or {})
     change.verify()
     assert policies == []
     change.restart(lambda: rename_a_series(server))
@@ -287,7 +287,7 @@ def test_the_trial_finds_one_series_that_only_the_live_server_has_in_its_series_
 
 @tsi1
 def test_before_a_trial_the_live_server_gets_a_sample_and_no_tag_queries(change, queried, monkeypatch):
-    monkeypatch.setattr(tag_index, "wrong_selections", lambda _api, _task: pytest.fail("the tags were queried"))
+    monkeypatch.setattr(tag_index, "wrong_selections", lambda *_: pytest.fail("the tags were queried"))
     result = change.check(trial_follows=True)
     assert len(queried()) < SAMPLE
     assert result["deferred"]["shards"] == [SHARD]
@@ -320,7 +320,7 @@ def test_the_trial_sends_the_deferred_queries_also_for_a_counted_shard(server, c
         rename_a_series(server)
         server.start()
     if damage == "tags":
-        monkeypatch.setattr(tag_index, "wrong_selections", lambda _api, _task: {"host": "a foreign series"})
+        monkeypatch.setattr(tag_index, "wrong_selections", lambda *_: {"host": "a foreign series"})
     deferred = change.check(trial_follows=True)["deferred"]
     trial = Trial(server, tmp_path / "state")
     try:

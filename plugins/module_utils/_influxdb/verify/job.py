@@ -77,7 +77,7 @@ PAUSE = 0.5
 """Seconds between rounds: enough for the server to finish a write or a compaction's renames."""
 EARLIER_RUN = "checkpoint:"
 """Begins the option resume if an interrupted run left that state."""
-STATE_FORMAT = 2
+STATE_FORMAT = 3
 """Raise it when the memos or results change, so that the checkpoint of an earlier release is not continued."""
 SUBJECT_OPTIONS = ("level", "timeout", "backup_dir", "data_dir", "wal_dir", "query_all", "trial_follows")
 CHECKPOINT_LIFETIME = 24 * 3600
@@ -409,21 +409,32 @@ class Job(object):
             return []
         return persistent(look)
 
-    def wrong_tags(self, task):
-        # type: (Task) -> Dict[str, Any]
+    def shards_of(self, policy):
+        # type: (str) -> List[str]
+        """Return the planned shards of a retention policy."""
+        return [path for path in self.planned_shards() if os.path.dirname(path) == policy]
+
+    def wrong_tags(self, task, shards):
+        # type: (Task, List[str]) -> Dict[str, Any]
         """Query the tags of a retention policy, and return these items:
 
         tags: an example for each tag key that selects a foreign series in every round.
         skipped: a sentence if the queries fail in every round, although the policy's directory still exists.
+        selects_nothing: they fail because the server finds no series of these shards by a tag.
         """
         examples = {}  # type: Dict[str, str]
+        empty_selections = []  # type: List[str]
 
         def wrong_tag_keys():
             # type: () -> List[str]
+            stored_tags = tag_index.tags_of_stored_series(self.dirs, shards)
             try:
-                example_by_key = tag_index.wrong_selections(self.api, task)
+                example_by_key = tag_index.wrong_selections(self.api, task, stored_tags)
             except QueryFailed as failure:
                 example_by_key = {QUERY_ERROR: failure.error}
+            except tag_index.NothingSelected as failure:
+                example_by_key = {QUERY_ERROR: str(failure)}
+                empty_selections.append(str(failure))
             examples.update(example_by_key)
             return list(example_by_key)
 
@@ -432,7 +443,7 @@ class Job(object):
         skipped = []
         if error and os.path.isdir(self.live_directory(task.path)):
             skipped.append("the tag index of {0} ({1})".format(task.path, error))
-        return {"tags": wrong, "skipped": skipped}
+        return {"tags": wrong, "skipped": skipped, "selects_nothing": error in empty_selections}
 
 
 def _paths_until(deadline, tasks):

@@ -58,6 +58,8 @@ CONFIRMED_ALONE = 100
 SHARDS_PER_TIME = 10
 """So many shards may each return a row for one series and timestamp."""
 DIGEST_LENGTH = 12
+MEASUREMENT_NAME = u"_name"
+"""In a condition, this stands for the measurement, even if a tag has that key."""
 TEXT = type(u"")
 
 # With map and filter, these split the tags of each series without a loop in Python.
@@ -312,8 +314,9 @@ class ShardQueries(object):
 
     def _where(self, values_by_tag):
         # type: (Dict[str, List[str]]) -> str
-        """Return a condition for each tag, each after AND."""
-        conditions = [_any_of(quote(name) + self._tag_cast, values_by_tag[name]) for name in sorted(values_by_tag)]
+        """Return a condition for each tag that a query can name, each after AND."""
+        names = [name for name in sorted(values_by_tag) if name != MEASUREMENT_NAME]
+        conditions = [_any_of(quote(name) + self._tag_cast, values_by_tag[name]) for name in names]
         return u"".join(u" AND " + condition for condition in conditions)
 
     def _source(self, measurement):

@@ -1,0 +1,103 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The check of a tag index passes only with evidence from the server."""
+
+import shutil
+
+import pytest
+from trial import Trial
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node_client import Api
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import sampling, tag_index
+
+POLICY = "db/autogen"
+GAP = f"""the tag index of {POLICY} (the condition "env"='a' selects no series, but the files have one)"""
+
+
+@pytest.fixture
+def index():
+    return "tsi1"
+
+
+@pytest.fixture(autouse=True)
+def database(server):
+    server.query("CREATE DATABASE db")
+
+
+@pytest.fixture
+def tagged(server):
+    server.write("db", ["bare v=1 1", "m,env=a,host=x v=1 1", "m,env=b,host=y v=1 1"])
+    server.flush()
+
+
+def silence(monkeypatch, statement):
+    """Make the server return nothing for the queries that begin with a statement."""
+    for name in ("query", "series"):
+        original = getattr(Api, name)
+
+        def respond(api, query, *others, original=original, **options):
+            return [] if query.startswith(statement) else original(api, query, *others, **options)
+
+        monkeypatch.setattr(Api, name, respond)
+
+
+@pytest.mark.parametrize("statement", ["SHOW TAG KEYS", "SHOW TAG VALUES"])
+def test_a_stored_tag_is_queried_although_the_server_does_not_list_it(tagged, change, monkeypatch, statement):
+    silence(monkeypatch, statement)
+    monkeypatch.setattr(tag_index, "_meets", lambda _series, tag_key, _pattern: tag_key != "host")
+    [sentence] = change.check()["unserved"]
+    assert """the condition "host"='x' selects""" in sentence
+
+
+@pytest.mark.parametrize("is_flushed", [True, False])
+def test_a_server_that_selects_nothing_is_a_gap_before_and_after(server, change, monkeypatch, is_flushed):
+    server.write("db", "m,env=a v=1 1")
+    if is_flushed:
+        server.flush()
+    silence(monkeypatch, "SHOW SERIES")
+    checked = change.check()
+    assert (checked["not_compared"], checked["baseline"]["series_files"]) == ([GAP], {})
+    change.restart()
+    assert change.verify()["skipped"] == [GAP]
+
+
+def test_a_trial_server_that_selects_nothing_does_not_pass(tagged, server, change, monkeypatch, tmp_path):
+    monkeypatch.setattr(sampling, "SMALL_INDEX", 0)
+    policies = list(change.check(trial_follows=True)["deferred"]["policies"])
+    silence(monkeypatch, "SHOW SERIES")
+    trial = Trial(server, tmp_path / "state")
+    try:
+        result = trial.run(verify_files=False, deferred_policies=policies)
+    finally:
+        trial.call(state="absent")
+    assert (policies, result["problem"], result["tags_passed"]) == ([POLICY], "", [])
+
+
+@pytest.mark.parametrize("is_flushed", [True, False])
+@pytest.mark.parametrize(
+    "lines",
+    [["m v=1 1"], ["m,_name=x v=1 1"], ["m,a\\ b=c\\,d v=1 1"], ["m,city=Zürich v=1 1"], ["m,v=it's v=1 1"]],
+    ids=["no tags", "reserved key", "escapes", "not ASCII", "named as a field"],
+)
+def test_series_without_a_usual_tag_are_no_gap(server, change, lines, is_flushed):
+    server.write("db", [*lines, "gone,env=a v=1 1"])
+    if is_flushed:
+        server.flush()
+    server.query("DROP SERIES FROM gone", "db")
+    checked = change.check()
+    assert (checked["not_compared"], checked["unserved"]) == ([], [])
+
+
+def test_an_index_that_was_lost_before_the_change_is_no_gap_as_well(tagged, server, change):
+    server.stop()
+    for partition in server.data_dir.glob(f"{POLICY}/*/index/*"):
+        shutil.rmtree(partition)
+    server.start()
+    checked = change.check()
+    assert checked["unserved"] and checked["not_compared"] == []
+    change.restart()
+    record = change.verify()
+    assert record["differences"] == []
+    assert not any("tag index" in gap for gap in record["skipped"])
