@@ -27,6 +27,11 @@ options:
     description: The text. It does not appear in any log.
     type: str
     required: true
+  preceded_by:
+    description: The texts of further files, by path. They are all on disk before O(path) is written, and do not appear in any log.
+    type: dict
+    default: {}
+    version_added: 0.4.0
 attributes:
   check_mode:
     support: full
@@ -64,7 +69,11 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-ARGUMENTS = {"path": {"type": "path", "required": True}, "content": {"type": "str", "required": True, "no_log": True}}
+ARGUMENTS = {
+    "path": {"type": "path", "required": True},
+    "content": {"type": "str", "required": True, "no_log": True},
+    "preceded_by": {"type": "dict", "default": {}, "no_log": True},
+}
 
 
 def _has_content(path, content):
@@ -88,7 +97,9 @@ def note(path, content, check_mode):
 
 def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return note(params["path"], params["content"], check_mode)
+    results = [note(path, content, check_mode) for path, content in sorted(params["preceded_by"].items())]
+    results.append(note(params["path"], params["content"], check_mode))
+    return {"changed": any(result["changed"] for result in results), "path": params["path"]}
 
 
 if __name__ == "__main__":

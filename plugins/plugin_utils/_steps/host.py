@@ -161,9 +161,10 @@ class Host:
         except ValueError as error:
             raise FleetError(f"{path} is not valid JSON: {error}") from error
 
-    def write_json(self, path: str, document: Any) -> None:
-        """Write a JSON document into the state directory."""
-        self.call("node_note", path=path, content=json.dumps(document))
+    def write_json(self, path: str, document: Any, preceded_by: Facts | None = None) -> None:
+        """Write a JSON document into the state directory. preceded_by: others, by path, that the call writes first."""
+        texts = {other_path: json.dumps(other) for other_path, other in (preceded_by or {}).items()}
+        self.call("node_note", path=path, content=json.dumps(document), preceded_by=texts or None)
 
     def remove(self, path: str) -> None:
         self.call("ansible.builtin.file", path=path, state="absent")

@@ -137,12 +137,13 @@ def _fingerprint(db: InfluxServer, baseline: Facts | None = None) -> Result:
 def save_baseline(db: InfluxServer) -> None:
     """Write the baseline of a change. Fail if its fingerprint is incomplete, unless that is accepted."""
     directory = db.fleet.backup_dir
-    if db.uses_snapshot:
-        db.host.write_json(f"{directory}/checked.json", db.data_check["baseline"])
     fingerprint = _fingerprint(db)["fingerprint"]
     require_complete(db.fleet, fingerprint)
+    checked = {}
+    if db.uses_snapshot:
+        checked[f"{directory}/checked.json"] = db.data_check["baseline"]
     # This file marks the change as unverified until it has a verdict, so it is written last.
-    db.host.write_json(f"{directory}/fingerprint.json", fingerprint)
+    db.host.write_json(f"{directory}/fingerprint.json", fingerprint, preceded_by=checked)
 
 
 def save_rollback_baseline(db: InfluxServer, may_query: bool = True) -> None:

@@ -56,8 +56,9 @@ def back_up(db: InfluxDB2) -> None:
     if is_fresh:
         db.host.write_json(f"{fleet.backup_dir}/servers.json", db.servers)
         observe_service(db, "recorded", fleet.backup_dir)
-        db.host.write_json(f"{fleet.backup_dir}/checked.json", db.data_check["baseline"])
-        db.host.write_json(f"{fleet.backup_dir}/fingerprint.json", {})  # marks the change as unverified
+        checked = {f"{fleet.backup_dir}/checked.json": db.data_check["baseline"]}
+        # fingerprint.json marks the change as unverified.
+        db.host.write_json(f"{fleet.backup_dir}/fingerprint.json", {}, preceded_by=checked)
     fleet.record_backup("metadata", snapshot=db.data_check.get("snapshot", {}))
     fleet.phase_detail = f"backup verified, files copied: {fleet.backup['files']}"
 

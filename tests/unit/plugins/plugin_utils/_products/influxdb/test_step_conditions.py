@@ -271,7 +271,10 @@ def test_a_resumed_upgrade_does_not_replace_its_baseline(record, notes):
 
 
 def written(modules):
-    return [one["path"].rpartition("/")[2] for one in modules.arguments("node_note")]
+    paths = []
+    for call in modules.arguments("node_note"):
+        paths += [*call.get("preceded_by", {}), call["path"]]
+    return [path.rpartition("/")[2] for path in paths]
 
 
 @pytest.mark.parametrize(("unverified", "notes"), [([], ["checked-rollback.json"]), (["id"], [])])
