@@ -12,7 +12,6 @@ link. The diff has its secrets masked.
 
 from __future__ import annotations
 
-import base64
 import hashlib
 import json
 import shlex
@@ -255,16 +254,16 @@ class ActionModule(Action):
 
     def _read(self, path: str, default: bytes = b"") -> bytes:
         """Read a file on the node, also in check mode. With a default, it may be missing."""
-        result = self._call("ansible.legacy.slurp", {"src": path})
-        if result.get("failed") and not default:
+        try:
+            return self.read_file(path)
+        except OSError as error:
+            if default:
+                return default
             raise FleetError(
-                f"{path} cannot be read: {result.get('msg') or result.get('module_stderr')}",
+                f"{path} cannot be read: {error}",
                 "a readable InfluxDB configuration",
                 "set influxdb_config_path (module option: path), or use become: true",
-            )
-        if "content" not in result:
-            return default
-        return base64.b64decode(result["content"])
+            ) from error
 
     def _write(self, path: str, text: str) -> bool:
         """Write a file with mode 0600, except in check mode, and return whether it differed."""

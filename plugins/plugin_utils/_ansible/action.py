@@ -6,7 +6,10 @@
 
 from __future__ import annotations
 
+import base64
 import contextlib
+import re
+import shlex
 from collections.abc import Iterator
 from typing import Any
 
@@ -17,12 +20,22 @@ from ansible.utils.display import Display
 from ...module_utils._errors import FleetError, without_aliases
 from .._records import Result
 
+READ_FILE = 'encoded=$(base64 -- "$0") && printf "<content>%s</content>" "$encoded"'
+"""Prints the file $0 between marks, because a terminal mixes in what the login shell and sudo print."""
+
+
+def hiding_file_content(action: ActionBase, module: str) -> contextlib.AbstractContextManager[None]:
+    """Hide what slurp returns, which may be a configuration with secrets."""
+    if module.endswith(".slurp"):
+        return _hiding_output(action)
+    return contextlib.nullcontext()
+
 
 @contextlib.contextmanager
-def hiding_file_content(action: ActionBase, module: str) -> Iterator[None]:
-    """With -vvv, keep SSH from showing what slurp returns, which may be a configuration with secrets."""
+def _hiding_output(action: ActionBase) -> Iterator[None]:
+    """With -vvv, keep SSH from showing the output of a command."""
     # At lower levels nothing is shown, and no_log would only hide the cause of a lost connection.
-    if not module.endswith(".slurp") or Display().verbosity < 3:
+    if Display().verbosity < 3:
         yield
         return
     context = action._connection._play_context  # SSH reads this copy, not the action's own
@@ -57,6 +70,18 @@ class Base(ActionBase):
     def shell(self, command: str) -> Result:
         """Run a command without Python, also in check mode."""
         return dict(self._low_level_execute_command(command))
+
+    def read_file(self, path: str) -> bytes:
+        """Return a small file of the node, without the cost of a module. Raises OSError if it cannot be read."""
+        with _hiding_output(self):
+            result = self.shell(shlex.join(["sh", "-c", READ_FILE, path]))
+        output = result["stdout"] + result["stderr"]
+        marked = re.search(r"<content>([\w+/=\s]*)</content>", result["stdout"])
+        if marked:
+            return base64.b64decode(marked[1])
+        # The part of a response that was cut off is no error message, and may hold a secret.
+        message = output.partition("<content>")[0].strip()
+        raise OSError(message or f"incomplete output with exit code {result['rc']}")
 
     def upload(self, source: str, name: str) -> str:
         """Copy a file into the task's temporary directory on the node, and return its path there."""

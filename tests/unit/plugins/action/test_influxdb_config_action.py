@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import base64
 import hashlib
 import json
 import shlex
@@ -61,16 +60,15 @@ class Node(influxdb_config.ActionModule):
     def _execute_module(
         self, module_name: str, module_args: dict[str, Any], task_vars: dict[str, Any]
     ) -> dict[str, Any]:
-        if module_name == "dbfleet.upgrade.node_note":
-            return self._note(module_args["path"], module_args["content"].encode())
-        assert module_name == "ansible.legacy.slurp"
-        data = self.files.get(module_args["src"], b"none")
+        assert module_name == "dbfleet.upgrade.node_note"
+        return self._note(module_args["path"], module_args["content"].encode())
+
+    def read_file(self, path: str) -> bytes:
+        data = self.files.get(path, b"none")
         failures = {b"locked": "no permission", b"none": "file not found"}
-        return (
-            {"failed": True, "msg": failures[data]}
-            if data in failures
-            else {"content": base64.b64encode(data).decode()}
-        )
+        if data in failures:
+            raise OSError(failures[data])
+        return data
 
     def _note(self, path: str, content: bytes) -> dict[str, Any]:
         if path.startswith("/full"):
