@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from ..module_utils._errors import FleetError
-from ..module_utils._influxdb.transfer.call import too_late
+from ..module_utils._influxdb.transfer.call import NEXT_RUN, too_late
 from ..module_utils._influxdb.transfer.transfer import OPTIONS
 from ..plugin_utils._records import Result
 from . import influxdb_migrate_data
@@ -24,10 +24,10 @@ class ActionModule(influxdb_migrate_data.ActionModule):
 
     def _timeout_error(self, progress: Result) -> FleetError:
         if self._deadline.is_total:
-            return too_late(self._deadline.seconds, progress)
+            return too_late(self.label, self._deadline.seconds, progress)
         return FleetError(
             f"After {self._deadline.describe()}, {progress['shards_done']} of {progress['shards_total']} shards are done",
-            remedy="check the source server and the data nodes; then run again, which joins the running job",
+            remedy=f"check the source server and the data nodes; then run again, which {NEXT_RUN[self.label]}",
             reason="limit",
         )
 

@@ -30,15 +30,17 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 IDENTITY = ("data_nodes", "databases", "retention_policy", "start", "end", "accept", "conflicts")
 """The options in which a call must match a running job to join it."""
+NEXT_RUN = {"transfer": "joins the running job", "comparison": "restarts the comparison"}
+"""What another run does with a job that is still running, by the job's name."""
 
 
-def too_late(limit, progress):
-    # type: (float, Dict[str, Any]) -> FleetError
+def too_late(job_name, limit, progress):
+    # type: (str, float, Dict[str, Any]) -> FleetError
     """Return the error for a job that has not ended within limit seconds."""
     return FleetError(
         "After {0:.0f} seconds {1[shards_done]} of {1[shards_total]} shards are done".format(limit, progress),
         "all of them by then",
-        "run again, which joins the running job; or raise limit",
+        "raise limit, or run again, which {0}".format(NEXT_RUN[job_name]),
         reason="limit",
     )
 
@@ -127,7 +129,7 @@ class Call(object):
         record = self._job_class.empty_record()
         record.update(self._state.read(self._job_class.RECORD))
         if not has_ended:
-            error = too_late(self._params["limit"], record)
+            error = too_late(self._job_class.NAME, self._params["limit"], record)
             record.update(error=str(error), reason="limit")
         elif not record["finished"]:
             directory = path_text(self._state.directory)

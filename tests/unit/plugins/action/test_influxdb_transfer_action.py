@@ -70,6 +70,14 @@ def test_the_limit_is_that_of_the_whole() -> None:
     )
 
 
+def test_a_late_comparison_does_not_promise_that_a_new_run_joins_it() -> None:
+    late = answer(1, failed=True, reason="limit", msg="After 20 seconds")
+    seconds = iter(range(0, 1000, 7))
+    args = {"data_nodes": [{"host": "data1"}], "limit": 14.0}
+    result = run_action(influxdb_compare, args, lambda _arguments: dict(late), [], lambda: next(seconds))
+    assert "run again, which restarts the comparison" in result["msg"]
+
+
 @pytest.mark.parametrize(
     ("plugin", "args", "start_option"),
     [
