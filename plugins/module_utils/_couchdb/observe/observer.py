@@ -388,9 +388,15 @@ class CouchdbObserver(CloudantObserver):
         # type: (Settings) -> Dict[str, str]
         """Return the failure of the TLS port if the server's user cannot read one of its files, and otherwise {}."""
         port = ports.tls_port(settings)
-        process = self.processes[0]
         if not port:
             return {}
+        if not self.processes:  # the port belongs to a process with another name
+            raise FleetError(
+                "The server's access to its TLS files cannot be checked: no process {0} was found".format(
+                    os.path.basename(self.params["program"])
+                )
+            )
+        process = self.processes[0]
         home = os.path.dirname(self.etc.rstrip("/"))
         # The running server has its key in memory. The next one opens the port even if it cannot read the files.
         for key in ports.TLS_FILES:
