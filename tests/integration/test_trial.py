@@ -17,6 +17,7 @@ from pathlib import Path
 import pytest
 from trial import USER, Trial, until
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import drift
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.removal import clean
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
@@ -194,6 +195,14 @@ def test_a_state_directory_on_another_file_system_still_gets_hard_links(trial, s
         trial.call(state="absent", state_dir=state)
     assert (result["snapshot_mode"], coverage(result["comparison"])) == ("link", "same")
     assert sorted(os.listdir(server.directory)) == before
+
+
+def test_a_refused_cleanup_leaves_the_trial(trial, monkeypatch):
+    pid = trial.hold(monkeypatch)
+    monkeypatch.setattr(drift, "find", lambda *_: [drift.Finding("drifted", "It has drifted", "fix that")])
+    with pytest.raises(FleetError, match="Nothing was removed: It has drifted"):
+        clean({"state_dir": str(trial.directory), "data_dirs": [], "remove_newer_data": False, "accept": []}, False)
+    assert not is_gone(pid) and trial.path.exists()
 
 
 def test_cleanup_stops_the_trial_of_a_killed_run(trial, monkeypatch):

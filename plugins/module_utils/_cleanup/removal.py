@@ -127,9 +127,14 @@ def _cancel_abandoned_trial(state_dir, accept):
     trial = Workspace(state_dir)
     if trial.lock.is_free():
         return
-    # A run that is alive holds the node's lock, which is a blocker.
-    if not blockers.find(state_dir, accept):
+    # A cleanup that is refused removes nothing. A run that is alive holds the node's lock, which is a blocker.
+    if not blockers.find(state_dir, accept) and not _unaccepted_drift(state_dir, accept):
         trial.cancel()
+
+
+def _unaccepted_drift(state_dir, accept):
+    # type: (str, List[str]) -> List[drift.Finding]
+    return [finding for finding in drift.find(state_dir, run_command) if finding.id not in accept]
 
 
 def _service_directories(state_dir, data_dirs):
@@ -187,7 +192,7 @@ def _refuse_if_backups_are_needed(state_dir, accept, result):
     if reasons:
         remedy = "finish and verify the change with its playbook or dbfleet.upgrade.recover, then run cleanup again"
         raise _refusal(reasons, remedy, result)
-    findings = [finding for finding in drift.find(state_dir, run_command) if finding.id not in accept]
+    findings = _unaccepted_drift(state_dir, accept)
     if findings:
         first = findings[0]
         remedy = "{0}. To remove the backups anyway, add {1} to fleet_accept".format(first.remedy, first.id)
