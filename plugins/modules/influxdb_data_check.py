@@ -83,7 +83,7 @@ skipped:
   type: list
   elements: str
 not_compared:
-  description: What could not be queried within the server's limits.
+  description: What could not be queried within the server's limits, and tag indexes that select nothing.
   returned: success
   type: list
   elements: str

@@ -19,7 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.meta_file import encode
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import control, shards_to_count
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import api2, settings, store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import job, tag_index
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import job, tag_control
 from dbfleet_lab.clients import influxdb2_api as api
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.datasets import influxdb2_fixture as fixture
@@ -376,5 +376,5 @@ def test_a_stored_series_shows_that_the_tags_were_queried(server2, change2, monk
     server2.binary = Influxd2(server2.directory, version).binary
     server2.start()
     assert change2.check()["not_compared"] == []
-    monkeypatch.setattr(tag_index, "literal", lambda _value: "'another value'")
+    monkeypatch.setattr(tag_control, "literal", lambda _value: "'another value'")
     assert any("selects no series" in gap for gap in change2.check()["not_compared"])

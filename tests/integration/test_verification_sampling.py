@@ -226,7 +226,7 @@ def test_the_tags_are_queried_again_only_if_the_series_file_has_changed(server, 
     server.write("db", "m,host=3500 a=1 1")
     change.restart()
     policies = []
-    monkeypatch.setattr(tag_index, "wrong_selections", lambda _api, task, _tags: policies.append(task.path) or {})
+    monkeypatch.setattr(tag_index, "wrong_selections", lambda _api, task, *_: policies.append(task.path) or {})
     change.verify()
     assert policies == []
     change.restart(lambda: rename_a_series(server))

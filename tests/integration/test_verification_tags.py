@@ -13,7 +13,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import sampling, tag_index
 
 POLICY = "db/autogen"
-GAP = f"""the tag index of {POLICY} (the condition "env"='a' selects no series, but the files have one)"""
+GAP = (
+    f"""the tag index of {POLICY} (the condition "env"='a' selects no series, although the server has a matching one)"""
+)
 
 
 @pytest.fixture
@@ -63,6 +65,16 @@ def test_a_server_that_selects_nothing_is_a_gap_before_and_after(server, change,
     assert change.verify()["skipped"] == [GAP]
 
 
+def test_another_failure_of_the_shard_does_not_excuse_the_gap(tagged, server, change, monkeypatch):
+    [shard] = server.data_dir.glob(f"{POLICY}/*")
+    (shard / "000000099-000000001.tsm.bad").touch()
+    server.write("db", "host,name=My\\ PC v=1 1")
+    server.flush()
+    silence(monkeypatch, "SHOW SERIES")
+    checked = change.check()
+    assert checked["unserved"] and "'My PC' selects no series" in checked["not_compared"][0]
+
+
 def test_a_trial_server_that_selects_nothing_does_not_pass(tagged, server, change, monkeypatch, tmp_path):
     monkeypatch.setattr(sampling, "SMALL_INDEX", 0)
     policies = list(change.check(trial_follows=True)["deferred"]["policies"])
@@ -78,8 +90,16 @@ def test_a_trial_server_that_selects_nothing_does_not_pass(tagged, server, chang
 @pytest.mark.parametrize("is_flushed", [True, False])
 @pytest.mark.parametrize(
     "lines",
-    [["m v=1 1"], ["m,_name=x v=1 1"], ["m,a\\ b=c\\,d v=1 1"], ["m,city=Zürich v=1 1"], ["m,v=it's v=1 1"]],
-    ids=["no tags", "reserved key", "escapes", "not ASCII", "named as a field"],
+    [
+        ["m v=1 1"],
+        ["m,_name=cpu v=1 1", "cpu v=1 1"],
+        ["bare v=1 1", *(f"m,_name={letter} v=1 1" for letter in "abcdefghijk")],
+        ["m,a\\ b=c\\,d v=1 1"],
+        ["m,path=C:\\dir v=1 1"],
+        ["m,city=Zürich v=1 1"],
+        ["m,v=it's v=1 1"],
+    ],
+    ids=["no tags", "_name of a measurement", "many _name", "escapes", "backslash", "not ASCII", "named as a field"],
 )
 def test_series_without_a_usual_tag_are_no_gap(server, change, lines, is_flushed):
     server.write("db", [*lines, "gone,env=a v=1 1"])

@@ -87,7 +87,7 @@ class Screening(Job):
         """Query the tags of a retention policy if the check has deferred that."""
         if task.path not in self.params["deferred_policies"]:
             return {}
-        wrong = self.wrong_tags(task, self.shards_of(task.path))
+        wrong = self.wrong_tags(task)
         return {"has_right_tags": not wrong["tags"] and not wrong["skipped"]}
 
     def end(self):

@@ -161,11 +161,10 @@ class Check(job.Job):
         if "series_file" not in task.memo:  # before the queries, so that their result vouches for no later content
             task.memo["series_file"] = self.index_files.series_digests(task.path)
         digests = task.memo["series_file"]
-        policy_shards = self.shards_of(task.path)
-        if digests and self._sampling.defers_tags(policy_shards):
+        if digests and self._sampling.defers_tags(self.shards_of(task.path)):
             return {"deferred_series_file": digests}
 
-        result = self.wrong_tags(task, policy_shards)
+        result = self.wrong_tags(task)
         example_by_tag = result["tags"]
         if example_by_tag:
             result["counts"] = dict.fromkeys(example_by_tag, 1)
@@ -210,7 +209,7 @@ class Check(job.Job):
             "damage": damage,
             "unserved": self.sentences("unserved"),
             "conflicts": self.results("conflict"),
-            "not_compared": self._not_compared(),
+            "not_compared": self.sentences("skipped"),
             "unqueried": self.unqueried_buckets(),
             "unseen": self._unseen(paths),
             "snapshot": placement.plan(self.dirs, self.backup_dir),
@@ -221,19 +220,6 @@ class Check(job.Job):
                 "policies": self.results("deferred_series_file"),
             },
         }
-
-    def _not_compared(self):
-        # type: () -> List[str]
-        """Return the sentences about skipped queries. Tags that select nothing are left out if a shard explains that."""
-        failed_shards = set(self.results("counts")).union(self.results("damage"))
-        sentences = []  # type: List[str]
-        for path, skipped in sorted(self.results("skipped").items()):
-            is_explained = path in self.results("selects_nothing") and not failed_shards.isdisjoint(
-                self.shards_of(path)
-            )
-            if not is_explained:
-                sentences += skipped
-        return sentences
 
     def _check_metadata(self):
         # type: () -> Tuple[List[str], List[str]]

@@ -40,7 +40,7 @@ from ..formats.shard import is_tsi1, storage_files
 from ..formats.shards import DIRECTORY_OPTIONS
 from ..snapshot import snapshot
 from ..v2 import api2, store
-from . import catalog, tag_index
+from . import catalog, tag_control, tag_index
 from .index_files import IndexFiles
 from .task import Paused, Task
 
@@ -414,27 +414,23 @@ class Job(object):
         """Return the planned shards of a retention policy."""
         return [path for path in self.planned_shards() if os.path.dirname(path) == policy]
 
-    def wrong_tags(self, task, shards):
-        # type: (Task, List[str]) -> Dict[str, Any]
+    def wrong_tags(self, task):
+        # type: (Task) -> Dict[str, Any]
         """Query the tags of a retention policy, and return these items:
 
         tags: an example for each tag key that selects a foreign series in every round.
-        skipped: a sentence if the queries fail in every round, although the policy's directory still exists.
-        selects_nothing: they fail because the server finds no series of these shards by a tag.
+        skipped: a sentence if the queries fail or select nothing in every round, and the policy's directory still exists.
         """
         examples = {}  # type: Dict[str, str]
-        empty_selections = []  # type: List[str]
 
         def wrong_tag_keys():
             # type: () -> List[str]
-            stored_tags = tag_index.tags_of_stored_series(self.dirs, shards)
             try:
-                example_by_key = tag_index.wrong_selections(self.api, task, stored_tags)
+                example_by_key = tag_index.wrong_selections(self.api, task, self.dirs, self.shards_of(task.path))
             except QueryFailed as failure:
                 example_by_key = {QUERY_ERROR: failure.error}
-            except tag_index.NothingSelected as failure:
+            except tag_control.NothingSelected as failure:
                 example_by_key = {QUERY_ERROR: str(failure)}
-                empty_selections.append(str(failure))
             examples.update(example_by_key)
             return list(example_by_key)
 
@@ -443,7 +439,7 @@ class Job(object):
         skipped = []
         if error and os.path.isdir(self.live_directory(task.path)):
             skipped.append("the tag index of {0} ({1})".format(task.path, error))
-        return {"tags": wrong, "skipped": skipped, "selects_nothing": error in empty_selections}
+        return {"tags": wrong, "skipped": skipped}
 
 
 def _paths_until(deadline, tasks):

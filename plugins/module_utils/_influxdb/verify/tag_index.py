@@ -9,9 +9,7 @@ series. The other direction, that each series is selected by its own tags, is co
 
 Each SHOW SERIES visits every measurement in every shard, so the values of a tag key are queried in a few groups. A
 mix-up between two values of one group goes unnoticed. So does one of a tag key that InfluxQL cannot express.
-
-A server that lists or selects nothing would pass without evidence. A series from the files therefore serves as a
-control: one of its tags must select something, and its tag keys are queried even if the server does not list them.
+tag_control.py rules out that the server passes by returning nothing.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -24,13 +22,11 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
-from ..._host.paths import os_path
 from ..._version_rules.influxdb import V2
 from ..api.query import UNQUOTABLE, literal, quote
-from ..formats import column, keys, tsm_file
-from ..formats.errors import Damaged
-from ..formats.outline import Outline
-from ..formats.shard import names as file_names
+from ..formats import keys
+from . import tag_control
+from .serving import MEASUREMENT_NAME
 
 try:
     from typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
@@ -45,23 +41,16 @@ SAMPLED_SERIES = 10000
 POSITIONS = 64
 """Values are grouped by one of their first so many characters."""
 LITERAL_BACKSLASH = re.compile(r"\\(?![ ,=])")
-PLAIN_TAG_KEY = re.compile(br"(?!time\Z)[0-9A-Za-z][ -~]*\Z")
-"""The server gives its own meaning to time, and to some names that begin with an underscore."""
-PRINTABLE_ASCII = re.compile(br"[ -~]+\Z")
 
 Group = collections.namedtuple("Group", ["condition", "pattern"])
 """condition: the InfluxQL that follows the tag key. pattern: the regular expression that a selected value matches."""
 
 
-class NothingSelected(Exception):
-    """The server selects no series by a tag that the files have, so the queries would prove nothing."""
-
-
-def wrong_selections(api, task, stored_tags):
-    # type: (Any, Any, Iterable[Dict[str, str]]) -> Dict[str, str]
+def wrong_selections(api, task, dirs, shards):
+    # type: (Any, Any, Dict[str, str], List[str]) -> Dict[str, str]
     """Return an example for each tag key of the task's policy that selects a foreign series.
 
-    stored_tags: the result of tags_of_stored_series(). Raises QueryFailed and NothingSelected.
+    shards: those of the policy. Raises QueryFailed and tag_control.NothingSelected.
     """
     names = api.names(*to_text(task.path).split(os.sep))
     if not names:  # no query reaches the bucket
@@ -69,7 +58,7 @@ def wrong_selections(api, task, stored_tags):
     database, policy = names
     passed = task.memo.setdefault("passed", {})
     if "control" not in task.memo:
-        task.memo["control"] = _control(api, database, policy, stored_tags)
+        task.memo["control"] = tag_control.find(api, database, policy, dirs, shards)
     if V2.applies_to(api.version):
         samples = _sample_from_series(api, database, quote(policy))
     else:
@@ -77,6 +66,8 @@ def wrong_selections(api, task, stored_tags):
 
     examples = {}
     for tag_key, values in _with_control(samples, task.memo["control"]):
+        if tag_key == MEASUREMENT_NAME:
+            continue
         quotable_values = {value for value in values if not UNQUOTABLE.search(value)}
         for group in groups(quotable_values):
             group_id = to_native(tag_key + group.condition)
@@ -92,56 +83,6 @@ def wrong_selections(api, task, stored_tags):
     return examples
 
 
-def tags_of_stored_series(dirs, shards):
-    # type: (Dict[str, str], Iterable[str]) -> Iterator[Dict[str, str]]
-    """Yield the tags of one series from each shard that has a tagged one. A shard is read only when its turn comes."""
-    for shard in shards:
-        path = os_path(shard)
-        has_files = bool(file_names(os.path.join(dirs["data"], path), tsm_file.SUFFIX))
-        try:
-            with Outline(dirs, path, reads_wal=not has_files) as outline:  # a WAL is slow to read
-                tags = _first_tags(outline)
-        except Damaged:  # the shard's own task reports that
-            continue
-        if tags:
-            yield tags
-
-
-def _first_tags(outline):
-    # type: (Outline) -> Dict[str, str]
-    """Return the plain tags of the first series that has some and is not deleted, or {}."""
-    for key, parts in outline.columns():
-        series = key.partition(keys.SEPARATOR)[0]
-        if b"\\" in series:  # such a key can be ambiguous
-            continue
-        _measurement, stored = keys.parse_series(series)
-        tags = {}
-        for name, value in stored:
-            if PLAIN_TAG_KEY.match(name) and PRINTABLE_ASCII.match(value):
-                tags[to_text(name)] = to_text(value)
-        if tags and column.first_point(parts):
-            return tags
-    return {}
-
-
-def _control(api, database, policy, stored_tags):
-    # type: (Any, str, str, Iterable[Dict[str, str]]) -> Dict[str, str]
-    """Return the tags of the first stored series that the server finds by a tag, or {} if the files have no tags."""
-    condition = u""
-    for tags in stored_tags:
-        tag_key = min(tags)
-        comparison = u"=" + literal(tags[tag_key])
-        query = _series_query(policy, tag_key, comparison) + u" LIMIT 1"
-        if any(table["values"] for table in api.series(query, database)):
-            return tags
-        condition = quote(tag_key) + comparison
-    if condition:
-        raise NothingSelected(
-            to_native(u"the condition {0} selects no series, but the files have one".format(condition))
-        )
-    return {}
-
-
 def _with_control(samples, control):
     # type: (Iterable[Tuple[str, List[str]]], Dict[str, str]) -> Iterator[Tuple[str, List[str]]]
     """Yield the samples, and then each tag of the control for which the server has listed no value."""
@@ -154,16 +95,11 @@ def _with_control(samples, control):
         yield tag_key, [value]
 
 
-def _series_query(policy, tag_key, comparison):
-    # type: (str, str, str) -> str
-    # The empty name stands for all measurements. With /.*/ the server would scan all of them once for each.
-    return u'SHOW SERIES FROM {0}."" WHERE {1}::tag{2}'.format(quote(policy), quote(tag_key), comparison)
-
-
 def _foreign_series(api, database, policy, tag_key, group):
     # type: (Any, str, str, str, Group) -> Optional[str]
     """Return the first series that a group's condition selects although it does not belong to the group, or None."""
-    for table in api.series(_series_query(policy, tag_key, group.condition), database):
+    query = tag_control.series_query(policy, tag_key, group.condition)
+    for table in api.series(query, database):
         for row in table["values"]:
             series = row[0]
             if not _meets(series, tag_key, group.pattern):

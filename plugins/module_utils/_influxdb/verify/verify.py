@@ -301,9 +301,7 @@ class Verification(job.Job):
         for baseline in self.baselines:
             wrong_before.update(baseline.get("unserved", {}).get(task.path, {}))
 
-        failed_before = set(self._in_baselines("damaged")).union(self._in_baselines("unserved"))
-        served_shards = [path for path in self.shards_of(task.path) if path not in failed_before]
-        result = self.wrong_tags(task, served_shards)
+        result = self.wrong_tags(task)
         result["differences"] = []
         for tag_key, example in sorted(result["tags"].items()):
             if tag_key not in wrong_before:

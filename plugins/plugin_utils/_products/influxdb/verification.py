@@ -110,10 +110,11 @@ def problem_findings(check: Facts) -> list[Finding]:
         findings.append(finding("field-conflict", "warning", message, "drop the series that have the wrong type"))
 
     if skipped := check["not_compared"]:
-        message = (
-            f"Even the smallest query exceeds a limit, so the verification would have to skip: {first_few(skipped)}"
+        message = f"The verification would have to skip: {first_few(skipped)}"
+        remedy = (
+            "if a query exceeds a limit, raise the server's limit or influxdb_timeout; if a tag selects nothing, "
+            f"rebuild the index; or add {ACCEPT_PARTIAL} to fleet_accept"
         )
-        remedy = f"raise the server's limit or influxdb_timeout, or add {ACCEPT_PARTIAL} to fleet_accept"
         findings.append(finding(ACCEPT_PARTIAL, "blocker", message, remedy))
     return findings
 
