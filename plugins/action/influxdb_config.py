@@ -30,8 +30,8 @@ from ..plugin_utils._records import Result
 from ..plugin_utils._toml import decode, mask
 from ..plugin_utils._versions import release
 
-LINK = 'test "$(readlink -- "$1")" = "$0" || { ln -sfT -- "$0" "$1" && echo linked; }'
-"""Links $1 to $0, and prints "linked" if that is a change. The module file would take most of a second."""
+LINK = "readlink -- {link} | grep -Fxq -- {target} || {{ ln -sfT -- {target} {link} && echo linked; }}"
+"""Creates a link, and prints "linked" if that is a change. The module file would take most of a second."""
 ARGUMENTS: dict[str, Any] = {
     "path": {"type": "str", "default": "/etc/influxdb/influxdb.conf"},
     "program": {"type": "str", "default": "/usr/bin/influxd"},
@@ -201,7 +201,7 @@ class ActionModule(Action):
         if self.task.check_mode:
             return False
         # A link keeps the bytes of the node's file, and follows a later edit.
-        result = self.shell(shlex.join(["sh", "-c", LINK, staged.link, dest]))
+        result = self.shell(LINK.format(link=shlex.quote(dest), target=shlex.quote(staged.link)))
         if result["rc"] != 0:
             output = result["stdout"] + result["stderr"]
             raise FleetError(f"{dest} cannot be written: {output.strip()}")

@@ -102,8 +102,9 @@ def test_a_node_that_stops_during_the_soak_time_holds_back_its_cluster(fleet, tm
 
 
 def test_a_preflight_hook_adds_findings_in_both_directions(fleet, tmp_path):
-    """The node requires a terminal for sudo, so every module is copied to it first."""
+    """The node requires a terminal for sudo, so every module is copied to it first. sudo starts a login shell."""
     one = fleet("--hardened", "077", "--data", "none", fleet_hook_preflight=str(EXAMPLES / "change_freeze.yml"))
+    one.variables["ansible_become_flags"] = "-H -S -n -i"
     one.sh("influx1", "touch /etc/change-freeze; echo 'Defaults requiretty' >> /etc/sudoers.d/lab")
     check = one.run("--check")
     option = "-e fleet_accept=change-freeze"

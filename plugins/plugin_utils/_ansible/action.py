@@ -20,8 +20,8 @@ from ansible.utils.display import Display
 from ...module_utils._errors import FleetError, without_aliases
 from .._records import Result
 
-READ_FILE = 'encoded=$(base64 -- "$0") && printf "<content>%s</content>" "$encoded"'
-"""Prints the file $0 between marks, because a terminal mixes in what the login shell and sudo print."""
+READ_FILE = "base64 -- {path} >/dev/null && printf '<content>' && base64 -- {path} && printf '</content>'"
+"""Prints an error, or a file between marks: a terminal mixes in what the login shell and sudo print."""
 
 
 def hiding_file_content(action: ActionBase, module: str) -> contextlib.AbstractContextManager[None]:
@@ -68,20 +68,20 @@ class Base(ActionBase):
         return Display()
 
     def shell(self, command: str) -> Result:
-        """Run a command without Python, also in check mode."""
+        """Run a command without Python, also in check mode. With sudo -i or -s, a shell expands its $names early."""
         return dict(self._low_level_execute_command(command))
 
     def read_file(self, path: str) -> bytes:
         """Return a small file of the node, without the cost of a module. Raises OSError if it cannot be read."""
         with _hiding_output(self):
-            result = self.shell(shlex.join(["sh", "-c", READ_FILE, path]))
-        output = result["stdout"] + result["stderr"]
+            result = self.shell(READ_FILE.format(path=shlex.quote(path)))
         marked = re.search(r"<content>([\w+/=\s]*)</content>", result["stdout"])
         if marked:
             return base64.b64decode(marked[1])
-        # The part of a response that was cut off is no error message, and may hold a secret.
-        message = output.partition("<content>")[0].strip()
-        raise OSError(message or f"incomplete output with exit code {result['rc']}")
+        output = result["stdout"] + result["stderr"]
+        if "<content>" in output:  # what follows may hold a secret
+            raise OSError("the response is incomplete")
+        raise OSError(output.strip() or f"exit code {result['rc']}")
 
     def upload(self, source: str, name: str) -> str:
         """Copy a file into the task's temporary directory on the node, and return its path there."""

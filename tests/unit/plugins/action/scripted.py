@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import re
 from unittest.mock import Mock, patch
 
 from ansible.playbook.task import Task
@@ -28,3 +29,9 @@ def run_action(plugin, args, call, lines, clock=lambda: 0.0, sleep=lambda _: Non
 
     with patch.object(follower, "playbook_alive", alive), patch.object(follower.console, "show", display):
         return action.run(None, {"inventory_hostname": "db1"})
+
+
+def with_sudo_login(command):
+    """Return the arguments with which sudo -i runs a command: it escapes all but letters, digits, _, - and $."""
+    words = [re.sub(r"[^\w$-]", lambda match: "\\" + match[0], word) for word in ("/bin/sh", "-c", command)]
+    return ["bash", "-c", " ".join(words)]

@@ -18,6 +18,7 @@ from ansible.plugins.action import ActionBase
 from ansible_collections.dbfleet.upgrade.plugins.action import influxdb_config
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action.scripted import with_sudo_login
 
 DEFAULTS = (Path(__file__).parents[3] / "fixtures" / "influxd-config" / "1.3.9.toml").read_text(encoding="utf-8")
 OLD = '[http]\nshared-secret = "hunter2"\nauth-enabled = true\n'
@@ -80,8 +81,9 @@ class Node(influxdb_config.ActionModule):
         return {"changed": changed}
 
     def _low_level_execute_command(self, command: str) -> dict[str, Any]:
-        if influxdb_config.LINK in command:
-            link, dest = shlex.split(command)[-2:]
+        if command.startswith("readlink"):
+            words = shlex.split(command)
+            link, dest = words[words.index("ln") + 3 :][:2]
             done = self._note(dest, link.encode())
             return {
                 "rc": int("failed" in done),
@@ -233,6 +235,6 @@ def test_a_rollback_stages_the_saved_file_only_if_nothing_was_edited(current, pl
 
 def test_the_link_replaces_a_staged_file_once(tmp_path) -> None:
     (dest := tmp_path / "a b").touch()
-    command = ["sh", "-c", influxdb_config.LINK, PATH, dest]
+    command = with_sudo_login(influxdb_config.LINK.format(link=shlex.quote(str(dest)), target=PATH))
     assert [subprocess.check_output(command) for _run in range(2)] == [b"linked\n", b""]
     assert str(dest.readlink()) == PATH

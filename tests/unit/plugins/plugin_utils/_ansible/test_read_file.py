@@ -11,12 +11,13 @@ import pytest
 from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.action import Action
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action.scripted import with_sudo_login
 
 CONTENT = bytes(range(256)) * 9 + b"</content>\r\n\n"
 
 
 class Terminal(Action):
-    """Runs commands here, and returns their output as SSH does with a terminal and a talkative login shell."""
+    """Runs commands here, and returns their output as SSH does with a terminal, sudo -i and a talkative login shell."""
 
     def __init__(self, length=None):
         self.length = length
@@ -26,7 +27,7 @@ class Terminal(Action):
     def _low_level_execute_command(self, command):
         self.was_hidden = self._connection._play_context.no_log
         done = subprocess.run(
-            ["sh", "-c", f"echo Welcome; {command} 2>&1"], capture_output=True, text=True, check=False
+            with_sudo_login(f"echo Welcome; exec 2>&1; {command}"), capture_output=True, text=True, check=False
         )
         return {"rc": done.returncode, "stdout": done.stdout.replace("\n", "\r\n")[: self.length], "stderr": ""}
 
@@ -47,7 +48,7 @@ def test_an_unreadable_file_is_an_error_with_its_cause(tmp_path, name):
 
 def test_a_response_that_is_cut_off_is_an_error_without_content(tmp_path):
     (tmp_path / "file").write_bytes(CONTENT)
-    with pytest.raises(OSError, match=r"^Welcome$"):
+    with pytest.raises(OSError, match=r"^the response is incomplete$"):
         Terminal(length=500).read_file(str(tmp_path / "file"))
 
 
