@@ -97,7 +97,10 @@ def note(path, content, check_mode):
 
 def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    results = [note(path, content, check_mode) for path, content in sorted(params["preceded_by"].items())]
+    results = []
+    for path, content in sorted(params["preceded_by"].items()):
+        expanded = os.path.expanduser(os.path.expandvars(path))  # as Ansible does for the option path
+        results.append(note(expanded, content, check_mode))
     results.append(note(params["path"], params["content"], check_mode))
     return {"changed": any(result["changed"] for result in results), "path": params["path"]}
 
