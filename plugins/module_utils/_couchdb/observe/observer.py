@@ -391,10 +391,10 @@ class CouchdbObserver(CloudantObserver):
         if not port:
             return {}
         if not self.processes:  # the port belongs to a process with another name
+            program = os.path.basename(self.params["program"])
             raise FleetError(
-                "The server's access to its TLS files cannot be checked: no process {0} was found".format(
-                    os.path.basename(self.params["program"])
-                )
+                "The server's access to its TLS files cannot be checked: no process {0} was found".format(program),
+                remedy="start CouchDB with its own service, and run again",
             )
         process = self.processes[0]
         home = os.path.dirname(self.etc.rstrip("/"))

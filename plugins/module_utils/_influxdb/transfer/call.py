@@ -40,7 +40,7 @@ def too_late(job_name, limit, progress):
     return FleetError(
         "After {0:.0f} seconds {1[shards_done]} of {1[shards_total]} shards are done".format(limit, progress),
         "all of them by then",
-        "raise limit, or run again, which {0}".format(NEXT_RUN[job_name]),
+        "raise limit and run again, which {0}".format(NEXT_RUN[job_name]),
         reason="limit",
     )
 
