@@ -10,11 +10,11 @@ from dataclasses import replace
 import engines
 import pytest
 from influxdb2_fleet import NODE
-from test_secrets import (
+from test_secrets import (  # pylint: disable=unused-import
     DESTINATIONS,
     VERBOSE,
     plant_in_couchdb,
-    recorded_events,  # noqa: F401  # pylint: disable=unused-import
+    recorded_events,  # noqa: F401
     require_no_secrets,
 )
 

@@ -44,9 +44,11 @@ def is_version_literal(node: ast.AST) -> bool:
     """Return whether an expression is a tuple or list of one to four integers that could be a version."""
     if not isinstance(node, (ast.Tuple, ast.List)) or not 1 <= len(node.elts) <= 4:
         return False
-    if not all(isinstance(part, ast.Constant) and type(part.value) is int for part in node.elts):
+    if not all(isinstance(part, ast.Constant) for part in node.elts):
         return False
     numbers = ast.literal_eval(node)
+    if any(isinstance(number, bool) or not isinstance(number, int) for number in numbers):
+        return False
     # Zeros alone are the start values of counters.
     return any(numbers) and numbers[0] <= LARGEST_MAJOR
 

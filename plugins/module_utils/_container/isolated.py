@@ -16,6 +16,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import contextlib
 import itertools
 import os
@@ -309,8 +310,9 @@ def _copy_metadata(source, copy):
 def _metadata(top):
     # type: (str) -> Iterator[str]
     """Yield the upper directories and their files, parents first, without the data and what we have put there."""
-    queue = [(top, 0)]
-    for path, level in queue:  # the list grows
+    queue = collections.deque([(top, 0)])
+    while queue:
+        path, level = queue.popleft()
         if _is_real_directory(path) and level < MOST_LEVELS:
             for name in list_dir(path):
                 if not name.endswith(DATA_ENDINGS) and ".dbfleet-" not in name:

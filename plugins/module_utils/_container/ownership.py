@@ -91,7 +91,7 @@ class Ownership(object):
                 if all_parents or _is_needed_parent(parent, directory):
                     yield parent
             with links.inside(links.resolve(directory)) as safe:
-                for path in links.tree(safe):
+                for path in links.tree(safe):  # pylint: disable=unknown-option-value,use-yield-from
                     yield path
 
     def _parents(self, directory):

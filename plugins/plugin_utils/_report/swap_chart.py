@@ -71,9 +71,9 @@ def _step_row(step: Facts, axis: _Axis, shading: Markup) -> StepRow:
         drawing = ""
     else:
         css_class = "bar bad" if tone == "bad" else "bar"
-        bar = _rectangle(css_class, step["started"], step["seconds"] or 0, axis, top=_BAR_TOP, height=_BAR_HEIGHT)
+        rectangle = _rectangle(css_class, step["started"], step["seconds"] or 0, axis, top=_BAR_TOP, height=_BAR_HEIGHT)
         offset = f"+{step['started'] - axis.start:.2f} s"
-        drawing = _DRAWING.format(shading, bar)
+        drawing = _DRAWING.format(shading, rectangle)
     return StepRow(fmt.swap_step(step["name"]), step["status"], tone, step["seconds"], offset, drawing)
 
 

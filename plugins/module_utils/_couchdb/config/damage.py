@@ -23,7 +23,7 @@ import os
 from . import config, defaults, ini, live_file, marked
 
 try:
-    from typing import Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import List, Set, Tuple  # noqa: F401 (read by type comments)
 
     Name = Tuple[str, str]
 except ImportError:  # Python 2.7 on the node has no typing

@@ -24,7 +24,7 @@ from ..._errors import FleetError
 from ..._version_rules.couchdb import NODE_PROXY
 
 try:
-    from typing import Any, Callable, Dict, Iterable, List, Optional, Set  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

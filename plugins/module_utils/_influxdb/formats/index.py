@@ -70,6 +70,7 @@ class Layout(object):
 
     def __init__(self, prefix_length, tails):
         # type: (int, List[bytes]) -> None
+        # pylint: disable-next=invalid-unary-operand-type  # it does not know that Struct.size is a number
         self.fields = [tail[:-RECORD_BYTES] for tail in tails]
         if self.fields != sorted(self.fields):
             raise ValueError("a record is malformed")

@@ -46,7 +46,7 @@ from .state import (  # noqa: F401 (read by type comments)
 from .writer import Writer
 
 try:
-    from typing import Any, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterable, List, Optional, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

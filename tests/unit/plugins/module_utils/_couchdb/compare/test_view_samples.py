@@ -23,7 +23,7 @@ OTHER_ROWS = {"rows": [{"id": "a", "key": 1, "value": 1}, {"id": "a", "key": 3, 
 class Node(object):
     """A node with one view, in a database of one shard."""
 
-    def __init__(self, before=ROWS, after=ROWS, ids=("a", "_design/app"), **view):
+    def __init__(self, before=None, after=None, ids=("a", "_design/app"), **view):
         self.server = Scripted("old")
         self.server.db.put("_design/app", "1-a", views={"v": dict({"map": "m"}, **view)})
         self.server.on("GET /_node/n/_all_dbs", ["shard", "dbfleet_view_check_left"])
@@ -32,8 +32,8 @@ class Node(object):
         self.server.on(
             "GET /_node/n/shard/a$", {"_id": "a", "_attachments": {"f": {"content_type": "t", "stub": True}}}
         )
-        self.server.on("GET " + SCRATCH + "before", before)
-        self.server.on("GET " + SCRATCH + "after", after)
+        self.server.on("GET " + SCRATCH + "before", before or ROWS)
+        self.server.on("GET " + SCRATCH + "after", after or ROWS)
         self.sampler = ViewSampler(self.server.client(), "n", {"db": ["shard"]})
         self.samples = json.loads(json.dumps(list(self.sampler.record())))
 

@@ -99,7 +99,7 @@ def ids(result: Merge) -> dict[str, str]:
 
 
 @pytest.mark.parametrize(
-    ("left", "right", "expected"),
+    ("one", "other", "expected"),
     [
         ("1m", "1m0s", True),
         ("60m", "1h0m0s", True),
@@ -125,9 +125,9 @@ def ids(result: Merge) -> dict[str, str]:
         (None, 0, False),
     ],
 )
-def test_values_are_compared_by_meaning(left: Any, right: Any, expected: bool) -> None:
-    assert same(left, right) is expected
-    assert same(right, left) is expected
+def test_values_are_compared_by_meaning(one: Any, other: Any, expected: bool) -> None:
+    assert same(one, other) is expected
+    assert same(other, one) is expected
 
 
 def test_a_value_of_the_user_goes_below_its_sample() -> None:
