@@ -77,14 +77,16 @@ def test_another_failure_of_the_shard_does_not_excuse_the_gap(tagged, server, ch
 
 def test_a_trial_server_that_selects_nothing_does_not_pass(tagged, server, change, monkeypatch, tmp_path):
     monkeypatch.setattr(sampling, "SMALL_INDEX", 0)
-    policies = list(change.check(trial_follows=True)["deferred"]["policies"])
+    deferred = change.check(trial_follows=True)["deferred"]
+    policies = list(deferred["policies"])
     silence(monkeypatch, "SHOW SERIES")
     trial = Trial(server, tmp_path / "state")
     try:
-        result = trial.run(verify_files=False, deferred_policies=policies)
+        result = trial.run(verify_files=False, deferred_shards=deferred["shards"], deferred_policies=policies)
     finally:
         trial.call(state="absent")
     assert (policies, result["problem"], result["tags_passed"]) == ([POLICY], "", [])
+    assert result["probes_passed"] == [f"{POLICY}/1"]
 
 
 @pytest.mark.parametrize("is_flushed", [True, False])
