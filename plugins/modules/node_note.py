@@ -59,6 +59,7 @@ import io
 import os
 
 from ansible.module_utils.common.text.converters import to_bytes
+from ansible.module_utils.common.validation import check_type_path
 
 from ..module_utils._errors import run_module
 from ..module_utils._host.lock import private_dir
@@ -99,8 +100,7 @@ def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     results = []
     for path, content in sorted(params["preceded_by"].items()):
-        expanded = os.path.expanduser(os.path.expandvars(path))  # as Ansible does for the option path
-        results.append(note(expanded, content, check_mode))
+        results.append(note(check_type_path(path), content, check_mode))
     results.append(note(params["path"], params["content"], check_mode))
     return {"changed": any(result["changed"] for result in results), "path": params["path"]}
 
