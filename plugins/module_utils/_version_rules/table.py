@@ -106,3 +106,8 @@ class Table:
         # type: (str) -> tuple[tuple[int, ...], ...]
         """Return the series whose value for a required field is true."""
         return tuple(row.series for row in self.rows if row.fields[field])
+
+    def is_crossed(self, field, source, target):
+        # type: (str, Sequence[int], Sequence[int]) -> bool
+        """Return whether an upgrade enters or passes a series whose field is true. False for a downgrade."""
+        return any(tuple(source) < series <= tuple(target) for series in self.series_with(field))

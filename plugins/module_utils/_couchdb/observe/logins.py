@@ -21,9 +21,6 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-HASH_VERSIONS = TABLE.series_with("new_password_hash")
-"""The versions that added a kind of hash."""
-
 UNREADABLE = u"hashed with {0}, which needs CouchDB {1[0]}.{1[1]}"
 SHA2_HASH = re.compile(r"-pbkdf2:(sha\d+)-")
 """The prefix of an administrator's SHA-2 hash. One of SHA-1, "-pbkdf2:sha-", is respelled by the rollback."""
@@ -32,7 +29,7 @@ SHA2_HASH = re.compile(r"-pbkdf2:(sha\d+)-")
 def reads_fewer(version, other):
     # type: (Version, Version) -> bool
     """Return whether a version reads fewer kinds of hash than another."""
-    return any(version < since <= other for since in HASH_VERSIONS)
+    return TABLE.is_crossed("new_password_hash", version, other)
 
 
 def of_administrators(settings, version):

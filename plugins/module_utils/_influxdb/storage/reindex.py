@@ -38,7 +38,7 @@ INDEX = "index"
 def tsi_format_changes(old, new):
     # type: (Tuple[int, ...], Tuple[int, ...]) -> bool
     """Return whether version old cannot use the tsi1 files of version new."""
-    return any(old < since <= new for since in TABLE.series_with("new_tsi1_format"))
+    return TABLE.is_crossed("new_tsi1_format", old, new)
 
 
 class Reindex(object):

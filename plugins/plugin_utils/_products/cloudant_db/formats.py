@@ -27,14 +27,12 @@ from .configuration import setting
 from .detection import SWAP_ID
 from .health import of_cluster
 
-NEW_DISK_FORMATS = TABLE.series_with("new_disk_format")
-"""The versions that raise disk_format_version. Earlier versions cannot read the converted files."""
 REPLICATE_BACK = "replicate the data into a new cluster of the old version"
 
 
 def converts_data(former: str, target: str) -> bool:
     """Return whether the target converts the database files to a disk format that the former version cannot read."""
-    return any(release(former) < since <= release(target) for since in NEW_DISK_FORMATS)
+    return TABLE.is_crossed("new_disk_format", release(former), release(target))
 
 
 def conversion_findings(former: str, target: str) -> list[Finding]:

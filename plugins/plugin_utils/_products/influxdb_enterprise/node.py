@@ -81,9 +81,9 @@ def _has_meta_ping(node: EnterpriseNode) -> bool:
 def _changes_format(node: EnterpriseNode, field: str, old: str, new: str) -> bool:
     """Return whether an upgrade enters a series whose row in the product's table of version rules sets a field."""
     if is_enterprise(node):
-        return any(release(old) < series <= release(new) for series in ENTERPRISE.series_with(field))
+        return ENTERPRISE.is_crossed(field, release(old), release(new))
     # The series of InfluxDB Cluster are not those of its embedded InfluxDB.
-    return any(release(number(old)) < series <= release(number(new)) for series in CLUSTER.series_with(field))
+    return CLUSTER.is_crossed(field, release(number(old)), release(number(new)))
 
 
 def rewrites_metadata(node: EnterpriseNode, old: str, new: str) -> bool:

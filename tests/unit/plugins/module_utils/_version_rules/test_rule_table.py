@@ -75,3 +75,13 @@ def test_series_are_listed_by_field(table):
     table.row((3, 1), one_way=False)
     assert table.series() == ((3, 0), (3, 1))
     assert table.series_with("one_way") == ((3, 0),)
+
+
+@pytest.mark.parametrize(
+    ("source", "target", "is_crossed"),
+    [([2, 3, 1], [3, 0], True), ((2, 3), (3, 1, 2), True), ((3, 0), (3, 1), False), ((3, 1), (2, 3), False)],
+)
+def test_only_an_upgrade_crosses_a_series_with_a_field(table, source, target, is_crossed):
+    table.row((3, 0), one_way=True)
+    table.row((3, 1), one_way=False)
+    assert table.is_crossed("one_way", source, target) is is_crossed
