@@ -65,6 +65,18 @@ def test_a_server_that_selects_nothing_is_a_gap_before_and_after(server, change,
     assert change.verify()["skipped"] == [GAP]
 
 
+@pytest.mark.parametrize("is_flushed", [True, False], ids=["in the same file", "in the WAL"])
+def test_a_tag_is_found_behind_many_series_without_one(server, change, monkeypatch, is_flushed):
+    server.write("db", [f"bare{number} v=1 1" for number in range(1100)])
+    if not is_flushed:
+        server.flush()
+    server.write("db", "m,env=a v=1 1")
+    if is_flushed:
+        server.flush()
+    silence(monkeypatch, "SHOW SERIES")
+    assert change.check()["not_compared"] == [GAP]
+
+
 def test_another_failure_of_the_shard_does_not_excuse_the_gap(tagged, server, change, monkeypatch):
     [shard] = server.data_dir.glob(f"{POLICY}/*")
     (shard / "000000099-000000001.tsm.bad").touch()

@@ -58,7 +58,7 @@ def wrong_selections(api, task, dirs, shards):
     database, policy = names
     passed = task.memo.setdefault("passed", {})
     if "control" not in task.memo:
-        task.memo["control"] = tag_control.find(api, database, policy, dirs, shards)
+        task.memo["control"] = _find_control(api, task, database, policy, dirs, shards)
     if V2.applies_to(api.version):
         samples = _sample_from_series(api, database, quote(policy))
     else:
@@ -81,6 +81,21 @@ def wrong_selections(api, task, dirs, shards):
             passed[group_id] = True
             task.step()
     return examples
+
+
+def _find_control(api, task, database, policy, dirs, shards):
+    # type: (Any, Any, str, str, Dict[str, str], List[str]) -> Dict[str, str]
+    """Return the tags of the first control that these shards have, or {}. The task can pause after each shard."""
+    tried = task.memo.setdefault("without_control", {})
+    for shard in shards:
+        if shard in tried:
+            continue
+        control = tag_control.in_shard(api, database, policy, dirs, shard)
+        if control:
+            return control
+        tried[shard] = True
+        task.step()
+    return {}
 
 
 def _with_control(samples, control):

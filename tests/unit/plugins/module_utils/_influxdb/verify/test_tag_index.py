@@ -10,7 +10,8 @@ __metaclass__ = type
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import tag_index
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import tag_control, tag_index
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.task import Paused
 
 
 @pytest.mark.parametrize(
@@ -29,3 +30,23 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify i
 )
 def test_the_values_of_a_tag_are_covered_by_a_few_conditions(values, conditions):
     assert [condition for condition, _pattern in tag_index.groups(set(values))] == conditions
+
+
+class ImpatientTask(object):
+    """A task whose every step is too late."""
+
+    def __init__(self):
+        self.memo = {}
+
+    def step(self):
+        raise Paused()
+
+
+def test_the_search_for_a_control_pauses_and_reads_each_shard_once(monkeypatch):
+    controls = {"db/rp/1": {}, "db/rp/2": {}, "db/rp/3": {"host": "a"}}
+    monkeypatch.setattr(tag_control, "in_shard", lambda _api, _database, _policy, _dirs, shard: controls.pop(shard))
+    arguments = (None, ImpatientTask(), "db", "rp", {}, sorted(controls))
+    for _shard in range(2):
+        with pytest.raises(Paused):
+            tag_index._find_control(*arguments)
+    assert tag_index._find_control(*arguments) == {"host": "a"}
