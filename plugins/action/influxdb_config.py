@@ -12,6 +12,7 @@ link. The diff has its secrets masked.
 
 from __future__ import annotations
 
+import base64
 import hashlib
 import json
 import shlex
@@ -255,15 +256,27 @@ class ActionModule(Action):
     def _read(self, path: str, default: bytes = b"") -> bytes:
         """Read a file on the node, also in check mode. With a default, it may be missing."""
         try:
+            if path.startswith("~") or "$" in path:
+                return self._slurp(path)
             return self.read_file(path)
         except OSError as error:
-            if default:
+            if default and isinstance(error, FileNotFoundError):
                 return default
             raise FleetError(
                 f"{path} cannot be read: {error}",
                 "a readable InfluxDB configuration",
                 "set influxdb_config_path (module option: path), or use become: true",
             ) from error
+
+    def _slurp(self, path: str) -> bytes:
+        """Read a file as read_file() does, but with a module, which expands ~ and variables in its path."""
+        result = self._call("ansible.legacy.slurp", {"src": path})
+        if not result.get("failed"):
+            return base64.b64decode(result["content"])
+        cause = str(result.get("msg") or result.get("module_stderr"))
+        if cause.lower().startswith("file not found"):
+            raise FileNotFoundError(cause)
+        raise OSError(cause)
 
     def _write(self, path: str, text: str) -> bool:
         """Write a file with mode 0600, except in check mode, and return whether it differed."""

@@ -20,8 +20,9 @@ from ansible.utils.display import Display
 from ...module_utils._errors import FleetError, without_aliases
 from .._records import Result
 
-READ_FILE = "base64 -- {path} >/dev/null && printf '<content>' && base64 -- {path} && printf '</content>'"
+READ_FILE = "LC_ALL=C base64 -- {path} >/dev/null && printf '<content>' && base64 -- {path} && printf '</content>'"
 """Prints an error, or a file between marks: a terminal mixes in what the login shell and sudo print."""
+MISSING_FILE = re.compile(r"base64: .*No such file or directory")
 
 
 def hiding_file_content(action: ActionBase, module: str) -> contextlib.AbstractContextManager[None]:
@@ -72,7 +73,10 @@ class Base(ActionBase):
         return dict(self._low_level_execute_command(command))
 
     def read_file(self, path: str) -> bytes:
-        """Return a small file of the node, without the cost of a module. Raises OSError if it cannot be read."""
+        """Return a small file of the node, without the cost of a module.
+
+        Raises FileNotFoundError if it is missing, and another OSError if it cannot be read.
+        """
         with _hiding_output(self):
             result = self.shell(READ_FILE.format(path=shlex.quote(path)))
         marked = re.search(r"<content>([\w+/=\s]*)</content>", result["stdout"])
@@ -81,6 +85,8 @@ class Base(ActionBase):
         output = result["stdout"] + result["stderr"]
         if "<content>" in output:  # what follows may hold a secret
             raise OSError("the response is incomplete")
+        if MISSING_FILE.search(output):
+            raise FileNotFoundError(output.strip())
         raise OSError(output.strip() or f"exit code {result['rc']}")
 
     def upload(self, source: str, name: str) -> str:

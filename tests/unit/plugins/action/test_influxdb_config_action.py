@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import base64
 import hashlib
 import json
 import shlex
@@ -61,15 +62,25 @@ class Node(influxdb_config.ActionModule):
     def _execute_module(
         self, module_name: str, module_args: dict[str, Any], task_vars: dict[str, Any]
     ) -> dict[str, Any]:
+        if module_name == "ansible.legacy.slurp":
+            return self._expand_and_read(module_args["src"])
         assert module_name == "dbfleet.upgrade.node_note"
         return self._note(module_args["path"], module_args["content"].encode())
 
     def read_file(self, path: str) -> bytes:
         data = self.files.get(path, b"none")
-        failures = {b"locked": "no permission", b"none": "file not found"}
-        if data in failures:
-            raise OSError(failures[data])
+        if data == b"locked":
+            raise OSError("no permission")
+        if data == b"none":
+            raise FileNotFoundError("file not found")
         return data
+
+    def _expand_and_read(self, path: str) -> dict[str, Any]:
+        try:
+            data = self.read_file(path.replace("~", "").replace("$HOME", ""))
+        except OSError as error:
+            return {"failed": True, "msg": str(error)}
+        return {"content": base64.b64encode(data).decode()}
 
     def _note(self, path: str, content: bytes) -> dict[str, Any]:
         if path.startswith("/full"):
@@ -231,6 +242,25 @@ def test_a_rollback_stages_the_saved_file_only_if_nothing_was_edited(current, pl
     result = node._carry_back({**options, "from_version": "1.4.3", "to_version": old})
     assert node.files[DEST].decode() == expected
     assert "hunter2" not in json.dumps(result)
+
+
+def carry_back_from(backup_dir, **more_files):
+    before = {"files": [{"existed": True, "copy": "files/0"}], "tracks_edits": True}
+    files = {PATH: EDITED.encode(), SAVED: BEFORE.encode(), "/backup/swap/before.json": json.dumps(before).encode()}
+    files.update({f"/backup/swap/{name}.json": content for name, content in more_files.items()})
+    options = {"path": PATH, "program": "/usr/bin/influxd", "backup_dir": backup_dir, "environment": {}, "dest": None}
+    return Node(files)._carry_back({**options, "from_version": "1.4.3", "to_version": "1.3.9"})
+
+
+@pytest.mark.parametrize("backup_dir", ["~/backup", "$HOME/backup"])
+def test_a_path_is_expanded_as_modules_expand_it(backup_dir):
+    assert carry_back_from(backup_dir) == carry_back_from("/backup")
+
+
+@pytest.mark.parametrize("backup_dir", ["/backup", "~/backup"])
+def test_an_unreadable_record_of_the_placed_files_is_not_taken_for_a_missing_one(backup_dir):
+    with pytest.raises(FleetError, match=r"placed\.json cannot be read: no permission"):
+        carry_back_from(backup_dir, placed=b"locked")
 
 
 def test_the_link_replaces_a_staged_file_once(tmp_path) -> None:

@@ -40,10 +40,11 @@ def test_a_file_keeps_its_bytes(tmp_path, monkeypatch, name, content):
     assert Terminal().read_file(name) == content
 
 
-@pytest.mark.parametrize("name", ["missing", "."])
-def test_an_unreadable_file_is_an_error_with_its_cause(tmp_path, name):
-    with pytest.raises(OSError, match="base64: "):
+@pytest.mark.parametrize(("name", "kind"), [("missing", FileNotFoundError), (".", OSError)])
+def test_an_unreadable_file_is_an_error_with_its_cause(tmp_path, name, kind):
+    with pytest.raises(OSError, match="base64: ") as raised:
         Terminal().read_file(str(tmp_path / name))
+    assert raised.type is kind
 
 
 def test_a_response_that_is_cut_off_is_an_error_without_content(tmp_path):
