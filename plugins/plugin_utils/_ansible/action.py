@@ -82,9 +82,10 @@ class Base(ActionBase):
         marked = re.search(r"<content>([\w+/=\s]*)</content>", result["stdout"])
         if marked:
             return base64.b64decode(marked[1])
-        output = result["stdout"] + result["stderr"]
-        if "<content>" in output:  # what follows may hold a secret
+        # Not stderr: there, the debug output of SSH repeats the command.
+        if "<content>" in result["stdout"]:  # what follows may hold a secret
             raise OSError("the response is incomplete")
+        output = result["stdout"] + result["stderr"]
         if MISSING_FILE.search(output):
             raise FileNotFoundError(output.strip())
         raise OSError(output.strip() or f"exit code {result['rc']}")

@@ -19,8 +19,9 @@ CONTENT = bytes(range(256)) * 9 + b"</content>\r\n\n"
 class Terminal(Action):
     """Runs commands here, and returns their output as SSH does with a terminal, sudo -i and a talkative login shell."""
 
-    def __init__(self, length=None):
+    def __init__(self, length=None, debugs=False):
         self.length = length
+        self.debugs = debugs
         self.was_hidden = None
         self._connection = SimpleNamespace(_play_context=SimpleNamespace(no_log=False))
 
@@ -29,7 +30,8 @@ class Terminal(Action):
         done = subprocess.run(
             with_sudo_login(f"echo Welcome; exec 2>&1; {command}"), capture_output=True, text=True, check=False
         )
-        return {"rc": done.returncode, "stdout": done.stdout.replace("\n", "\r\n")[: self.length], "stderr": ""}
+        stderr = f"debug1: Sending command: {command}" if self.debugs else ""
+        return {"rc": done.returncode, "stdout": done.stdout.replace("\n", "\r\n")[: self.length], "stderr": stderr}
 
 
 @pytest.mark.parametrize("content", [CONTENT, b""], ids=["binary", "empty"])
@@ -45,6 +47,11 @@ def test_an_unreadable_file_is_an_error_with_its_cause(tmp_path, name, kind):
     with pytest.raises(OSError, match="base64: ") as raised:
         Terminal().read_file(str(tmp_path / name))
     assert raised.type is kind
+
+
+def test_a_missing_file_is_recognized_in_the_debug_output_of_ssh(tmp_path):
+    with pytest.raises(FileNotFoundError):
+        Terminal(debugs=True).read_file(str(tmp_path / "missing"))
 
 
 def test_a_response_that_is_cut_off_is_an_error_without_content(tmp_path):
