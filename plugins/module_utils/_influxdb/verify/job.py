@@ -85,8 +85,6 @@ ALLOCATIONS_PER_COLLECTION = 200000
 """A batch of probes is many objects without cycles, which the garbage collector would visit again and again."""
 PARALLEL_BYTES = 4 << 20
 """Less is not worth a second process."""
-QUERY_ERROR = ""
-"""Takes the place of a tag key where the queries for the tags have failed."""
 
 PlannedTask = collections.namedtuple("PlannedTask", ["path", "size", "checksum"])
 """A shard, with its bytes and a checksum of its files' status; or a retention policy, with None and 0."""
@@ -102,7 +100,8 @@ def persistent(look, pause=PAUSE):
     # type: (Callable[[], Iterable[Any]], float) -> List[Any]
     """Return the problems that look() finds in each of several rounds.
 
-    On a live server, a single look can catch a change halfway.
+    On a live server, a single look can catch a change halfway. A problem that one round lacks is dropped, so look()
+    must not report a failure of its own in place of what it could not see.
     """
     problems = list(look())
     for _round in range(ROUNDS - 1):
@@ -398,12 +397,15 @@ class Job(object):
 
         def look():
             # type: () -> List[catalog.Disagreement]
-            try:
-                return catalog.disagreements(self.api, self.dirs)
-            except FleetError as error:  # meta.db is damaged, or a client has just dropped what a query names
-                if error.facts.get("reason") in ("credentials", "unreachable"):
-                    raise
-                return [catalog.Disagreement(unlisted_name="", sentence=problem_of(error))]
+            problem = ""
+            for _attempt in range(ROUNDS):
+                try:
+                    return catalog.disagreements(self.api, self.dirs)
+                except FleetError as error:  # meta.db is damaged, or a client has just dropped what a query names
+                    if error.facts.get("reason") in ("credentials", "unreachable"):
+                        raise
+                    problem = problem_of(error)
+            return [catalog.Disagreement(unlisted_name="", sentence=problem)]
 
         if not self.uses_meta_db():
             return []
@@ -419,27 +421,38 @@ class Job(object):
         """Query the tags of a retention policy, and return these items:
 
         tags: an example for each tag key that selects a foreign series in every round.
-        skipped: a sentence if the queries fail or select nothing in every round, and the policy's directory still exists.
+        skipped: a sentence if the queries keep failing or selecting nothing, and the policy's directory still exists.
         """
         examples = {}  # type: Dict[str, str]
 
         def wrong_tag_keys():
             # type: () -> List[str]
-            try:
-                example_by_key = tag_index.wrong_selections(self.api, task, self.dirs, self.shards_of(task.path))
-            except QueryFailed as failure:
-                example_by_key = {QUERY_ERROR: failure.error}
-            except tag_control.NothingSelected as failure:
-                example_by_key = {QUERY_ERROR: str(failure)}
+            example_by_key = self._wrong_selections(task)
             examples.update(example_by_key)
             return list(example_by_key)
 
-        wrong = {tag_key: examples[tag_key] for tag_key in persistent(wrong_tag_keys)}
-        error = wrong.pop(QUERY_ERROR, None)
+        try:
+            wrong = {tag_key: examples[tag_key] for tag_key in persistent(wrong_tag_keys)}
+            return {"tags": wrong, "skipped": []}
+        except QueryFailed as failure:
+            cause = failure.error
+        except tag_control.NothingSelected as failure:
+            cause = str(failure)
         skipped = []
-        if error and os.path.isdir(self.live_directory(task.path)):
-            skipped.append("the tag index of {0} ({1})".format(task.path, error))
-        return {"tags": wrong, "skipped": skipped}
+        if os.path.isdir(self.live_directory(task.path)):
+            skipped.append("the tag index of {0} ({1})".format(task.path, cause))
+        return {"tags": {}, "skipped": skipped}
+
+    def _wrong_selections(self, task):
+        # type: (Task) -> Dict[str, str]
+        """Call tag_index.wrong_selections() until it has a result, and raise the error of the last attempt."""
+        shards = self.shards_of(task.path)
+        for _attempt in range(ROUNDS - 1):
+            try:
+                return tag_index.wrong_selections(self.api, task, self.dirs, shards)
+            except (QueryFailed, tag_control.NothingSelected):
+                time.sleep(PAUSE)
+        return tag_index.wrong_selections(self.api, task, self.dirs, shards)
 
 
 def _paths_until(deadline, tasks):

@@ -150,8 +150,19 @@ class Search(object):
         """Add to the result the failures that some series have in every round, and the series that are deleted."""
         result = self._result
         still_stored = set()  # type: Set[bytes]
-        lasting = job.persistent(lambda: self._query_from_live_files(suspects, still_stored), self._pause)
-        failures = [failure for failure, _mentions in lasting]
+        failure_by_point = {}  # type: Dict[Any, serving.Failure]
+
+        def unserved_points():
+            # type: () -> List[Any]
+            # A point is unserved in a round whatever the server does instead, so that one error cannot clear it.
+            points = []
+            for failure, mentions in self._query_from_live_files(suspects, still_stored):
+                point = (failure.series, failure.field, failure.time, failure.value, mentions)
+                failure_by_point[point] = failure
+                points.append(point)
+            return points
+
+        failures = [failure_by_point[point] for point in job.persistent(unserved_points, self._pause)]
         for failure in relevant(failures):
             measurement = to_native(failure.measurement)
             result["counts"][measurement] = result["counts"].get(measurement, 0) + 1
