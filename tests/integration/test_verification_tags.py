@@ -10,7 +10,8 @@ import pytest
 from trial import Trial
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node_client import Api
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import sampling, tag_index
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.query import QueryFailed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import sampling, serving, tag_index
 
 POLICY = "db/autogen"
 GAP = (
@@ -77,6 +78,23 @@ def test_a_tag_is_found_behind_many_series_without_one(server, change, monkeypat
     assert change.check()["not_compared"] == [GAP]
 
 
+def test_a_series_with_an_overwritten_point_is_a_control(server, change, monkeypatch):
+    server.write("db", "m,env=a v=1 1")
+    server.flush()
+    server.write("db", "m,env=a v=2 1")
+    silence(monkeypatch, "SHOW SERIES")
+    assert change.check()["not_compared"] == [GAP]
+
+
+def test_a_limit_that_keeps_the_control_unknown_is_named(tagged, change, monkeypatch):
+    def exceed_limit(*_arguments):
+        raise QueryFailed("max-select-series limit exceeded: (2/1)")
+
+    silence(monkeypatch, "SHOW SERIES")
+    monkeypatch.setattr(serving.ShardQueries, "_rows", exceed_limit)
+    assert f"the tag index of {POLICY} (max-select-series limit exceeded: (2/1))" in change.check()["not_compared"]
+
+
 def test_another_failure_of_the_shard_does_not_excuse_the_gap(tagged, server, change, monkeypatch):
     [shard] = server.data_dir.glob(f"{POLICY}/*")
     (shard / "000000099-000000001.tsm.bad").touch()
@@ -87,18 +105,21 @@ def test_another_failure_of_the_shard_does_not_excuse_the_gap(tagged, server, ch
     assert checked["unserved"] and "'My PC' selects no series" in checked["not_compared"][0]
 
 
-def test_a_trial_server_that_selects_nothing_does_not_pass(tagged, server, change, monkeypatch, tmp_path):
+@pytest.mark.parametrize("probed", [f"{POLICY}/1", f"{POLICY}/2"], ids=["with a tag", "without"])
+def test_a_trial_server_that_selects_nothing_does_not_pass(tagged, server, change, monkeypatch, tmp_path, probed):
+    server.write("db", "bare v=1 1500000000000000000")
+    server.flush()
     monkeypatch.setattr(sampling, "SMALL_INDEX", 0)
     deferred = change.check(trial_follows=True)["deferred"]
     policies = list(deferred["policies"])
     silence(monkeypatch, "SHOW SERIES")
     trial = Trial(server, tmp_path / "state")
     try:
-        result = trial.run(verify_files=False, deferred_shards=deferred["shards"], deferred_policies=policies)
+        result = trial.run(verify_files=False, deferred_shards=[probed], deferred_policies=policies)
     finally:
         trial.call(state="absent")
     assert (policies, result["problem"], result["tags_passed"]) == ([POLICY], "", [])
-    assert result["probes_passed"] == [f"{POLICY}/1"]
+    assert result["probes_passed"] == [probed]
 
 
 @pytest.mark.parametrize("is_flushed", [True, False])

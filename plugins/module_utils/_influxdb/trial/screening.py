@@ -50,6 +50,12 @@ class Screening(Job):
         wanted = [path for path in self.listed_shards() if os.path.basename(path) in self._live_path_by_id]
         return [path for path in wanted if self._is_stored(path)]
 
+    def shards_of(self, policy):
+        # type: (str) -> List[str]
+        """Return all shards of a retention policy, because its tags may be only in those that are not probed."""
+        paths = [path for path in self.listed_shards() if os.path.dirname(path) == policy]
+        return sorted(path for path in paths if self._is_stored(path))
+
     def _live_path(self, path):
         # type: (str) -> str
         return self._live_path_by_id[os.path.basename(path)]

@@ -60,6 +60,7 @@ SHARDS_PER_TIME = 10
 DIGEST_LENGTH = 12
 MEASUREMENT_NAME = u"_name"
 """In a condition, this stands for the measurement, even if a tag has that key."""
+ANOTHER_VALUE = "the server returns another value"
 TEXT = type(u"")
 
 # With map and filter, these split the tags of each series without a loop in Python.
@@ -422,7 +423,7 @@ def _mismatches(probe, rows):
             if all(row.get(field) is None for row in probe_rows):
                 mismatches.append((field, "the server returns nothing"))
             else:
-                mismatches.append((field, "the server returns another value"))
+                mismatches.append((field, ANOTHER_VALUE))
     return sorted(mismatches)
 
 

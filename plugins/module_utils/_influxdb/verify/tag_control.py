@@ -19,11 +19,11 @@ __metaclass__ = type
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._host.paths import os_path
-from ..api.query import literal, quote
+from ..api.query import QueryFailed, literal, quote
 from ..formats.errors import Damaged
 from ..formats.outline import Outline
 from .probes import Probe, Probes  # noqa: F401 (read by type comments)
-from .serving import MEASUREMENT_NAME, ShardQueries
+from .serving import ANOTHER_VALUE, MEASUREMENT_NAME, ShardQueries
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
@@ -81,6 +81,11 @@ def _usable_tags(probe):
 
 def _is_served(api, database, policy, probe):
     # type: (Any, str, str, Probe) -> bool
+    """Return whether SELECT returns any value of a probe. Raises QueryFailed if a limit of the server prevents that."""
     queries = ShardQueries(api, database, policy, bounds=lambda: None)
     queries.query([probe])
-    return not queries.take_failures()
+    if queries.limited:
+        raise QueryFailed(min(queries.limited))
+    # A client may have overwritten the point, and another value shows as well that the server has the series.
+    absent = [failure for failure in queries.take_failures() if failure.problem != ANOTHER_VALUE]
+    return len(absent) < len(probe.values)
