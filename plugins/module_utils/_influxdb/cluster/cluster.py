@@ -29,7 +29,7 @@ from .membership import (  # noqa: F401 (read by type comments)
     user_databases,
 )
 from .problems import is_explained_by_detachment, member_problems, membership_problems, shard_problems
-from .survival import Replica, lost_replicas  # noqa: F401 (read by type comments)
+from .survival import Replica, lost_replicas, unreadable_replicas  # noqa: F401 (read by type comments)
 
 try:
     from typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
@@ -170,7 +170,8 @@ def _read_shards(leader, members, sleep):
             break
         sleep(PAUSE)
         shards = leader.shards()
-        lost &= lost_replicas(shards)
+        # Only its own owner can clear a replica. The others may be the slow ones this time.
+        lost &= unreadable_replicas(shards)
     return shards, lost
 
 

@@ -87,6 +87,15 @@ def lost_replicas(shards):
     return lost
 
 
+def unreadable_replicas(shards):
+    # type: (List[Shard]) -> Set[Replica]
+    """Return the replicas that their owners cannot read, also those of a shard that was never written."""
+    unreadable = set()
+    for shard in shards:
+        unreadable.update(Replica(shard["id"], owner["address"]) for owner in shard["owners"] if owner.get("error"))
+    return unreadable
+
+
 def serving_owners(shard):
     # type: (Shard) -> List[str]
     """Return the addresses of the owners that have not lost a shard. That is all of them if none can read it."""

@@ -341,6 +341,17 @@ def test_an_owner_that_lacks_its_shard_is_no_replica(cluster):
     assert ids(cluster.read(sleep=lambda _seconds: shard["owners"][0].update(err=""))) == []
 
 
+def test_a_slow_owner_does_not_clear_the_lost_replica_of_another(cluster):
+    [shard] = [shard for shard in cluster.shards if shard["id"] == 10]
+    shard["owners"][0]["err"] = "not found"
+    errors = ["not found"]
+
+    def be_slow_once(_seconds):
+        shard["owners"][1]["err"] = errors.pop() if errors else ""
+
+    assert "shard-copy-lost" in ids(cluster.read(sleep=be_slow_once))
+
+
 def test_a_shard_that_was_never_written_is_not_lost(cluster):
     for owner in cluster.shards[0]["owners"]:
         owner["err"] = "not found"
