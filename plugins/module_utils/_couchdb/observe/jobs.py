@@ -6,7 +6,8 @@
 
 Every document of a replicator database is a job, unless it is a design document or has completed. So is each continuous
 replication without a document that runs on this node. A job counts as running unless it has failed, or crashes with an
-error that a retry does not cure. After any other error it counts as running, and is listed as not checked.
+error that a retry does not cure. After any other error, and before its start, it counts as running, and is listed as
+not checked.
 
 The server's own error text can contain credentials, so a state quotes only a keyword of it. Before 2.1 there is no
 scheduler, and only the documents are seen. Whether a running job makes progress is not seen.
@@ -48,6 +49,9 @@ RETRIES = (
     u"CouchDB retries the job within minutes"
 )
 UNDECIDED = u"Could not check {0}: it waits to retry after an error. See /_scheduler/docs in a few minutes"
+NOT_STARTED = u"Could not check {0}: it has not started yet. See /_scheduler/docs in a few minutes"
+STARTING = (None, "initializing")
+"""The scheduler's states for a job that has not tried to connect. After a restart, that can take a minute."""
 BACKING_OFF = ("crashing", "error")
 """The scheduler's states for a job that waits to retry."""
 REJECTED = re.compile(r"unauthorized|forbidden|tls_alert|bad_cert|compilation_error|invalid_")
@@ -93,7 +97,8 @@ def _transient_job_ids(client):
 
 def _add_jobs_of_database(observation, client, database, is_outdated):
     # type: (Json, Any, str, Optional[IsOutdated]) -> None
-    entries = _scheduler_entries(client, database)
+    has_scheduler = SCHEDULER.applies_to(client.api())
+    entries = _scheduler_entries(client, database) if has_scheduler else {}
     for document in documents(client, database):
         if document["_id"].startswith("_design/") or document.get("_replication_state") == "completed":
             continue
@@ -108,13 +113,13 @@ def _add_jobs_of_database(observation, client, database, is_outdated):
             observation["unchecked"].append(RETRIES.format(name))
         elif job_state == rule.RUNS and entry.get("state") in BACKING_OFF:
             observation["unchecked"].append(UNDECIDED.format(name))
+        elif job_state == rule.RUNS and has_scheduler and entry.get("state") in STARTING:
+            observation["unchecked"].append(NOT_STARTED.format(name))
 
 
 def _scheduler_entries(client, database):
     # type: (Any, str) -> Dict[str, Json]
     """Return what the scheduler reports for a replicator database, by document id."""
-    if not SCHEDULER.applies_to(client.api()):
-        return {}
     response = client.find(url_path("_scheduler", "docs", database) + UNLIMITED) or {}
     return {entry["doc_id"]: entry for entry in response.get("docs", ())}
 

@@ -43,9 +43,11 @@ class Scheduler(object):
         ({"state": "crashing", "info": {"error": "unauthorized: no"}}, "crashes: unauthorized", 0),
         ({"state": "crashing", "info": {"error": "session_request_failed"}}, "runs", 1),
         ({"state": "error", "info": None}, "runs", 1),
+        ({"state": "initializing"}, "runs", 1),
+        ({}, "runs", 1),
     ],
 )
-def test_a_job_with_an_unknown_error_is_not_checked(monkeypatch, entry, state, gaps):
+def test_a_job_in_an_unknown_state_is_not_checked(monkeypatch, entry, state, gaps):
     monkeypatch.setattr(jobs, "documents", lambda _client, _database: [{"_id": "copy"}])
     observed = jobs.observe(Scheduler(entry))
     assert (list(observed["jobs"].values()), len(observed["unchecked"])) == ([state], gaps)
