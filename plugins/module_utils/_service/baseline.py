@@ -226,7 +226,11 @@ def compare(observer_class, params, check_mode):
     result = _judge(observer, container, baseline, first_observation, reads)
     while result["objection"] and time.time() < deadline:
         time.sleep(PAUSE)
-        result = _judge(observer, container, baseline, _observe(observer, container), reads)
+        later = _judge(observer, container, baseline, _observe(observer, container), reads)
+        # With verification-partial accepted, a look that has missed a kind does not object. It clears nothing.
+        has_missed_kind = not set(later["compared"]).issuperset(result["compared"])
+        if later["objection"] or not has_missed_kind:
+            result = later
     # A health check has its own start period. A node that fails anyway does not wait for that.
     finding_ids = [finding["id"] for finding in result["findings"]]
     if finding_ids == [rule.HEALTH_FAILED] and container.await_health():

@@ -177,6 +177,9 @@ class ContainerObserver(object):
         if rule.UNKNOWN in before.get("health", {}).values():
             gap = "Could not check whether the health check still passes: the engine could not run it before the change"
             before["unchecked"] = before.get("unchecked", []) + [gap]
+        elif rule.UNKNOWN in after.get("health", {}).values():
+            gap = "Could not check whether the health check passes: the engine could not run it after the change"
+            after["unchecked"] = after.get("unchecked", []) + [gap]
         return before, after, announced
 
 

@@ -250,3 +250,32 @@ def test_a_rollback_keeps_the_owners_changes_since_a_verified_upgrade(node, is_v
 def test_only_a_name_that_answered_before_can_object(before, after, expected):
     differences = rule.differences({"reachable": {"db": before} if before else {}}, {"reachable": {"db": after}})
     assert [finding["id"] for finding in rule.blockers(differences)] == expected
+
+
+def test_a_new_health_check_that_cannot_be_run_is_a_gap(node, monkeypatch):
+    node.record()
+    node.container.check("false")
+    monkeypatch.setattr(container, "run_check", lambda *_arguments: None)
+    [gap] = node.compare()["not_checked"]
+    assert "could not run it after the change" in gap
+
+
+def test_a_look_that_misses_a_kind_does_not_clear_its_difference(node, monkeypatch):
+    jobs_by_look = [{"copy": "runs"}, {"copy": "has failed"}, None]
+
+    class Flaky(Product):
+        patience = 0.2
+
+        def observe(self):
+            observation = Product.observe(self)
+            observation["jobs"] = jobs_by_look.pop(0) if jobs_by_look else {"copy": "has failed"}
+            if observation["jobs"] is None:
+                del observation["jobs"]
+            return observation
+
+        def is_edit(self, difference, after):
+            return False
+
+    monkeypatch.setattr(baseline, "PAUSE", 0)
+    node.record(Flaky)
+    assert node.finding_ids(Flaky, accept=["verification-partial"]) == ["jobs-stopped"]
