@@ -48,7 +48,9 @@ bugfixes:
   - cleanup - remove the data of InfluxDB 1.x after a conversion also if the state directory's path contains ``~``.
   - cleanup - a refused cleanup no longer stops an abandoned trial.
   - influxdb - the check of a tag index no longer passes if the server lists or selects nothing. A tag named ``_name`` no longer causes ``data-unserved``.
-  - influxdb - one failed query no longer clears a wrong tag index, a value that is not served, or a difference in the metadata.
+  - influxdb - one failed look no longer clears a damaged shard, a missing WAL segment, a wrong tag index, a value that is not served,
+    a difference in the metadata, or a cluster's lost replica.
+  - A CouchDB replication that has not started, and a container's health check that cannot be run, are listed as not checked.
   - influxdb - the configuration can be staged with ``-i`` or ``-s`` in ``become_flags``.
   - influxdb_to_enterprise - no block of a damaged TSM file reaches the cluster.
   - influxdb_enterprise - a series whose key is not UTF-8 is no longer reported as missing from a replica of another shard.

@@ -86,13 +86,14 @@ def test_a_series_with_an_overwritten_point_is_a_control(server, change, monkeyp
     assert change.check()["not_compared"] == [GAP]
 
 
-def test_a_limit_that_keeps_the_control_unknown_is_named(tagged, change, monkeypatch):
-    def exceed_limit(*_arguments):
-        raise QueryFailed("max-select-series limit exceeded: (2/1)")
+@pytest.mark.parametrize("error", ["max-select-series limit exceeded: (2/1)", "engine is closed"])
+def test_an_error_that_keeps_the_control_unknown_is_a_gap(tagged, change, monkeypatch, error):
+    def fail(*_arguments):
+        raise QueryFailed(error)
 
     silence(monkeypatch, "SHOW SERIES")
-    monkeypatch.setattr(serving.ShardQueries, "_rows", exceed_limit)
-    assert f"the tag index of {POLICY} (max-select-series limit exceeded: (2/1))" in change.check()["not_compared"]
+    monkeypatch.setattr(serving.ShardQueries, "_rows", fail)
+    assert f"the tag index of {POLICY} ({error})" in change.check()["not_compared"]
 
 
 def test_another_failure_of_the_shard_does_not_excuse_the_gap(tagged, server, change, monkeypatch):

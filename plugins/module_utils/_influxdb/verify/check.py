@@ -19,6 +19,7 @@ __metaclass__ = type
 import contextlib
 import functools
 import os
+import time
 
 from ..._host.paths import list_dir, os_path, path_text
 from ..formats import integrity, tsm_file
@@ -32,11 +33,13 @@ from .sampling import Sampling, is_served
 from .task import Task  # noqa: F401 (read by type comments)
 
 try:
-    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SIZES = ("index_bytes", "inmem_index_bytes", "wal_values", "series")
+MOST_ROUNDS = 10
+"""For a check that meets other damage in each round."""
 
 
 class Check(job.Job):
@@ -73,26 +76,34 @@ class Check(job.Job):
         counts, names, unqueried, is_deferred: those of the search (unserved.py).
         """
         result = {}  # type: Dict[str, Any]
-        result["damage"] = self._lasting_damage(lambda: self._check_shard(task, result))
+        truncations = set()  # type: Set[str]
+        result["damage"] = self._lasting_damage(lambda: self._check_shard(task, result, truncations))
         return result
 
     def _lasting_damage(self, check):
         # type: (Callable[[], None]) -> List[str]
-        """Return a list with the sentence of the Damaged that a check raises in every round, or an empty list."""
+        """Return an empty list as soon as a check passes, or else a list with the sentence of a Damaged that it raises.
 
-        def look():
-            # type: () -> List[str]
+        A check ends at the first damage that it meets, so a change in progress can hide a lasting one for some rounds.
+        """
+        sentences = []  # type: List[str]
+        for _round in range(MOST_ROUNDS):
             try:
                 check()
+                return []
             except Damaged as error:
-                return [error.sentence]
-            return []
+                sentences.append(error.sentence)
+            if sentences.count(sentences[-1]) == job.ROUNDS:
+                break
+            time.sleep(self.pause)
+        return [max(sentences, key=sentences.count)]
 
-        return job.persistent(look, self.pause)
+    def _check_shard(self, task, result, truncations):
+        # type: (Task, Dict[str, Any], Set[str]) -> None
+        """Read and query a shard, and fill its result. Raises Damaged.
 
-    def _check_shard(self, task, result):
-        # type: (Task, Dict[str, Any]) -> None
-        """Read and query a shard, and fill its result. Raises Damaged."""
+        truncations collects where each round has found the WAL to end inside an entry.
+        """
         directory = self.live_directory(task.path)
         # The TSM files come first, because a task that pauses reads the WAL again. The task remembers each of them.
         for name in shards.names(directory, tsm_file.SUFFIX):
@@ -104,7 +115,9 @@ class Check(job.Job):
             result["files"] = {source.name: task.examine(source, self.whole) for source in outline.files}
             integrity.check_index(directory)
             if outline.incomplete:
-                raise outline.incomplete[0]
+                truncations.add(outline.incomplete[0].sentence)
+                if len(truncations) == 1:  # otherwise the end moves, because the server is writing there
+                    raise outline.incomplete[0]
             if self.params["level"] != "metadata":
                 self._sampling.begin_note(task, outline)
                 search = self._sampling.search(task, outline, self.pause)
@@ -142,7 +155,7 @@ class Check(job.Job):
         if not conflicts:
             return ""
         # A shard that is closed already has nothing to lose. It counts as open unless the server says otherwise.
-        open_shards = memory.open_shards(self.api)
+        open_shards = memory.Statistics(self.api).open_shards()
         if open_shards is not None and path not in open_shards:
             return ""
         if not _keeps_field_index(outline.data_dir):
@@ -179,7 +192,8 @@ class Check(job.Job):
         expiry_by_path = self.listed_shards()
         paths = [path for path in self.planned_shards() if path in expiry_by_path]
         removed = job.persistent(lambda: integrity.removed_while_open(self.dirs))
-        memory_problems = job.persistent(lambda: memory.problems(self.api, self.dirs, paths))
+        statistics = memory.Statistics(self.api)
+        memory_problems = job.persistent(lambda: memory.problems(statistics, self.dirs, paths))
         metadata_damage, unlisted = self._check_metadata()
 
         damage = metadata_damage + removed
@@ -211,7 +225,7 @@ class Check(job.Job):
             "conflicts": self.results("conflict"),
             "not_compared": self.sentences("skipped"),
             "unqueried": self.unqueried_buckets(),
-            "unseen": self._unseen(paths),
+            "unseen": self._unseen(paths, statistics),
             "snapshot": placement.plan(self.dirs, self.backup_dir),
             "size": self._total_sizes(),
             "baseline": baseline,
@@ -245,8 +259,8 @@ class Check(job.Job):
                 damage += self._lasting_damage(functools.partial(integrity.check_series_file, database))
         return damage
 
-    def _unseen(self, paths):
-        # type: (List[str]) -> List[str]
+    def _unseen(self, paths, statistics):
+        # type: (List[str], memory.Statistics) -> List[str]
         """Return what the server did not reveal, so that the files of these shards could not be compared with it."""
         if not paths:
             return []
@@ -254,7 +268,7 @@ class Check(job.Job):
         if not integrity.sees_open_files():
             unseen.append("open_files")
         # 2.x never reports its segments. The trial finds a missing one, and the report names a change without a trial.
-        if "bolt" not in self.dirs and memory.open_shards(self.api) is None:
+        if "bolt" not in self.dirs and statistics.were_missing:
             unseen.append("wal_segments")
         return unseen
 

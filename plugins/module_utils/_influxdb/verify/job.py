@@ -73,6 +73,8 @@ ARGUMENTS.update(workers.ARGUMENTS)
 ARGUMENTS.update(snapshot.FILE_OPTIONS)
 
 ROUNDS = 3
+ATTEMPTS = 5
+"""How often a round is begun while it fails."""
 PAUSE = 0.5
 """Seconds between rounds: enough for the server to finish a write or a compaction's renames."""
 EARLIER_RUN = "checkpoint:"
@@ -394,22 +396,14 @@ class Job(object):
     def metadata_disagreements(self):
         # type: () -> List[catalog.Disagreement]
         """Return the lasting differences between the metadata in the server's files and what the server lists."""
-
-        def look():
-            # type: () -> List[catalog.Disagreement]
-            problem = ""
-            for _attempt in range(ROUNDS):
-                try:
-                    return catalog.disagreements(self.api, self.dirs)
-                except FleetError as error:  # meta.db is damaged, or a client has just dropped what a query names
-                    if error.facts.get("reason") in ("credentials", "unreachable"):
-                        raise
-                    problem = problem_of(error)
-            return [catalog.Disagreement(unlisted_name="", sentence=problem)]
-
         if not self.uses_meta_db():
             return []
-        return persistent(look)
+        try:
+            return persistent(lambda: _despite_errors(lambda: catalog.disagreements(self.api, self.dirs)))
+        except FleetError as error:  # meta.db is damaged, or clients keep dropping what a query names
+            if _has_no_access(error):
+                raise
+            return [catalog.Disagreement(unlisted_name="", sentence=problem_of(error))]
 
     def shards_of(self, policy):
         # type: (str) -> List[str]
@@ -423,11 +417,12 @@ class Job(object):
         tags: an example for each tag key that selects a foreign series in every round.
         skipped: a sentence if the queries keep failing or selecting nothing, and the policy's directory still exists.
         """
+        shards = self.shards_of(task.path)
         examples = {}  # type: Dict[str, str]
 
         def wrong_tag_keys():
             # type: () -> List[str]
-            example_by_key = self._wrong_selections(task)
+            example_by_key = _despite_errors(lambda: tag_index.wrong_selections(self.api, task, self.dirs, shards))
             examples.update(example_by_key)
             return list(example_by_key)
 
@@ -437,22 +432,29 @@ class Job(object):
         except QueryFailed as failure:
             cause = failure.error
         except tag_control.NothingSelected as failure:
-            cause = str(failure)
+            cause = problem_of(failure)
         skipped = []
         if os.path.isdir(self.live_directory(task.path)):
             skipped.append("the tag index of {0} ({1})".format(task.path, cause))
         return {"tags": {}, "skipped": skipped}
 
-    def _wrong_selections(self, task):
-        # type: (Task) -> Dict[str, str]
-        """Call tag_index.wrong_selections() until it has a result, and raise the error of the last attempt."""
-        shards = self.shards_of(task.path)
-        for _attempt in range(ROUNDS - 1):
-            try:
-                return tag_index.wrong_selections(self.api, task, self.dirs, shards)
-            except (QueryFailed, tag_control.NothingSelected):
-                time.sleep(PAUSE)
-        return tag_index.wrong_selections(self.api, task, self.dirs, shards)
+
+def _despite_errors(look):
+    # type: (Callable[[], Any]) -> Any
+    """Call look() until it has a result, and raise the error of the last attempt."""
+    for _attempt in range(ATTEMPTS - 1):
+        try:
+            return look()
+        except FleetError as error:
+            if _has_no_access(error):
+                raise
+        time.sleep(PAUSE)
+    return look()
+
+
+def _has_no_access(error):
+    # type: (FleetError) -> bool
+    return error.facts.get("reason") in ("credentials", "unreachable")
 
 
 def _paths_until(deadline, tasks):

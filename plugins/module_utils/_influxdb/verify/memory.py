@@ -29,7 +29,7 @@ from ..._host import procfs
 from ..._host.paths import list_dir, os_path, path_text, status
 from ..._runtime.current import runtime
 from ..._version_rules.influxdb import SHARD_STATISTICS
-from ..api.query import QueryFailed
+from ..api.query import QueryFailed, repeated
 from ..api.timestamps import BILLION, parse_time
 from ..formats.meta_file import varint
 from ..formats.series_file import SERIES
@@ -55,36 +55,50 @@ Problem = collections.namedtuple("Problem", ["shard", "sentence"])
 Segment = collections.namedtuple("Segment", ["number", "status"])
 
 
-def open_shards(api):
-    # type: (Any) -> Optional[Dict[str, int]]
-    """Return the path of each open shard, with the bytes of closed WAL segments that the server has seen.
+class Statistics(object):
+    """The server's statistics of its WALs. were_missing: a call got none, so that a look has not seen the segments."""
 
-    Return None if the server reports no shard.
-    """
-    if not SHARD_STATISTICS.applies_to(api.version):
-        return None
-    try:
-        rows = api.query(u"SHOW STATS FOR 'tsm1_wal'")
-    except QueryFailed:
-        return None
-    closed_bytes_by_shard = {}
-    for row in rows:
-        tags = row["_tags"] or {}
-        database_policy_and_id = to_native(tags.get("path", "")).split(os.sep)[-3:]
-        closed_bytes_by_shard[os.path.join(*database_policy_and_id)] = row.get("oldSegmentsDiskBytes", 0)
-    return closed_bytes_by_shard or None
+    def __init__(self, api):
+        # type: (Any) -> None
+        self.api = api
+        self.were_missing = False
+
+    def open_shards(self):
+        # type: () -> Optional[Dict[str, int]]
+        """Return the path of each open shard, with the bytes of closed WAL segments that the server has seen.
+
+        Return None if the server reports no shard.
+        """
+        closed_bytes_by_shard = {}
+        for row in self._rows():
+            tags = row["_tags"] or {}
+            database_policy_and_id = to_native(tags.get("path", "")).split(os.sep)[-3:]
+            closed_bytes_by_shard[os.path.join(*database_policy_and_id)] = row.get("oldSegmentsDiskBytes", 0)
+        if not closed_bytes_by_shard:
+            self.were_missing = True
+            return None
+        return closed_bytes_by_shard
+
+    def _rows(self):
+        # type: () -> Any
+        if not SHARD_STATISTICS.applies_to(self.api.version):
+            return []
+        try:
+            return repeated(lambda: self.api.query(u"SHOW STATS FOR 'tsm1_wal'"))
+        except QueryFailed:
+            return []
 
 
-def problems(api, dirs, shards):
-    # type: (Any, Dict[str, str], List[str]) -> List[Problem]
+def problems(statistics, dirs, shards):
+    # type: (Statistics, Dict[str, str], List[str]) -> List[Problem]
     """Return the problems of those shards that are open. A change in progress can show up too, so callers repeat it."""
     # The statistics are read before and after the segments, because the server may close or remove one meanwhile.
-    before = open_shards(api)
+    before = statistics.open_shards()
     if before is not None:
         shards = [shard for shard in shards if shard in before]
     wal_dirs = {shard: os.path.join(dirs["wal"], os_path(shard)) for shard in shards}
     segments = {shard: _segments(wal_dirs[shard]) for shard in shards}
-    after = open_shards(api)
+    after = statistics.open_shards()
 
     all_problems = []
     for shard in shards:
@@ -93,7 +107,7 @@ def problems(api, dirs, shards):
     if before and after:
         for shard in shards:
             closed_bytes = min(before[shard], after.get(shard, 0))
-            for number in _missing_segments(api, segments[shard], closed_bytes):
+            for number in _missing_segments(statistics.api, segments[shard], closed_bytes):
                 all_problems.append(Problem(shard, MISSING_SEGMENT.format(number, path_text(wal_dirs[shard]), FLUSH)))
     return all_problems + _short_logs(dirs["data"], shards)
 

@@ -61,6 +61,7 @@ DIGEST_LENGTH = 12
 MEASUREMENT_NAME = u"_name"
 """In a condition, this stands for the measurement, even if a tag has that key."""
 ANOTHER_VALUE = "the server returns another value"
+QUERY_FAILS = "the query fails with "
 TEXT = type(u"")
 
 # With map and filter, these split the tags of each series without a loop in Python.
@@ -233,7 +234,7 @@ class ShardQueries(object):
             if error.is_limit:
                 self.limited.add(error.error)
                 return
-            mismatches = [(field, "the query fails with " + error.error) for field in sorted(probe.values)]
+            mismatches = [(field, QUERY_FAILS + error.error) for field in sorted(probe.values)]
         self._record(probe, mismatches)
 
     def _record(self, probe, mismatches):

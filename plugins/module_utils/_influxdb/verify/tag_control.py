@@ -18,12 +18,13 @@ __metaclass__ = type
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ..._errors import FleetError
 from ..._host.paths import os_path
 from ..api.query import QueryFailed, literal, quote
 from ..formats.errors import Damaged
 from ..formats.outline import Outline
 from .probes import Probe, Probes  # noqa: F401 (read by type comments)
-from .serving import ANOTHER_VALUE, MEASUREMENT_NAME, ShardQueries
+from .serving import ANOTHER_VALUE, MEASUREMENT_NAME, QUERY_FAILS, ShardQueries
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
@@ -31,7 +32,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-class NothingSelected(Exception):
+class NothingSelected(FleetError):
     """The server returns the values of a series, but SHOW SERIES does not select it by a tag."""
 
 
@@ -81,11 +82,14 @@ def _usable_tags(probe):
 
 def _is_served(api, database, policy, probe):
     # type: (Any, str, str, Probe) -> bool
-    """Return whether SELECT returns any value of a probe. Raises QueryFailed if a limit of the server prevents that."""
+    """Return whether SELECT returns any value of a probe. Raises QueryFailed if it gives no result."""
     queries = ShardQueries(api, database, policy, bounds=lambda: None)
     queries.query([probe])
     if queries.limited:
         raise QueryFailed(min(queries.limited))
+    problems = [failure.problem for failure in queries.take_failures()]
+    for problem in problems:
+        if problem.startswith(QUERY_FAILS):
+            raise QueryFailed(problem[len(QUERY_FAILS) :])
     # A client may have overwritten the point, and another value shows as well that the server has the series.
-    absent = [failure for failure in queries.take_failures() if failure.problem != ANOTHER_VALUE]
-    return len(absent) < len(probe.values)
+    return len(problems) < len(probe.values) or ANOTHER_VALUE in problems

@@ -158,7 +158,9 @@ class Search(object):
             points = []
             for failure, mentions in self._query_from_live_files(suspects, still_stored):
                 point = (failure.series, failure.field, failure.time, failure.value, mentions)
-                failure_by_point[point] = failure
+                # An error fails every field of a series, so a round that has seen some of them says more.
+                if point not in failure_by_point or not failure.is_series:
+                    failure_by_point[point] = failure
                 points.append(point)
             return points
 

@@ -50,5 +50,5 @@ def test_a_segment_is_missing_only_if_this_process_wrote_it(
     for number, mtime in mtime_by_number.items():
         tmpdir.join("wal", SHARD, "_{0:05d}.wal".format(number)).ensure().setmtime(mtime)
     dirs = {part: str(tmpdir / part) for part in ("data", "wal")}
-    problems = memory.problems(Server(closed_bytes), dirs, [SHARD])
+    problems = memory.problems(memory.Statistics(Server(closed_bytes)), dirs, [SHARD])
     assert [sentence.split()[3] for _shard, sentence in problems] == missing
