@@ -90,7 +90,7 @@ def lost_replicas(shards):
 def unreadable_replicas(shards):
     # type: (List[Shard]) -> Set[Replica]
     """Return the replicas that their owners cannot read, also those of a shard that was never written."""
-    unreadable = set()
+    unreadable = set()  # type: Set[Replica]
     for shard in shards:
         unreadable.update(Replica(shard["id"], owner["address"]) for owner in shard["owners"] if owner.get("error"))
     return unreadable
