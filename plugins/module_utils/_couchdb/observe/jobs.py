@@ -98,7 +98,9 @@ def _transient_job_ids(client):
 def _add_jobs_of_database(observation, client, database, is_outdated):
     # type: (Json, Any, str, Optional[IsOutdated]) -> None
     has_scheduler = SCHEDULER.applies_to(client.api())
-    entries = _scheduler_entries(client, database) if has_scheduler else {}
+    entries = {}  # type: Dict[str, Json]
+    if has_scheduler:
+        entries = _scheduler_entries(client, database)
     for document in documents(client, database):
         if document["_id"].startswith("_design/") or document.get("_replication_state") == "completed":
             continue

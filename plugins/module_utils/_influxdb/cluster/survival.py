@@ -92,7 +92,9 @@ def unreadable_replicas(shards):
     """Return the replicas that their owners cannot read, also those of a shard that was never written."""
     unreadable = set()  # type: Set[Replica]
     for shard in shards:
-        unreadable.update(Replica(shard["id"], owner["address"]) for owner in shard["owners"] if owner.get("error"))
+        for owner in shard["owners"]:
+            if owner.get("error"):
+                unreadable.add(Replica(shard["id"], owner["address"]))
     return unreadable
 
 

@@ -91,5 +91,6 @@ def _is_served(api, database, policy, probe):
     for problem in problems:
         if problem.startswith(QUERY_FAILS):
             raise QueryFailed(problem[len(QUERY_FAILS) :])
-    # A client may have overwritten the point, and another value shows as well that the server has the series.
-    return len(problems) < len(probe.values) or ANOTHER_VALUE in problems
+    if ANOTHER_VALUE in problems:  # a client has overwritten the point, so the server has the series
+        return True
+    return len(problems) < len(probe.values)
