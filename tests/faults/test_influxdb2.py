@@ -123,6 +123,24 @@ def test_the_chain_from_1_to_the_latest_2_and_back(fleet: Callable[..., Fleet]) 
     assert collector.lost() == []
 
 
+@pytest.mark.vendor
+@needs_real_servers
+def test_a_deleted_field_does_not_return_and_hide_a_tag(fleet: Callable[..., Fleet]) -> None:
+    """2.x does not log the name of a deleted measurement, and its service never stops cleanly."""
+    one = start(fleet, OLD)
+    influx = one.client()
+    api.create_policy(influx, influxdb2_fixture.set_up(influx), "power", "autogen")
+    influx.write("power", "", [f"load,n={number} v=1 1" for number in range(400)])
+    for measurement, change in (("meter", one.run), ("gauge", one.roll_back)):
+        influx.write("power", "", [f'{measurement},n=1 account="a",watts=1 1'])
+        api.drop_series(influx, "power", measurement, {})
+        influx.write("power", "", [f"{measurement},account=a watts=2 2"])
+        verified(change())
+        influx = one.client()
+        [series] = influx.query(f"SELECT watts FROM {measurement} WHERE account='a'", db="power", epoch="ns")
+        assert series["values"] == [[2, 2]]
+
+
 @pytest.mark.sample
 @pytest.mark.parametrize("version", [V1, OLD])
 def test_a_version_that_cannot_start_is_rolled_back(fleet: Callable[..., Fleet], version: str) -> None:

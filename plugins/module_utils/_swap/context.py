@@ -305,13 +305,14 @@ class Context(object):
                 "stop the process manually, because this service did not start it, and run again",
             )
 
-    def start(self):
-        # type: () -> Starting
+    def start(self, note):
+        # type: (Callable[[str], None]) -> Starting
         """Take the snapshot and start the service, without waiting for it."""
         if any(os.path.exists(path) for path in SELINUX):
             # Files that came from the state directory need the labels of their new place.
             placed = [spec.dest for spec in self.request.files + self.request.rollback_files]
             self.node.run_command(["restorecon", "-R"] + placed + self.request.keep + self.request.preserve)
+        self.hooks.before_start(note)
         self.snapshots.take()
         self.is_stopped = False
         return Starting(self.node, self.node.service.start())

@@ -35,6 +35,11 @@ class Hooks(object):
         """Make data that the new version has opened readable for the old one. The service is stopped."""
         return False
 
+    def before_start(self, note):
+        # type: (Callable[[str], None]) -> bool
+        """Repair what the stop has left, before either version starts. A failure must not keep it from starting."""
+        return False
+
     def turn_clients_away(self, journal):
         # type: (Any) -> bool
         """Refuse further requests, just before a running service stops.

@@ -308,7 +308,7 @@ class Rollback(object):
         self._new_files.restore_files()
         self.reload()
         if not self.node.service.state().running:
-            starting = self.context.start()
+            starting = self.context.start(self.journal.note)
             starting.wait(self.node.probe, self.journal.came_up, self.journal.advanced)
             self.context.hooks.admit_clients(self.journal, is_upgrade=False)
             starting.stay()
@@ -366,7 +366,7 @@ class Rollback(object):
         # type: () -> bool
         if not self.needs_restart:
             return False
-        self.starting = self.context.start()
+        self.starting = self.context.start(self.journal.note)
         return True
 
     def wait_ready(self):

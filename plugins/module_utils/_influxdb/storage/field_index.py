@@ -2,10 +2,18 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Prepares a shard's field index for versions before 1.11, which do not read its change log fields.idxl.
+"""Prepares a shard's field index, fields.idx, for the next start.
 
-Without fields.idx they rebuild it from every key, which takes long and fails if a field is stored in two types. So the
-log is applied to the index, as a newer server does when it stops cleanly (MeasurementFieldSet in tsdb/shard.go).
+From 1.11 and 2.5, a server appends changes to the log fields.idxl, and merges them when it starts or stops cleanly
+(MeasurementFieldSet in tsdb/shard.go). 2.x never stops cleanly on SIGTERM. A log that is left causes two problems:
+
+- Earlier versions ignore it. apply_log() merges it for them.
+- The server logs the deletion of a measurement as an empty entry, without the name. At the next start, the deleted
+  fields return. One that is named like a tag hides that tag from queries. One whose type has changed ends the replay,
+  so that all later fields are missing. If fields were added after a deletion, discard_stale() has the index rebuilt.
+
+A rebuild reads every key and fails if a field is stored in two types, so other shards keep their index. A deletion is
+not seen if the server logs it in one entry with another client's new field.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -17,11 +25,12 @@ import os
 import struct
 
 from ..._host import files
-from ..._host.paths import move_aside
+from ..._host.paths import list_dir, matches, move_aside
 from ..formats.meta_file import content_of, fields
+from ..formats.shard import unless_removed
 
 try:
-    from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -42,37 +51,76 @@ LENGTH_DELIMITED = 2
 """The protobuf wire type of bytes and messages."""
 
 
+def is_stale(shard):
+    # type: (str) -> bool
+    """Return whether a shard's log adds fields after the deletion of a measurement, which it does not name."""
+    content = b""
+    with unless_removed(), io.open(os.path.join(shard, LOG), "rb") as stream:
+        content = stream.read()
+    has_deletion = False
+    for entry in _entries(content):
+        if not entry:
+            has_deletion = True
+        elif has_deletion:
+            return True
+    return False
+
+
+def discard_stale(data_dir):
+    # type: (str) -> List[str]
+    """Move aside the stale field indexes of a stopped server, and return the paths of their shards. Safe to repeat."""
+    discarded = []
+    for log_path in matches(data_dir, os.path.join("*", "*", "*", LOG)):
+        shard = os.path.dirname(log_path)
+        if is_stale(shard):
+            discard(shard, data_dir)
+            discarded.append(os.path.relpath(shard, data_dir))
+    return discarded
+
+
+def discard(shard, data_dir):
+    # type: (str, str) -> None
+    """Move aside a shard's field index with its log and temporary file, so that the next start rebuilds it."""
+    # The log goes last, because it tells a resumed swap that the index is stale.
+    for name in list_dir(shard):
+        if name.startswith(INDEX):
+            move_aside(os.path.join(shard, name), data_dir)
+
+
 def apply_log(shard, data_dir):
     # type: (str, str) -> bool
     """Merge a shard's log into its index, and move the log aside. Return whether it had one. Safe to repeat.
 
-    If either file cannot be parsed, both are moved aside.
+    If they are stale, or either file cannot be parsed, both are moved aside.
     """
     index_path = os.path.join(shard, INDEX)
     log_path = os.path.join(shard, LOG)
     if not os.path.exists(log_path):
         return False
+    if is_stale(shard):
+        discard(shard, data_dir)
+        return True
     try:
         measurements = _read_index(index_path)
         for change in _changes(content_of(log_path)):
             _apply_change(change, measurements)
         _write_index(index_path, measurements, files.ownership(log_path))
     except (ValueError, LookupError, TypeError):
-        if os.path.exists(index_path):
-            move_aside(index_path, data_dir)
+        discard(shard, data_dir)
+        return True
     move_aside(log_path, data_dir)
     return True
 
 
 def _apply_change(change, measurements):
     # type: (Dict[int, Any], Dict[bytes, Dict[bytes, bytes]]) -> None
-    """Delete a measurement, or add a field. A field that exists keeps its type."""
+    """Delete a measurement, or add a field. One that exists gets the new type, which the server has accepted."""
     if change.get(CHANGE_TYPE) == DELETE_MEASUREMENT:
         measurements.pop(change[NAME], None)
         return
     known_fields = measurements.setdefault(change[NAME], {})
     field = change[FIELD]
-    known_fields.setdefault(_decoded(field)[NAME], field)
+    known_fields[_decoded(field)[NAME]] = field
 
 
 def _decoded(message):
@@ -98,7 +146,15 @@ def _read_index(path):
 
 def _changes(content):
     # type: (bytes) -> Iterator[Dict[int, Any]]
-    """Yield the decoded changes of a log. Each of its entries is a length, and a list of changes."""
+    """Yield the decoded changes of a log."""
+    for entry in _entries(content):
+        for _number, _kind, change in fields(entry):
+            yield _decoded(change)
+
+
+def _entries(content):
+    # type: (bytes) -> Iterator[bytes]
+    """Yield the entries of a log without the length that precedes each. An entry is an encoded list of changes."""
     position = 0
     while position + ENTRY_LENGTH.size <= len(content):
         (length,) = ENTRY_LENGTH.unpack_from(content, position)
@@ -106,8 +162,7 @@ def _changes(content):
         end = start + length
         if end > len(content):  # like the server, ignore an incomplete last entry
             return
-        for _number, _kind, change in fields(content[start:end]):
-            yield _decoded(change)
+        yield content[start:end]
         position = end
 
 

@@ -145,19 +145,11 @@ def remove_index(shard, data_dir):
         move_aside(os.path.join(shard, INDEX), data_dir)
 
 
-def remove_field_index(shard, data_dir):
-    # type: (str, str) -> None
-    """Move aside fields.idx, and the files whose names begin like it, such as its change log."""
-    for name in list_dir(shard):
-        if name.startswith(field_index.INDEX):
-            move_aside(os.path.join(shard, name), data_dir)
-
-
 def empty_index(shard, data_dir):
     # type: (str, str) -> None
     """Give a shard an empty tsi1 index, which the server fills. The directory stays, because it sets the type."""
     # The field index goes first: next to it, an empty index would hide the shard's data.
-    remove_field_index(shard, data_dir)
+    field_index.discard(shard, data_dir)
     index = os.path.join(shard, INDEX)
     for name in list_dir(index):
         move_aside(os.path.join(index, name), data_dir)

@@ -2,7 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The storage option of node_swap: protect InfluxDB's series files and indexes across a version change.
+"""The hooks of node_swap that protect InfluxDB's series files and indexes across a version change.
+
+Before any start of 1.x or 2.x, stale field indexes are discarded (field_index.py). The rest needs the option storage.
 
 From 1.11, the packaged start scripts compact the series files, which can corrupt a tsi1 index. The compaction
 guard prevents that. A version needs it if the configuration or any shard has a tsi1 index, unless compaction_guard is
@@ -18,18 +20,19 @@ __metaclass__ = type
 
 import os
 
-from ..._errors import FleetError
-from ..._host.paths import matches, os_path
+from ..._errors import FleetError, name_list
+from ..._host.paths import matches, os_path, path_text
 from ..._release import FORM
 from ..._swap.backup import Backup
 from ..._swap.hooks import Hooks
 from ..._version_rules.influxdb import COMPACTS_SERIES_FILES
 from ..formats.series_file import SERIES
+from ..storage import field_index
 from ..storage.compaction_guard import CompactionGuard
 from ..storage.reindex import Reindex
 
 try:
-    from typing import Any, Callable, Dict, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -37,9 +40,11 @@ except ImportError:  # Python 2.7 on the node has no typing
 def swap_hooks(parameters, copies_dir, run_command):
     # type: (Dict[str, Any], str, Callable[..., Any]) -> Hooks
     """Return the hooks for the parameters of node_swap."""
-    if not parameters.get("storage"):
-        return Hooks()
-    return StorageHooks(parameters["storage"], CompactionGuard(parameters["service"]), copies_dir, run_command)
+    if parameters.get("storage"):
+        return StorageHooks(parameters["storage"], CompactionGuard(parameters["service"]), copies_dir, run_command)
+    # In a conversion, each version has a data directory of its own.
+    options = [parameters[name] for name in ("snapshot", "conversion") if parameters.get(name)]
+    return FieldIndexHooks([option["data_dir"] for option in options])
 
 
 def reindex_for(params, run_command):
@@ -48,11 +53,33 @@ def reindex_for(params, run_command):
     return Reindex(params, _version(params, "from_version"), _version(params, "to_version"), run_command)
 
 
-class StorageHooks(Hooks):
+class FieldIndexHooks(Hooks):
+    """Has the version that starts rebuild the stale field indexes in some data directories."""
+
+    def __init__(self, data_dirs):
+        # type: (List[str]) -> None
+        self._data_dirs = data_dirs
+
+    def before_start(self, note):
+        # type: (Callable[[str], None]) -> bool
+        shards = []  # type: List[str]
+        for data_dir in self._data_dirs:
+            try:
+                shards += field_index.discard_stale(os_path(data_dir))
+            except (FleetError, EnvironmentError) as error:
+                note("deleted fields may return, because a field index could not be moved aside: {0}".format(error))
+        if shards:
+            names = name_list([path_text(shard) for shard in shards], 5)
+            note("field index rebuilt, so that deleted fields do not return: {0}".format(names))
+        return bool(shards)
+
+
+class StorageHooks(FieldIndexHooks):
     """params: the option storage. copies_dir: where the swap saves the files from before the change."""
 
     def __init__(self, params, guard, copies_dir, run_command):
         # type: (Dict[str, Any], CompactionGuard, str, Callable[..., Any]) -> None
+        super(StorageHooks, self).__init__([params["data_dir"]])
         self.guard = guard
         self.copies_dir = copies_dir
         self._params = params

@@ -34,6 +34,7 @@ from ..._text import plural
 from ..conversion.conversion import Conversion
 from ..server.rehearsal import Exited
 from ..snapshot import snapshot
+from ..storage import field_index
 from ..v2.api2 import connect
 from ..verify import job, start
 from ..verify.check import Check
@@ -243,7 +244,7 @@ class Worker(object):
 
     def _clone(self, server, binary, unneeded, caches):
         # type: (Any, str, Set[str], Caches) -> Clone
-        """Give the server the data of the live one, converted or downgraded as the real change would do."""
+        """Give the server the data of the live one, converted, downgraded or repaired as the real change would do."""
         self._report(phase="snapshot")
         dirs = server.v1_dirs if self._params["conversion"] else server.dirs
         clone.clone(self._dirs, dirs, unneeded, caches.measured())
@@ -253,6 +254,7 @@ class Worker(object):
             names = self._convert(server, binary)
             return Clone(dirs, converted=(server.dirs, names))
         clone.downgrade(self._dirs, dirs, self._params, os.path.dirname(binary))
+        field_index.discard_stale(dirs["data"])
         return Clone(dirs, converted=None)
 
     def _convert(self, server, binary):

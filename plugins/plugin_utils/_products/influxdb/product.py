@@ -26,7 +26,7 @@ def storage_footprint(facts: Facts, node: Facts, shards: Facts, guard: str) -> I
     if _needs_compaction_guard(facts, node, shards) and boolean(facts.get(guard, True), strict=False):
         name = node["service"]["name"]
         yield f"Installs /etc/default/{name}.dbfleet, loaded by the drop-in dbfleet-series.conf or by a line in /etc/default/{name}"
-    yield "A rollback can move files to DATA_DIR.dbfleet-aside"
+    yield "Can move files to DATA_DIR.dbfleet-aside"
 
 
 def _needs_compaction_guard(facts: Facts, node: Facts, shards: Facts) -> bool:

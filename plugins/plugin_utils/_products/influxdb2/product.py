@@ -32,6 +32,7 @@ def footprint(facts: Facts) -> Iterator[str]:
         yield f"Writes {', '.join([*staged_files, *data_paths])}"
     elif "bolt_path" in servers.get("old", {}).get("settings", ()):
         yield "A rollback rewrites the bolt file, and can replace the SQLite file"
+        yield "Can move field indexes to DATA_DIR.dbfleet-aside"
 
 
 def health(node: Facts) -> Health:

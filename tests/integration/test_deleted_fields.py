@@ -1,0 +1,142 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A measurement that was deleted and written again keeps its new fields after an unclean stop.
+
+The tests of 1.12.4 and 2.x need the vendor's binaries in DBFLEET_BINARIES/VERSION.
+"""
+
+from __future__ import annotations
+
+import getpass
+import os
+import struct
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+from change import Change
+from test_influxdb2 import Change2
+from test_restart_hazards import add_integers, series
+from trial import Trial
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap.swap_hooks import swap_hooks
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import control
+from dbfleet_lab.clients import influxdb2_api
+from dbfleet_lab.datasets import influxdb2_fixture
+from dbfleet_lab.loopback.influxd2 import Influxd2
+
+BINARIES = Path(os.environ.get("DBFLEET_BINARIES", "/nonexistent"))
+STALE_LOG = bytes(8) + struct.pack("<Q", 12) + b"\x0a\x0a\x0a\x01m\x12\x05\x0a\x01w\x10\x01"
+"""What 1.11 and later log when a client deletes a measurement, and then writes the field w of m."""
+
+FIRST = ['meter,n=1 account="a",power=1 1', "retyped v=1 1"]
+SECOND = ["meter,account=a power=2 2", "retyped v=2i 2", "later v=3 3"]
+QUERIES = ["SELECT power FROM meter WHERE account='a'", "SELECT * FROM retyped", "SELECT * FROM later", "SHOW FIELD KEYS"]
+
+
+def needs(*versions):
+    has_all = all((BINARIES / version / "influxd").exists() for version in versions)
+    return pytest.mark.skipif(not has_all, reason=f"needs InfluxDB {' and '.join(versions)} in DBFLEET_BINARIES")
+
+
+def answers(server, database):
+    return [server.query(query, database) for query in QUERIES]
+
+
+@pytest.fixture
+def index():
+    return "tsi1"
+
+
+def test_the_trial_rebuilds_a_stale_index_of_its_clone_only(server, tmp_path):
+    server.query("CREATE DATABASE db")
+    server.write("db", "m v=1 1")
+    server.restart()
+    shard = server.data_dir / "db/autogen/1"
+    earlier = (shard / "fields.idx").read_bytes()
+    server.write("db", "m w=1,x=1 1")
+    (shard / "fields.idx").write_bytes(earlier)
+    (shard / "fields.idxl").write_bytes(STALE_LOG)
+
+    trial = Trial(server, tmp_path / "state")
+    served = trial.call(verify_files=False, user=getpass.getuser())["served"]
+    trial.call(state="absent")
+    assert (served["differences"], served["after"]["values"]) == ([], 3)
+    assert (shard / "fields.idxl").read_bytes() == STALE_LOG
+
+
+def test_two_types_are_damage_if_the_index_would_be_rebuilt(server, change, start_server):
+    server.query("CREATE DATABASE db")
+    server.write("db", series(range(500)))
+    server.flush()
+    add_integers(server, start_server)
+    server.restart()
+    (server.data_dir / "db/autogen/1/fields.idxl").write_bytes(STALE_LOG)
+    [damage] = change.check()["damage"]
+    assert "a restart does not open it" in damage
+
+
+@needs("1.12.4", "1.8.10")
+@pytest.mark.parametrize("following", ["1.12.4", "1.8.10"])
+def test_version_1_answers_alike_after_a_kill(server, tmp_path, following):
+    server.binary = BINARIES / "1.12.4/influxd"
+    server.restart()
+    server.query("CREATE DATABASE db")
+    server.write("db", FIRST + series(range(400)))
+    server.flush()
+    server.restart()
+    server.query("DROP MEASUREMENT meter; DELETE FROM retyped", "db")
+    server.write("db", SECOND)
+    expected = answers(server, "db")
+    storage = {"from_version": following, "to_version": "1.12.4", "index_version": "tsi1"}
+    program = BINARIES / following / "influxd"
+
+    trial = Trial(server, tmp_path / "state")
+    result = trial.call(verify_files=False, storage=storage, program=str(program), user=getpass.getuser())
+    trial.call(state="absent")
+    assert (result["problem"], result["served"]["differences"]) == ("", [])
+
+    server.stop(kill=True)
+    directories = Change(server, tmp_path / "backup").dirs
+    hooks = swap_hooks({"service": "dbfleet-test", "storage": storage | directories}, str(tmp_path), None)
+    hooks.downgrade_data(print)
+    hooks.before_start(print)
+    server.binary = program
+    server.start()
+    assert all(expected)
+    assert answers(server, "db") == expected
+
+
+@needs("2.7.12", "2.9.1")
+@pytest.mark.parametrize("is_flushed", [False, True])
+def test_version_2_answers_alike_after_an_upgrade(tmp_path, is_flushed):
+    with Influxd2(tmp_path / "influxd", "2.7.12") as server:
+        with closing(server.client()) as client:
+            influxdb2_api.create_policy(client, influxdb2_fixture.set_up(client), "db", "autogen")
+        server.write("db", FIRST + series(range(400)))
+        if is_flushed:
+            server.flush()
+        server.query("DROP MEASUREMENT meter; DELETE FROM retyped", "db")
+        server.write("db", SECOND)
+        expected = answers(server, "db")
+        change = Change2(server, tmp_path / "backup")
+        assert change.check()["damage"] == []
+
+        params = {name: spec.get("default") for name, spec in control.ARGUMENTS.items()} | change.params()
+        params |= {"program": str(BINARIES / "2.9.1/influxd"), "config": str(server.config_file)}
+        params |= {"process": server.process.pid, "state_dir": str(tmp_path / "state"), "run_id": "1"}
+        params |= {"user": getpass.getuser(), "service": "dbfleet-test", "verify_files": False}
+        result = control.trial(params, False)
+        control.trial(params | {"state": "absent"}, False)
+        assert (result["problem"], result["served"]["differences"]) == ("", [])
+
+        hooks = swap_hooks(change.swap_options(), str(tmp_path), None)
+        server.binary = BINARIES / "2.9.1/influxd"
+        change.restart(at_stop=lambda: hooks.before_start(print))
+        record = change.verify()
+        change.conclude(record)
+        assert record["differences"] == []
+        assert all(expected)
+        assert answers(server, "db") == expected
