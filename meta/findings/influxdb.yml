@@ -102,7 +102,7 @@ config-reverted:
 config-rollback:
   severity: blocker
   meaning: The version to roll back to does not read settings or environment variables that are in effect.
-  action: Remove them, or accept the finding.
+  action: Remove them, and restart the service for a variable. Or accept the finding.
 config-unknown:
   severity: warning
   meaning: The running version ignores some keys, so they are not carried over.

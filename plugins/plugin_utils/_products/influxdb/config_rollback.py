@@ -31,6 +31,11 @@ from .keys import Place
 from .node import has_raft
 
 PLAIN_TABLES = ("collectd", "opentsdb")
+# The variables are read from the running process, so only a restart removes one.
+UNREAD_SETTINGS_REMEDY = (
+    "check that you do not depend on them. Then remove them, and restart the service if one is an environment variable;"
+    " or add config-rollback to fleet_accept"
+)
 
 
 @dataclass(frozen=True)
@@ -213,8 +218,7 @@ class _Carrier:
         if self.lost:
             settings = ", ".join(self.lost)
             message = f"{self.old_version} does not read these settings, so they lose their effect: {settings}"
-            remedy = "check that you do not depend on them, then remove them or add config-rollback to fleet_accept"
-            yield finding("config-rollback", "blocker", message, remedy)
+            yield finding("config-rollback", "blocker", message, UNREAD_SETTINGS_REMEDY)
         if self.edits:
             settings = ", ".join(self.edits)
             message = f"These settings were changed in the file since the upgrade, and are kept: {settings}"

@@ -186,7 +186,10 @@ def _require_reachable(lookup: Lookup) -> None:
         if _is_loopback(bind.host):
             raise FleetError(
                 f"The data node would listen on {bind}, which other hosts cannot reach",
-                remedy="change that bind-address in influxdb_to_enterprise_config, or in the service's environment if it is set there",
+                remedy=(
+                    "change that bind-address in influxdb_to_enterprise_config."
+                    " If the service's environment sets it, change it there and restart the service"
+                ),
             )
 
 

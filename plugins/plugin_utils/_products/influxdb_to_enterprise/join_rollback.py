@@ -27,6 +27,7 @@ from ..._records import Facts, Finding
 from ..._toml import MARK, parse, unwrap
 from ..._versions import Release, dotted, release
 from ..influxdb import keys, restored_users
+from ..influxdb.config_rollback import UNREAD_SETTINGS_REMEDY
 from ..influxdb.settings import settings
 from . import service
 from .join_config import masked_diff
@@ -208,7 +209,7 @@ def _variables_of_later_versions(environment: Mapping[str, str], version: str) -
 def _setting_findings(carried: Carried, version: str) -> Iterator[Finding]:
     if carried.unread_settings:
         message = f"InfluxDB {version} does not read these settings: {name_list(carried.unread_settings)}"
-        yield finding("config-rollback", "blocker", message, "remove them, or add config-rollback to fleet_accept")
+        yield finding("config-rollback", "blocker", message, UNREAD_SETTINGS_REMEDY)
     if carried.cluster_settings:
         names = name_list(carried.cluster_settings)
         message = f"Set since the join, and not carried back because they belong to the cluster: {names}"

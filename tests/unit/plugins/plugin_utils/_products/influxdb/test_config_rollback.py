@@ -129,6 +129,12 @@ def test_a_setting_that_the_old_version_cannot_take_is_named(settings, environme
     )
 
 
+def test_the_remedy_for_a_variable_has_the_restart_without_which_the_process_keeps_it():
+    environment = {"INFLUXDB_HTTP_PING_AUTH_ENABLED": "true"}
+    [refusal] = carry_back(DIRECTORIES, DIRECTORIES, defaults("1.8.10"), "1.8.10", "1.3.9", environment).findings
+    assert "restart the service" in refusal["remedy"]
+
+
 @pytest.mark.parametrize(("writers", "expected"), [(1, ["config-carried"]), (4, ["config-rollback", "config-carried"])])
 def test_a_newer_setting_of_an_input_counts_unless_it_has_its_default(writers, expected):
     udp = "[[udp]]\nenabled = true\nwriters = {}\n"
