@@ -13,7 +13,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node_client import Api
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import job
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import rounds
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils import evidence
 
@@ -27,8 +27,8 @@ RESPONSES = {
 @pytest.fixture(autouse=True)
 def loaded(server, monkeypatch):
     """One shard in a TSM file and one in the WAL. Nothing else changes them, so repeated reads need no pause."""
-    monkeypatch.setattr(job, "PAUSE", 0.0)
-    monkeypatch.setattr(job.persistent, "__defaults__", (0.0,))
+    monkeypatch.setattr(rounds, "PAUSE", 0.0)
+    monkeypatch.setattr(rounds.persistent, "__defaults__", (0.0,))
     server.query("CREATE DATABASE db")
     server.query("CREATE USER reader WITH PASSWORD 'secret'")
     server.write("db", "m,host=a v=1 1000000000")

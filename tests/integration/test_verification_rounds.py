@@ -14,15 +14,15 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import (
     catalog,
     check,
-    job,
     memory,
+    rounds,
     serving,
     tag_index,
     unserved,
 )
 
 
-@pytest.fixture(params=range(job.ROUNDS))
+@pytest.fixture(params=range(rounds.ROUNDS))
 def failing_call(request):
     return request.param
 
@@ -34,8 +34,8 @@ def index():
 
 @pytest.fixture(autouse=True)
 def loaded(server, monkeypatch):
-    monkeypatch.setattr(job, "PAUSE", 0.0)
-    monkeypatch.setattr(job.persistent, "__defaults__", (0.0,))
+    monkeypatch.setattr(rounds, "PAUSE", 0.0)
+    monkeypatch.setattr(rounds.persistent, "__defaults__", (0.0,))
     server.query("CREATE DATABASE db")
     server.write("db", "m,env=a v=1,w=2 1")
 

@@ -27,7 +27,7 @@ from ..formats import integrity
 from ..snapshot import snapshot
 from ..snapshot.restore import Restore
 from ..v2.downgrade import Downgrade
-from ..verify import job, start
+from ..verify import rounds, start
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
@@ -107,7 +107,7 @@ class SwapSnapshots(Snapshots):
             # type: () -> List[str]
             return [problem for problem in integrity.removed_while_open(dirs) if problem not in accepted]
 
-        problems = job.persistent(newly_removed)
+        problems = rounds.persistent(newly_removed)
         if problems:
             raise FleetError(
                 name_list(problems, 3), remedy="back up the shard with influxd backup before the server stops"

@@ -29,7 +29,7 @@ from ..api.query import QueryFailed
 from ..api.timestamps import BILLION
 from ..formats import integrity
 from ..formats.errors import Damaged
-from ..verify.job import persistent
+from ..verify.rounds import persistent
 from . import digests, job, line_protocol, narrowing, unsent
 from .content import Chunk, Content  # noqa: F401 (read by type comments)
 from .extents import HOUR, shard_group_start

@@ -35,7 +35,7 @@ from ..formats import tombstones, tsm_file, wal
 from ..formats.errors import Damaged
 from ..formats.outline import Outline
 from ..formats.shard import names, storage_files
-from ..verify import job
+from ..verify import rounds
 from .count import parse_key
 from .count_plan import CountPlan
 
@@ -80,7 +80,7 @@ def plan_counts(api, dirs, shards, params):
     if not large:
         return plan
 
-    for shard in job.persistent(lambda: _with_other_files(api, dirs, large, params["process"])):
+    for shard in rounds.persistent(lambda: _with_other_files(api, dirs, large, params["process"])):
         plan.count_whole(shard)
     # The data check has named the measurements that the live server does not fully serve.
     for shard in large:
@@ -109,7 +109,7 @@ def _plan_deletes(plan, dirs, shards):
         else:
             plan.over_budget.add(shard)
 
-    for shard in job.persistent(lambda: _with_signs_of_deletes(dirs, plan.over_budget)):
+    for shard in rounds.persistent(lambda: _with_signs_of_deletes(dirs, plan.over_budget)):
         try:
             plan.count_fields(shard, _first_fields(dirs, shard))
         except Damaged:

@@ -19,7 +19,6 @@ __metaclass__ = type
 import contextlib
 import functools
 import os
-import time
 
 from ..._host.paths import list_dir, os_path, path_text
 from ..formats import integrity, tsm_file
@@ -28,18 +27,16 @@ from ..formats.errors import Damaged
 from ..formats.outline import Outline
 from ..snapshot import placement
 from ..storage import field_index
-from . import job, memory
+from . import job, memory, rounds
 from .sampling import Sampling, is_served
 from .task import Task  # noqa: F401 (read by type comments)
 
 try:
-    from typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SIZES = ("index_bytes", "inmem_index_bytes", "wal_values", "series")
-MOST_ROUNDS = 10
-"""For a check that meets other damage in each round."""
 
 
 class Check(job.Job):
@@ -77,26 +74,8 @@ class Check(job.Job):
         """
         result = {}  # type: Dict[str, Any]
         truncations = set()  # type: Set[str]
-        result["damage"] = self._lasting_damage(lambda: self._check_shard(task, result, truncations))
+        result["damage"] = rounds.lasting_damage(lambda: self._check_shard(task, result, truncations), self.pause)
         return result
-
-    def _lasting_damage(self, check):
-        # type: (Callable[[], None]) -> List[str]
-        """Return an empty list as soon as a check passes, or else a list with the sentence of a Damaged that it raises.
-
-        A check ends at the first damage that it meets, so a change in progress can hide a lasting one for some rounds.
-        """
-        sentences = []  # type: List[str]
-        for _round in range(MOST_ROUNDS):
-            try:
-                check()
-                return []
-            except Damaged as error:
-                sentences.append(error.sentence)
-            if sentences.count(sentences[-1]) == job.ROUNDS:
-                break
-            time.sleep(self.pause)
-        return [max(sentences, key=sentences.count)]
 
     def _check_shard(self, task, result, truncations):
         # type: (Task, Dict[str, Any], Set[str]) -> None
@@ -151,7 +130,7 @@ class Check(job.Job):
 
         if not outline.mixed:
             return ""
-        conflicts = job.persistent(look, self.pause)
+        conflicts = rounds.persistent(look, self.pause)
         if not conflicts:
             return ""
         # A shard that is closed already has nothing to lose. It counts as open unless the server says otherwise.
@@ -191,9 +170,9 @@ class Check(job.Job):
         """Check what belongs to no single task, and return the result of influxdb_data_check."""
         expiry_by_path = self.listed_shards()
         paths = [path for path in self.planned_shards() if path in expiry_by_path]
-        removed = job.persistent(lambda: integrity.removed_while_open(self.dirs))
+        removed = rounds.persistent(lambda: integrity.removed_while_open(self.dirs))
         statistics = memory.Statistics(self.api)
-        memory_problems = job.persistent(lambda: memory.problems(statistics, self.dirs, paths))
+        memory_problems = rounds.persistent(lambda: memory.problems(statistics, self.dirs, paths))
         metadata_damage, unlisted = self._check_metadata()
 
         damage = metadata_damage + removed
@@ -256,7 +235,7 @@ class Check(job.Job):
         for name in list_dir(self.dirs["data"]):
             database = os.path.join(self.dirs["data"], name)
             if os.path.isdir(database):
-                damage += self._lasting_damage(functools.partial(integrity.check_series_file, database))
+                damage += rounds.lasting_damage(functools.partial(integrity.check_series_file, database), self.pause)
         return damage
 
     def _unseen(self, paths, statistics):

@@ -40,7 +40,7 @@ from ..formats.shard import is_tsi1, storage_files
 from ..formats.shards import DIRECTORY_OPTIONS
 from ..snapshot import snapshot
 from ..v2 import api2, store
-from . import catalog, tag_control, tag_index
+from . import catalog, rounds, tag_control, tag_index
 from .index_files import IndexFiles
 from .task import Paused, Task
 
@@ -72,11 +72,6 @@ ARGUMENTS.update(node_client.ARGUMENTS)
 ARGUMENTS.update(workers.ARGUMENTS)
 ARGUMENTS.update(snapshot.FILE_OPTIONS)
 
-ROUNDS = 3
-ATTEMPTS = 5
-"""How often a round is begun while it fails."""
-PAUSE = 0.5
-"""Seconds between rounds: enough for the server to finish a write or a compaction's renames."""
 EARLIER_RUN = "checkpoint:"
 """Begins the option resume if an interrupted run left that state."""
 STATE_FORMAT = 3
@@ -96,23 +91,6 @@ def lower_io_priority():
     # type: () -> None
     """Take the lowest best-effort priority. The idle class could starve on a busy disk."""
     run_command(["ionice", "-c", "2", "-n", "7", "-p", str(os.getpid())])
-
-
-def persistent(look, pause=PAUSE):
-    # type: (Callable[[], Iterable[Any]], float) -> List[Any]
-    """Return the problems that look() finds in each of several rounds.
-
-    On a live server, a single look can catch a change halfway. A problem that one round lacks is dropped, so look()
-    must not report a failure of its own in place of what it could not see.
-    """
-    problems = list(look())
-    for _round in range(ROUNDS - 1):
-        if not problems:
-            break
-        time.sleep(pause)
-        found_again = set(look())
-        problems = [problem for problem in problems if problem in found_again]
-    return problems
 
 
 def _pack(state):
@@ -154,7 +132,7 @@ class Job(object):
         self.api = api2.connect(params)
         self.index_files = IndexFiles(self.dirs["data"])
         self.state = {}  # type: Dict[str, Any]
-        self.pause = PAUSE
+        self.pause = rounds.PAUSE
 
     def shards(self):
         # type: () -> List[str]
@@ -399,9 +377,9 @@ class Job(object):
         if not self.uses_meta_db():
             return []
         try:
-            return persistent(lambda: _despite_errors(lambda: catalog.disagreements(self.api, self.dirs)))
+            return rounds.persistent(lambda: rounds.despite_errors(lambda: catalog.disagreements(self.api, self.dirs)))
         except FleetError as error:  # meta.db is damaged, or clients keep dropping what a query names
-            if _has_no_access(error):
+            if rounds.has_no_access(error):
                 raise
             return [catalog.Disagreement(unlisted_name="", sentence=problem_of(error))]
 
@@ -422,12 +400,12 @@ class Job(object):
 
         def wrong_tag_keys():
             # type: () -> List[str]
-            example_by_key = _despite_errors(lambda: tag_index.wrong_selections(self.api, task, self.dirs, shards))
+            example_by_key = rounds.despite_errors(lambda: tag_index.wrong_selections(self.api, task, self.dirs, shards))
             examples.update(example_by_key)
             return list(example_by_key)
 
         try:
-            wrong = {tag_key: examples[tag_key] for tag_key in persistent(wrong_tag_keys)}
+            wrong = {tag_key: examples[tag_key] for tag_key in rounds.persistent(wrong_tag_keys)}
             return {"tags": wrong, "skipped": []}
         except QueryFailed as failure:
             cause = failure.error
@@ -437,24 +415,6 @@ class Job(object):
         if os.path.isdir(self.live_directory(task.path)):
             skipped.append("the tag index of {0} ({1})".format(task.path, cause))
         return {"tags": {}, "skipped": skipped}
-
-
-def _despite_errors(look):
-    # type: (Callable[[], Any]) -> Any
-    """Call look() until it has a result, and raise the error of the last attempt."""
-    for _attempt in range(ATTEMPTS - 1):
-        try:
-            return look()
-        except FleetError as error:
-            if _has_no_access(error):
-                raise
-        time.sleep(PAUSE)
-    return look()
-
-
-def _has_no_access(error):
-    # type: (FleetError) -> bool
-    return error.facts.get("reason") in ("credentials", "unreachable")
 
 
 def _paths_until(deadline, tasks):

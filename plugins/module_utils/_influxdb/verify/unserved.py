@@ -29,7 +29,7 @@ from ..api.timestamps import parse_time
 from ..formats import integrity, keys
 from ..formats.errors import Damaged
 from ..formats.shard import Shard
-from . import job, serving
+from . import rounds, serving
 from .probes import Probes
 from .task import Paused, Task  # noqa: F401 (read by type comments)
 
@@ -126,7 +126,7 @@ class Search(object):
         # type: () -> None
         """Raise Damaged unless the server has opened every TSM file of the shard."""
         directory = os.path.join(self._dirs["data"], os_path(self._task.path))
-        unopened = job.persistent(lambda: integrity.unopened(directory), self._pause)
+        unopened = rounds.persistent(lambda: integrity.unopened(directory), self._pause)
         if unopened:
             raise Damaged(unopened[0], "the server has not opened it")
 
@@ -164,7 +164,7 @@ class Search(object):
                 points.append(point)
             return points
 
-        failures = [failure_by_point[point] for point in job.persistent(unserved_points, self._pause)]
+        failures = [failure_by_point[point] for point in rounds.persistent(unserved_points, self._pause)]
         for failure in relevant(failures):
             measurement = to_native(failure.measurement)
             result["counts"][measurement] = result["counts"].get(measurement, 0) + 1

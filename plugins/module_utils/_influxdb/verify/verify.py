@@ -35,7 +35,7 @@ from ..formats.outline import AS_STORED, Outline
 from ..formats.series_file import is_compacted
 from ..formats.shard import names, set_aside
 from ..snapshot import snapshot
-from . import catalog, job, serving
+from . import catalog, job, rounds, serving
 from .activity import Period
 from .comparison import Comparison
 from .sampling import Sampling
@@ -139,13 +139,13 @@ class Verification(job.Job):
 
         if problems:
             self._differing_shard_count += 1
-        self.pause = job.PAUSE if self._differing_shard_count < SHARDS_WITH_PAUSES else 0.0
+        self.pause = rounds.PAUSE if self._differing_shard_count < SHARDS_WITH_PAUSES else 0.0
         result["differences"] = ["Shard {0}: {1}".format(task.path, problem) for problem in problems]
         return result
 
     def _lasting_file_problems(self, task):
         # type: (Task) -> List[str]
-        """Compare the files of a shard in up to job.ROUNDS rounds, and return the problems of the last one.
+        """Compare the files of a shard in up to rounds.ROUNDS rounds, and return the problems of the last one.
 
         A round that reads live files can catch a change halfway. A capture does not change, so one round is enough.
         """
@@ -158,7 +158,7 @@ class Verification(job.Job):
                 is_final = False
             memo["problems"] = problems
             memo["round"] = memo.get("round", 0) + 1
-            memo["is_compared"] = is_final or not problems or memo["round"] == job.ROUNDS
+            memo["is_compared"] = is_final or not problems or memo["round"] == rounds.ROUNDS
             if not memo["is_compared"]:
                 del memo["compared"]
                 time.sleep(self.pause)

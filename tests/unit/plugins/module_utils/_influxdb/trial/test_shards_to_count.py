@@ -36,7 +36,7 @@ class Api(object):
 @pytest.fixture
 def plan(tmpdir, monkeypatch):
     monkeypatch.setattr(shards_to_count, "ALWAYS_COUNTED", 0)
-    monkeypatch.setattr(shards_to_count.job, "ROUNDS", 1)
+    monkeypatch.setattr(shards_to_count.rounds, "ROUNDS", 1)
     tmpdir.join("data", SHARD, "1.tsm").write("data", ensure=True)
     dirs = {"data": str(tmpdir.join("data")), "wal": str(tmpdir.join("wal"))}
     return lambda answers: shards_to_count.plan_counts(
