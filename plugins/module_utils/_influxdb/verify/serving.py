@@ -61,7 +61,6 @@ DIGEST_LENGTH = 12
 MEASUREMENT_NAME = u"_name"
 """In a condition, this stands for the measurement, even if a tag has that key."""
 ANOTHER_VALUE = "the server returns another value"
-QUERY_FAILS = "the query fails with "
 TEXT = type(u"")
 
 # With map and filter, these split the tags of each series without a loop in Python.
@@ -123,6 +122,7 @@ class ShardQueries(object):
 
     failures: those since the last take_failures().
     limited: the errors of queries that no split brought within the limits.
+    errors: those of other queries, which are also failures.
     """
 
     def __init__(self, api, database, policy, bounds):
@@ -130,6 +130,7 @@ class ShardQueries(object):
         """bounds() returns the first and the last timestamp that the server looks for in the shard, or None."""
         self.failures = []  # type: List[Failure]
         self.limited = set()  # type: Set[str]
+        self.errors = set()  # type: Set[str]
         self._api = api
         self._database = database
         self._policy = policy
@@ -234,7 +235,8 @@ class ShardQueries(object):
             if error.is_limit:
                 self.limited.add(error.error)
                 return
-            mismatches = [(field, QUERY_FAILS + error.error) for field in sorted(probe.values)]
+            self.errors.add(error.error)
+            mismatches = [(field, "the query fails with " + error.error) for field in sorted(probe.values)]
         self._record(probe, mismatches)
 
     def _record(self, probe, mismatches):

@@ -24,7 +24,7 @@ from ..api.query import QueryFailed, literal, quote
 from ..formats.errors import Damaged
 from ..formats.outline import Outline
 from .probes import Probe, Probes  # noqa: F401 (read by type comments)
-from .serving import ANOTHER_VALUE, MEASUREMENT_NAME, QUERY_FAILS, ShardQueries
+from .serving import ANOTHER_VALUE, MEASUREMENT_NAME, ShardQueries
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
@@ -85,12 +85,10 @@ def _is_served(api, database, policy, probe):
     """Return whether SELECT returns any value of a probe. Raises QueryFailed if it gives no result."""
     queries = ShardQueries(api, database, policy, bounds=lambda: None)
     queries.query([probe])
-    if queries.limited:
-        raise QueryFailed(min(queries.limited))
+    errors = queries.limited | queries.errors
+    if errors:
+        raise QueryFailed(min(errors))
     problems = [failure.problem for failure in queries.take_failures()]
-    for problem in problems:
-        if problem.startswith(QUERY_FAILS):
-            raise QueryFailed(problem[len(QUERY_FAILS) :])
     if ANOTHER_VALUE in problems:  # a client has overwritten the point, so the server has the series
         return True
     return len(problems) < len(probe.values)
