@@ -18,7 +18,6 @@ from pathlib import Path
 import pytest
 from change import Change
 from test_influxdb2 import Change2
-from test_restart_hazards import add_integers, series
 from trial import Trial
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap.swap_hooks import swap_hooks
@@ -28,12 +27,17 @@ from dbfleet_lab.datasets import influxdb2_fixture
 from dbfleet_lab.loopback.influxd2 import Influxd2
 
 BINARIES = Path(os.environ.get("DBFLEET_BINARIES", "/nonexistent"))
-STALE_LOG = bytes(8) + struct.pack("<Q", 12) + b"\x0a\x0a\x0a\x01m\x12\x05\x0a\x01w\x10\x01"
-"""What 1.11 and later log when a client deletes a measurement, and then writes the field w of m."""
+LOG = bytes(8) + struct.pack("<Q", 12) + b"\x0a\x0a\x0a\x01m\x12\x05\x0a\x01w\x10\x01"
+"""What 1.11 and later log when a client deletes some measurement, and then writes the field w of m."""
 
-FIRST = ['meter,n=1 account="a",power=1 1', "retyped v=1 1"]
+FIRST = ['meter,n=1 account="a",power=1 1', "retyped v=1 1", *(f"load,n={number} v=1 1" for number in range(400))]
 SECOND = ["meter,account=a power=2 2", "retyped v=2i 2", "later v=3 3"]
-QUERIES = ["SELECT power FROM meter WHERE account='a'", "SELECT * FROM retyped", "SELECT * FROM later", "SHOW FIELD KEYS"]
+QUERIES = [
+    "SELECT power FROM meter WHERE account='a'",
+    "SELECT * FROM retyped",
+    "SELECT * FROM later",
+    "SHOW FIELD KEYS",
+]
 
 
 def needs(*versions):
@@ -50,32 +54,21 @@ def index():
     return "tsi1"
 
 
-def test_the_trial_rebuilds_a_stale_index_of_its_clone_only(server, tmp_path):
+def test_the_trial_merges_the_log_of_its_clone_only(server, tmp_path):
     server.query("CREATE DATABASE db")
     server.write("db", "m v=1 1")
     server.restart()
     shard = server.data_dir / "db/autogen/1"
     earlier = (shard / "fields.idx").read_bytes()
-    server.write("db", "m w=1,x=1 1")
+    server.write("db", "m w=1 1")
     (shard / "fields.idx").write_bytes(earlier)
-    (shard / "fields.idxl").write_bytes(STALE_LOG)
+    (shard / "fields.idxl").write_bytes(LOG)
 
     trial = Trial(server, tmp_path / "state")
     served = trial.call(verify_files=False, user=getpass.getuser())["served"]
     trial.call(state="absent")
-    assert (served["differences"], served["after"]["values"]) == ([], 3)
-    assert (shard / "fields.idxl").read_bytes() == STALE_LOG
-
-
-def test_two_types_are_damage_if_the_index_would_be_rebuilt(server, change, start_server):
-    server.query("CREATE DATABASE db")
-    server.write("db", series(range(500)))
-    server.flush()
-    add_integers(server, start_server)
-    server.restart()
-    (server.data_dir / "db/autogen/1/fields.idxl").write_bytes(STALE_LOG)
-    [damage] = change.check()["damage"]
-    assert "a restart does not open it" in damage
+    assert (served["differences"], served["after"]["values"]) == ([], 2)
+    assert [path.read_bytes() for path in sorted(shard.glob("fields*"))] == [earlier, LOG]
 
 
 @needs("1.12.4", "1.8.10")
@@ -84,7 +77,7 @@ def test_version_1_answers_alike_after_a_kill(server, tmp_path, following):
     server.binary = BINARIES / "1.12.4/influxd"
     server.restart()
     server.query("CREATE DATABASE db")
-    server.write("db", FIRST + series(range(400)))
+    server.write("db", FIRST)
     server.flush()
     server.restart()
     server.query("DROP MEASUREMENT meter; DELETE FROM retyped", "db")
@@ -115,7 +108,7 @@ def test_version_2_answers_alike_after_an_upgrade(tmp_path, is_flushed):
     with Influxd2(tmp_path / "influxd", "2.7.12") as server:
         with closing(server.client()) as client:
             influxdb2_api.create_policy(client, influxdb2_fixture.set_up(client), "db", "autogen")
-        server.write("db", FIRST + series(range(400)))
+        server.write("db", FIRST)
         if is_flushed:
             server.flush()
         server.query("DROP MEASUREMENT meter; DELETE FROM retyped", "db")

@@ -2,35 +2,41 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Prepares a shard's field index, fields.idx, for the next start.
+"""Merges a shard's change log fields.idxl into its field index fields.idx, as a clean stop of the server would.
 
-From 1.11 and 2.5, a server appends changes to the log fields.idxl, and merges them when it starts or stops cleanly
-(MeasurementFieldSet in tsdb/shard.go). 2.x never stops cleanly on SIGTERM. A log that is left causes two problems:
+From 1.11 and 2.5, a server logs new fields, and merges the log when it starts or stops cleanly (MeasurementFieldSet in
+tsdb/shard.go). 2.x never stops cleanly on SIGTERM. A log that is left causes two problems:
 
-- Earlier versions ignore it. apply_log() merges it for them.
-- The server logs the deletion of a measurement as an empty entry, without the name. At the next start, the deleted
-  fields return. One that is named like a tag hides that tag from queries. One whose type has changed ends the replay,
-  so that all later fields are missing. If fields were added after a deletion, discard_stale() has the index rebuilt.
+- Earlier versions ignore it.
+- The deletion of a measurement is logged as an empty entry, without the name, so its fields return at the next start.
+  One that is named like a tag hides that tag from queries. One whose type has changed hides all later fields.
 
-A rebuild reads every key and fails if a field is stored in two types, so other shards keep their index. A deletion is
-not seen if the server logs it in one entry with another client's new field.
+The merge removes a field only if its measurement has gained another one since a deletion, and the shard stores no value
+of it. A deleted measurement that was not written again keeps its fields, because finding it would mean reading every
+shard during the downtime. A deletion that shares its entry with another client's new field is not seen.
+
+The index is not left to the server to rebuild: that takes longer, and fails if a field is stored in two types.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import io
 import os
 import struct
 
+from ..._errors import FleetError
 from ..._host import files
-from ..._host.paths import list_dir, matches, move_aside
+from ..._host.paths import move_aside
+from ..formats import column, keys
+from ..formats import shard as shards
+from ..formats.errors import Damaged, parsing
 from ..formats.meta_file import content_of, fields
-from ..formats.shard import unless_removed
 
 try:
-    from typing import Any, Dict, Iterator, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -50,15 +56,17 @@ DELETE_MEASUREMENT = 1
 LENGTH_DELIMITED = 2
 """The protobuf wire type of bytes and messages."""
 
+FieldName = collections.namedtuple("FieldName", ["measurement", "field"])
 
-def is_stale(shard):
+
+def has_fields_after_deletion(shard_dir):
     # type: (str) -> bool
-    """Return whether a shard's log adds fields after the deletion of a measurement, which it does not name."""
-    content = b""
-    with unless_removed(), io.open(os.path.join(shard, LOG), "rb") as stream:
-        content = stream.read()
+    """Return whether a shard's log adds fields after the deletion of a measurement."""
+    log_path = os.path.join(shard_dir, LOG)
+    if not os.path.exists(log_path):
+        return False
     has_deletion = False
-    for entry in _entries(content):
+    for entry in _entries(content_of(log_path)):
         if not entry:
             has_deletion = True
         elif has_deletion:
@@ -66,61 +74,101 @@ def is_stale(shard):
     return False
 
 
-def discard_stale(data_dir):
-    # type: (str) -> List[str]
-    """Move aside the stale field indexes of a stopped server, and return the paths of their shards. Safe to repeat."""
-    discarded = []
-    for log_path in matches(data_dir, os.path.join("*", "*", "*", LOG)):
-        shard = os.path.dirname(log_path)
-        if is_stale(shard):
-            discard(shard, data_dir)
-            discarded.append(os.path.relpath(shard, data_dir))
-    return discarded
+def remove_deleted_fields(dirs, on_error):
+    # type: (Dict[str, str], Callable[[str, Exception], None]) -> List[str]
+    """Merge the logs that a stopped server would misread, and return the paths of their shards.
+
+    dirs: the server's "data" and "wal". on_error receives the path of a shard that fails, and the error.
+    """
+    merged = []
+    for path in sorted(shards.find(dirs["data"]).values()):
+        try:
+            if has_fields_after_deletion(os.path.join(dirs["data"], path)):
+                apply_log(dirs, path)
+                merged.append(path)
+        except (FleetError, EnvironmentError) as error:
+            on_error(path, error)
+    return merged
 
 
-def discard(shard, data_dir):
-    # type: (str, str) -> None
-    """Move aside a shard's field index with its log and temporary file, so that the next start rebuilds it."""
-    # The log goes last, because it tells a resumed swap that the index is stale.
-    for name in list_dir(shard):
-        if name.startswith(INDEX):
-            move_aside(os.path.join(shard, name), data_dir)
-
-
-def apply_log(shard, data_dir):
-    # type: (str, str) -> bool
+def apply_log(dirs, path):
+    # type: (Dict[str, str], str) -> bool
     """Merge a shard's log into its index, and move the log aside. Return whether it had one. Safe to repeat.
 
-    If they are stale, or either file cannot be parsed, both are moved aside.
+    path: DATABASE/POLICY/ID. If either file cannot be parsed, both are moved aside.
     """
-    index_path = os.path.join(shard, INDEX)
-    log_path = os.path.join(shard, LOG)
+    index_path = os.path.join(dirs["data"], path, INDEX)
+    log_path = os.path.join(dirs["data"], path, LOG)
     if not os.path.exists(log_path):
         return False
-    if is_stale(shard):
-        discard(shard, data_dir)
-        return True
     try:
         measurements = _read_index(index_path)
-        for change in _changes(content_of(log_path)):
-            _apply_change(change, measurements)
+        possibly_deleted = _replay(content_of(log_path), measurements)
+        for measurement, field in _without_values(possibly_deleted, dirs, path):
+            del measurements[measurement][field]
         _write_index(index_path, measurements, files.ownership(log_path))
     except (ValueError, LookupError, TypeError):
-        discard(shard, data_dir)
-        return True
-    move_aside(log_path, data_dir)
+        if os.path.exists(index_path):
+            move_aside(index_path, dirs["data"])
+    # The log goes last. A server that finds it beside the merged index still has every field.
+    move_aside(log_path, dirs["data"])
     return True
 
 
-def _apply_change(change, measurements):
-    # type: (Dict[int, Any], Dict[bytes, Dict[bytes, bytes]]) -> None
-    """Delete a measurement, or add a field. One that exists gets the new type, which the server has accepted."""
-    if change.get(CHANGE_TYPE) == DELETE_MEASUREMENT:
-        measurements.pop(change[NAME], None)
-        return
-    known_fields = measurements.setdefault(change[NAME], {})
-    field = change[FIELD]
-    known_fields[_decoded(field)[NAME]] = field
+def _replay(log, measurements):
+    # type: (bytes, Dict[bytes, Dict[bytes, bytes]]) -> List[FieldName]
+    """Apply a log to the fields of an index, and return those that an unnamed deletion may have removed."""
+    deletions = 0
+    deletions_before = {}  # type: Dict[FieldName, int]  # the last addition of each logged field
+    for entry in _entries(log):
+        if not entry:
+            deletions += 1
+        for _number, _kind, encoded_change in fields(entry):
+            change = _decoded(encoded_change)
+            measurement = change[NAME]
+            if change.get(CHANGE_TYPE) == DELETE_MEASUREMENT:
+                measurements.pop(measurement, None)
+                continue
+            # The server logs only a field that it has accepted, so the later type is the right one.
+            field = _decoded(change[FIELD])[NAME]
+            measurements.setdefault(measurement, {})[field] = change[FIELD]
+            deletions_before[FieldName(measurement, field)] = deletions
+
+    possibly_deleted = []
+    for measurement, known_fields in measurements.items():
+        names = [FieldName(measurement, field) for field in known_fields]
+        latest = max([0] + [deletions_before.get(name, 0) for name in names])
+        possibly_deleted += [name for name in names if deletions_before.get(name, 0) < latest]
+    return possibly_deleted
+
+
+def _without_values(names, dirs, path):
+    # type: (List[FieldName], Dict[str, str], str) -> List[FieldName]
+    """Return those of some fields of which a shard stores no value; none if it cannot be read."""
+    if not names:
+        return []
+    unseen = {_without_escapes(name) for name in names}
+    field_names = {name.field for name in names}
+    try:
+        with parsing(path), shards.Shard(dirs, path) as shard:
+            for key, parts in shard.columns():
+                series, _separator, field = key.partition(keys.SEPARATOR)
+                if field not in field_names:
+                    continue
+                stored = _without_escapes(FieldName(keys.measurement_of(series), field))
+                if stored in unseen and column.first_point(parts):
+                    unseen.remove(stored)
+                if not unseen:
+                    break
+    except Damaged:  # the data check reports that
+        return []
+    return [name for name in names if _without_escapes(name) in unseen]
+
+
+def _without_escapes(name):
+    # type: (FieldName) -> FieldName
+    """Return a name that is the same in a key and in the index. If two measurements share it, more fields are kept."""
+    return FieldName(name.measurement.replace(b"\\", b""), name.field)
 
 
 def _decoded(message):
@@ -142,14 +190,6 @@ def _read_index(path):
         encoded_fields = [value for number, _wire_type, value in fields(measurement) if number == FIELD]
         measurements[_decoded(measurement)[NAME]] = {_decoded(field)[NAME]: field for field in encoded_fields}
     return measurements
-
-
-def _changes(content):
-    # type: (bytes) -> Iterator[Dict[int, Any]]
-    """Yield the decoded changes of a log."""
-    for entry in _entries(content):
-        for _number, _kind, change in fields(entry):
-            yield _decoded(change)
 
 
 def _entries(content):

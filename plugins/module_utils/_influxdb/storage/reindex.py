@@ -95,9 +95,10 @@ class Reindex(object):
         """Apply the change logs of the field indexes if only the new version reads them. Return whether any existed."""
         if not FIELD_INDEX_LOG.is_crossed(self.old, self.new):
             return False
+        dirs = {"data": self.data, "wal": self.wal}
         had_log = False
         for shard in shards:
-            if field_index.apply_log(shard, self.data):
+            if field_index.apply_log(dirs, os.path.relpath(shard, self.data)):
                 had_log = True
         return had_log
 
@@ -145,11 +146,19 @@ def remove_index(shard, data_dir):
         move_aside(os.path.join(shard, INDEX), data_dir)
 
 
+def remove_field_index(shard, data_dir):
+    # type: (str, str) -> None
+    """Move aside fields.idx, and the files whose names begin like it, such as its change log."""
+    for name in list_dir(shard):
+        if name.startswith(field_index.INDEX):
+            move_aside(os.path.join(shard, name), data_dir)
+
+
 def empty_index(shard, data_dir):
     # type: (str, str) -> None
     """Give a shard an empty tsi1 index, which the server fills. The directory stays, because it sets the type."""
     # The field index goes first: next to it, an empty index would hide the shard's data.
-    field_index.discard(shard, data_dir)
+    remove_field_index(shard, data_dir)
     index = os.path.join(shard, INDEX)
     for name in list_dir(index):
         move_aside(os.path.join(index, name), data_dir)

@@ -4,7 +4,7 @@
 
 """The hooks of node_swap that protect InfluxDB's series files and indexes across a version change.
 
-Before any start of 1.x or 2.x, stale field indexes are discarded (field_index.py). The rest needs the option storage.
+Before any start of 1.x or 2.x, deleted fields are kept from returning (field_index.py). The rest needs the option storage.
 
 From 1.11, the packaged start scripts compact the series files, which can corrupt a tsi1 index. The compaction
 guard prevents that. A version needs it if the configuration or any shard has a tsi1 index, unless compaction_guard is
@@ -21,12 +21,12 @@ __metaclass__ = type
 import os
 
 from ..._errors import FleetError, name_list
-from ..._host.paths import matches, os_path, path_text
+from ..._host.paths import os_path, path_text
 from ..._release import FORM
 from ..._swap.backup import Backup
 from ..._swap.hooks import Hooks
 from ..._version_rules.influxdb import COMPACTS_SERIES_FILES
-from ..formats.series_file import SERIES
+from ..formats import shard
 from ..storage import field_index
 from ..storage.compaction_guard import CompactionGuard
 from ..storage.reindex import Reindex
@@ -43,8 +43,7 @@ def swap_hooks(parameters, copies_dir, run_command):
     if parameters.get("storage"):
         return StorageHooks(parameters["storage"], CompactionGuard(parameters["service"]), copies_dir, run_command)
     # In a conversion, each version has a data directory of its own.
-    options = [parameters[name] for name in ("snapshot", "conversion") if parameters.get(name)]
-    return FieldIndexHooks([option["data_dir"] for option in options])
+    return FieldIndexHooks([parameters[name] for name in ("snapshot", "conversion") if parameters.get(name)])
 
 
 def reindex_for(params, run_command):
@@ -54,24 +53,27 @@ def reindex_for(params, run_command):
 
 
 class FieldIndexHooks(Hooks):
-    """Has the version that starts rebuild the stale field indexes in some data directories."""
+    """Keeps deleted fields from returning. options: those of node_swap that have a data_dir and a wal_dir."""
 
-    def __init__(self, data_dirs):
-        # type: (List[str]) -> None
-        self._data_dirs = data_dirs
+    def __init__(self, options):
+        # type: (List[Dict[str, Any]]) -> None
+        self._options = options
 
     def before_start(self, note):
         # type: (Callable[[str], None]) -> bool
-        shards = []  # type: List[str]
-        for data_dir in self._data_dirs:
-            try:
-                shards += field_index.discard_stale(os_path(data_dir))
-            except (FleetError, EnvironmentError) as error:
-                note("deleted fields may return, because a field index could not be moved aside: {0}".format(error))
-        if shards:
-            names = name_list([path_text(shard) for shard in shards], 5)
-            note("field index rebuilt, so that deleted fields do not return: {0}".format(names))
-        return bool(shards)
+
+        def note_error(path, error):
+            # type: (str, Exception) -> None
+            note("deleted fields may return in shard {0}: {1}".format(path_text(path), error))
+
+        merged = []  # type: List[str]
+        for option in self._options:
+            dirs = {"data": os_path(option["data_dir"]), "wal": os_path(option["wal_dir"])}
+            merged += field_index.remove_deleted_fields(dirs, note_error)
+        if merged:
+            names = name_list([path_text(path) for path in merged], 5)
+            note("fields.idxl merged, so that deleted fields do not return: {0}".format(names))
+        return bool(merged)
 
 
 class StorageHooks(FieldIndexHooks):
@@ -79,7 +81,7 @@ class StorageHooks(FieldIndexHooks):
 
     def __init__(self, params, guard, copies_dir, run_command):
         # type: (Dict[str, Any], CompactionGuard, str, Callable[..., Any]) -> None
-        super(StorageHooks, self).__init__([params["data_dir"]])
+        super(StorageHooks, self).__init__([params])
         self.guard = guard
         self.copies_dir = copies_dir
         self._params = params
@@ -116,11 +118,8 @@ class StorageHooks(FieldIndexHooks):
 
     def _has_tsi1_shard(self):
         # type: () -> bool
-        for policy_dir in matches(os_path(self._params["data_dir"]), "*/*"):
-            # The series file is beside the policies, and its partitions have an "index" too.
-            if os.path.basename(policy_dir) != SERIES and matches(policy_dir, "*/index"):
-                return True
-        return False
+        data_dir = os_path(self._params["data_dir"])
+        return any(shard.is_tsi1(os.path.join(data_dir, path)) for path in shard.find(data_dir).values())
 
     def _was_guarded(self):
         # type: () -> bool

@@ -82,7 +82,7 @@ def downgrade(source, target, params, programs):
         source_dir = os_path(leftover["folder"]).rstrip(os.sep)
         move_matches_aside(clone_by_source[source_dir], leftover["pattern"])
     if params["earlier_bolt"]:
-        apply_field_logs(target["data"], os.path.dirname(os_path(params["earlier_bolt"])))
+        apply_field_logs(target, os.path.dirname(os_path(params["earlier_bolt"])))
 
     def run_old_program(argv):
         # type: (List[str]) -> Any

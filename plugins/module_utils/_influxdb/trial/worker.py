@@ -254,7 +254,8 @@ class Worker(object):
             names = self._convert(server, binary)
             return Clone(dirs, converted=(server.dirs, names))
         clone.downgrade(self._dirs, dirs, self._params, os.path.dirname(binary))
-        field_index.discard_stale(dirs["data"])
+        # A shard that fails keeps its log, as it would in the swap, and the comparison shows what that costs.
+        field_index.remove_deleted_fields(dirs, on_error=lambda _path, _error: None)
         return Clone(dirs, converted=None)
 
     def _convert(self, server, binary):

@@ -26,7 +26,7 @@ from ..._host import files
 from ..._host.paths import matches, path_text, status
 from ..._host.store import make_dir
 from ..._swap.data import DataChange
-from ..formats import bolt
+from ..formats import bolt, shard
 from ..storage import field_index
 from . import queues, store
 
@@ -91,19 +91,20 @@ def _restore_plain_tokens(current, saved, tokens_by_hash):
     return lost
 
 
-def apply_field_logs(data_dir, saved_dir):
-    # type: (str, str) -> None
+def apply_field_logs(dirs, saved_dir):
+    # type: (Dict[str, str], str) -> None
     """Merge each shard's change log into its field index, unless the version saved in saved_dir reads such logs."""
     if _sqlite_migrations(os.path.join(saved_dir, "influxd.sqlite")) >= FIELD_LOG_MIGRATIONS:
         return
-    for log in matches(data_dir, os.path.join("*", store.POLICY, "*", field_index.LOG)):
-        field_index.apply_log(os.path.dirname(log), data_dir)
+    for path in shard.find(dirs["data"]).values():
+        field_index.apply_log(dirs, path)
 
 
 class Downgrade(DataChange):
     """Saves the metadata during an upgrade, and gives it the earlier schema in a rollback.
 
-    dirs: the server's bolt, sqlite and data. BACKUP_DIR/metadata holds the saved files, and those that undo() replaces.
+    dirs: the server's bolt, sqlite, data and wal.
+    BACKUP_DIR/metadata holds the saved files, and those that undo() replaces.
     """
 
     step = "metadata"
@@ -204,7 +205,7 @@ class Downgrade(DataChange):
     def undo(self, note):
         # type: (Callable[[str], None]) -> bool
         if os.path.exists(self._saved["bolt"]):
-            apply_field_logs(self._dirs["data"], self._directory)
+            apply_field_logs(self._dirs, self._directory)
         if not self.needs_undo():
             return False
 

@@ -282,9 +282,7 @@ def _keeps_field_index(shard_dir):
     """Return whether a start uses the field index that a shard has on disk. It rebuilds that of every inmem shard."""
     names = set(list_dir(shard_dir))
     has_field_index = field_index.INDEX in names or field_index.LOG in names
-    if shards.INDEX_DIRECTORY not in names or not has_field_index:
-        return False
-    return not field_index.is_stale(shard_dir)  # the swap discards a stale one
+    return shards.INDEX_DIRECTORY in names and has_field_index
 
 
 def _sizes_of(outline):

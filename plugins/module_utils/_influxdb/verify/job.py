@@ -400,7 +400,9 @@ class Job(object):
 
         def wrong_tag_keys():
             # type: () -> List[str]
-            example_by_key = rounds.despite_errors(lambda: tag_index.wrong_selections(self.api, task, self.dirs, shards))
+            example_by_key = rounds.despite_errors(
+                lambda: tag_index.wrong_selections(self.api, task, self.dirs, shards)
+            )
             examples.update(example_by_key)
             return list(example_by_key)
 

@@ -105,8 +105,6 @@ def field_log(*changes):
 V, W = b"\x12\x05\x0a\x01v\x10\x01", b"\x12\x05\x0a\x01w\x10\x02"
 INDEX_OF_V = b"\0\6\1\3\x0a\x0a\x0a\x01m" + V
 V_AS_INTEGER = V[:-1] + b"\x02"
-DELETION = struct.pack("<Q", 0)
-"""The entry that the server logs for a deleted measurement."""
 
 
 @pytest.mark.parametrize(
@@ -117,10 +115,9 @@ DELETION = struct.pack("<Q", 0)
         (INDEX_OF_V, field_log(b"\x0a\x01m\x12\x00\x18\x01", b"\x0a\x01m" + W), INDEX_OF_V.replace(V, W)),
         (None, field_log(b"\x0a\x01m" + V), INDEX_OF_V),
         (INDEX_OF_V, field_log(b"\x0a\x01m" + V_AS_INTEGER), INDEX_OF_V.replace(V, V_AS_INTEGER)),
-        (INDEX_OF_V, DELETION + field_log(b"\x0a\x01m" + W), None),
         (b"oops", field_log(b"\x0a\x01m" + V), None),
     ],
-    ids=["added", "incomplete", "dropped", "new", "retyped", "stale", "unreadable"],
+    ids=["added", "incomplete", "dropped", "new", "retyped", "unreadable"],
 )
 def test_the_field_log_is_applied_for_versions_that_ignore_it(tmpdir, index, log, expected):
     shard = database(tmpdir, [EMPTIED]).join("rp/0")
