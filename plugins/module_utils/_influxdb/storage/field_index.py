@@ -78,10 +78,15 @@ def remove_deleted_fields(dirs, on_error):
     # type: (Dict[str, str], Callable[[str, Exception], None]) -> List[str]
     """Merge the logs that a stopped server would misread, and return the paths of their shards.
 
-    dirs: the server's "data" and "wal". on_error receives the path of a shard that fails, and the error.
+    dirs: the server's "data" and "wal". on_error receives the path of a shard or directory that fails, and the error.
     """
+    try:
+        paths = sorted(shards.find(dirs["data"]).values())
+    except FleetError as error:
+        on_error(dirs["data"], error)
+        return []
     merged = []
-    for path in sorted(shards.find(dirs["data"]).values()):
+    for path in paths:
         try:
             if has_fields_after_deletion(os.path.join(dirs["data"], path)):
                 apply_log(dirs, path)

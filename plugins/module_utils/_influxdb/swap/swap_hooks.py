@@ -64,7 +64,7 @@ class FieldIndexHooks(Hooks):
 
         def note_error(path, error):
             # type: (str, Exception) -> None
-            note("deleted fields may return in shard {0}: {1}".format(path_text(path), error))
+            note("deleted fields may return in {0}: {1}".format(path_text(path), error))
 
         merged = []  # type: List[str]
         for option in self._options:

@@ -150,4 +150,11 @@ def test_a_shard_that_fails_stops_neither_the_next_one_nor_the_start(host, tmpdi
     result = swaps.swap(host, hooks=hooks_for(tmpdir))
     assert (result["outcome"], field_files(following)) == ("swapped", {"fields.idx": index_of(W)})
     assert field_files(failing) == {"fields.idx": index_of(W), "fields.idxl": DELETION + ADD_W}
-    assert "deleted fields may return in shard " + SHARD in " ".join(result["notes"])
+    assert "deleted fields may return in " + SHARD in " ".join(result["notes"])
+
+
+def test_a_data_directory_that_cannot_be_listed_does_not_stop_the_start(host, tmpdir):
+    tmpdir.ensure("data")
+    result = swaps.swap(host, hooks=hooks_for(tmpdir))
+    assert result["outcome"] == "swapped"
+    assert "deleted fields may return" in " ".join(result["notes"])
