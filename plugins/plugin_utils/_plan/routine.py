@@ -18,7 +18,7 @@ from .paths import PATHS
 _ROUTINE_FINDINGS = ("api-removed", "format-former", "node-alone")
 # How the side effects start that name the run's own files and processes. What it edits, installs or converts is always
 # shown.
-_ROUTINE_SIDE_EFFECTS = ("Keeps ", "Rebuilds ", "Runs ", "Starts ", "A rollback can move ")
+_ROUTINE_SIDE_EFFECTS = ("Keeps ", "Rebuilds ", "Runs ", "Starts ", "Can move ")
 
 
 def without_routine(plan: Plan) -> tuple[Plan, str]:

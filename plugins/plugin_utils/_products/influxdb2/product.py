@@ -32,7 +32,7 @@ def footprint(facts: Facts) -> Iterator[str]:
         yield f"Writes {', '.join([*staged_files, *data_paths])}"
     elif "bolt_path" in servers.get("old", {}).get("settings", ()):
         yield "A rollback rewrites the bolt file, and can replace the SQLite file"
-        yield "Can merge a shard's fields.idxl into fields.idx, and move it to DATA_DIR.dbfleet-aside"
+        yield "Can move files to DATA_DIR.dbfleet-aside"
 
 
 def health(node: Facts) -> Health:
