@@ -59,7 +59,7 @@ LENGTH_DELIMITED = 2
 FieldName = collections.namedtuple("FieldName", ["measurement", "field"])
 
 
-def has_fields_after_deletion(shard_dir):
+def _has_fields_after_deletion(shard_dir):
     # type: (str) -> bool
     """Return whether a shard's log adds fields after the deletion of a measurement."""
     log_path = os.path.join(shard_dir, LOG)
@@ -88,7 +88,7 @@ def remove_deleted_fields(dirs, on_error):
     merged = []
     for path in paths:
         try:
-            if has_fields_after_deletion(os.path.join(dirs["data"], path)):
+            if _has_fields_after_deletion(os.path.join(dirs["data"], path)):
                 apply_log(dirs, path)
                 merged.append(path)
         except (FleetError, EnvironmentError) as error:
@@ -108,7 +108,8 @@ def apply_log(dirs, path):
         return False
     try:
         measurements = _read_index(index_path)
-        possibly_deleted = _replay(content_of(log_path), measurements)
+        deletions_before = _replay(content_of(log_path), measurements)
+        possibly_deleted = _possibly_deleted(measurements, deletions_before)
         for measurement, field in _without_values(possibly_deleted, dirs, path):
             del measurements[measurement][field]
         _write_index(index_path, measurements, files.ownership(log_path))
@@ -121,10 +122,10 @@ def apply_log(dirs, path):
 
 
 def _replay(log, measurements):
-    # type: (bytes, Dict[bytes, Dict[bytes, bytes]]) -> List[FieldName]
-    """Apply a log to the fields of an index, and return those that an unnamed deletion may have removed."""
+    # type: (bytes, Dict[bytes, Dict[bytes, bytes]]) -> Dict[FieldName, int]
+    """Apply a log to the fields of an index. Return how many unnamed deletions precede each field's last addition."""
     deletions = 0
-    deletions_before = {}  # type: Dict[FieldName, int]  # the last addition of each logged field
+    deletions_before = collections.Counter()  # type: Dict[FieldName, int]  # 0 for a field that only the index has
     for entry in _entries(log):
         if not entry:
             deletions += 1
@@ -138,12 +139,19 @@ def _replay(log, measurements):
             field = _decoded(change[FIELD])[NAME]
             measurements.setdefault(measurement, {})[field] = change[FIELD]
             deletions_before[FieldName(measurement, field)] = deletions
+    return deletions_before
 
-    possibly_deleted = []
+
+def _possibly_deleted(measurements, deletions_before):
+    # type: (Dict[bytes, Dict[bytes, bytes]], Dict[FieldName, int]) -> List[FieldName]
+    """Return the fields that a deletion separates from the newest field of their measurement."""
+    possibly_deleted = []  # type: List[FieldName]
     for measurement, known_fields in measurements.items():
+        if not known_fields:
+            continue
         names = [FieldName(measurement, field) for field in known_fields]
-        latest = max([0] + [deletions_before.get(name, 0) for name in names])
-        possibly_deleted += [name for name in names if deletions_before.get(name, 0) < latest]
+        before_newest = max(deletions_before[name] for name in names)
+        possibly_deleted += [name for name in names if deletions_before[name] < before_newest]
     return possibly_deleted
 
 
