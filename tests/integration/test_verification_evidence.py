@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import shutil
+from pathlib import Path
 
 import pytest
 
@@ -14,6 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node_client import Api
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import rounds
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.check import Check
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils import evidence
 
@@ -136,3 +138,11 @@ def test_the_check_names_what_it_cannot_see(change, monkeypatch):
             assert change.check()["unseen"] == ["wal_segments"]
     monkeypatch.setattr(procfs, "find", lambda *_arguments: [])
     assert change.check()["unseen"] == ["open_files"]
+
+
+def test_an_orphaned_directory_with_the_same_id_hides_no_shard_from_the_check(server, change):
+    paths = Check(change.params()).shards()
+    for path in paths:
+        (server.data_dir / "orphaned/autogen" / Path(path).name).mkdir(parents=True)
+    assert len(paths) == 2
+    assert Check(change.params()).shards() == paths

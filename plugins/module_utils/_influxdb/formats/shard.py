@@ -38,17 +38,17 @@ TOMBSTONE_MEMORY = 1 << 20
 
 
 def find(data_dir):
-    # type: (str) -> Dict[int, str]
-    """Return the path DATABASE/POLICY/ID of each shard directory, by its id."""
-    path_by_id = {}
+    # type: (str) -> List[str]
+    """Return the path DATABASE/POLICY/ID of each shard directory. An orphaned one can share its id with another."""
+    paths = []
     for database in _directories(data_dir):
         for policy in _directories(os.path.join(data_dir, database)):
             if policy == "_series":  # the series file, whose partitions have numbers too
                 continue
             for name in _directories(os.path.join(data_dir, database, policy)):
                 if name.isdigit():
-                    path_by_id[int(name)] = os.path.join(database, policy, name)
-    return path_by_id
+                    paths.append(os.path.join(database, policy, name))
+    return paths
 
 
 def _directories(parent):

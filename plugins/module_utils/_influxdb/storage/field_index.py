@@ -81,7 +81,7 @@ def remove_deleted_fields(dirs, on_error):
     dirs: the server's "data" and "wal". on_error receives the path of a shard or directory that fails, and the error.
     """
     try:
-        paths = sorted(shards.find(dirs["data"]).values())
+        paths = shards.find(dirs["data"])
     except FleetError as error:
         on_error(dirs["data"], error)
         return []

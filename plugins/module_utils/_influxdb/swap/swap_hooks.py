@@ -119,7 +119,7 @@ class StorageHooks(FieldIndexHooks):
     def _has_tsi1_shard(self):
         # type: () -> bool
         data_dir = os_path(self._params["data_dir"])
-        return any(shard.is_tsi1(os.path.join(data_dir, path)) for path in shard.find(data_dir).values())
+        return any(shard.is_tsi1(os.path.join(data_dir, path)) for path in shard.find(data_dir))
 
     def _was_guarded(self):
         # type: () -> bool

@@ -115,7 +115,7 @@ class Spool(object):
 def _stored_shards(dirs):
     # type: (Dict[str, str]) -> Set[str]
     """Return the shards with user data that have a directory."""
-    paths = [to_native(path_text(path)) for path in find(dirs["data"]).values()]
+    paths = [to_native(path_text(path)) for path in find(dirs["data"])]
     return {path for path in paths if not path.startswith(INTERNAL + os.sep)}
 
 

@@ -96,7 +96,7 @@ def apply_field_logs(dirs, saved_dir):
     """Merge each shard's change log into its field index, unless the version saved in saved_dir reads such logs."""
     if _sqlite_migrations(os.path.join(saved_dir, "influxd.sqlite")) >= FIELD_LOG_MIGRATIONS:
         return
-    for path in shard.find(dirs["data"]).values():
+    for path in shard.find(dirs["data"]):
         field_index.apply_log(dirs, path)
 
 

@@ -58,7 +58,7 @@ class Check(job.Job):
     def shards(self):
         # type: () -> List[str]
         listed = self.listed_shards()
-        stored = [path_text(path) for path in shards.find(self.dirs["data"]).values()]
+        stored = [path_text(path) for path in shards.find(self.dirs["data"])]
         return [path for path in stored if path in listed]
 
     def shard(self, task):

@@ -114,6 +114,7 @@ def test_an_invalid_version_is_refused(host):
 )
 def test_only_tsi1_is_guarded_and_a_guard_that_is_not_needed_is_removed(tmpdir, settings, directory, is_guarded):
     tmpdir.ensure("data/db/rp", directory, dir=True)
+    tmpdir.ensure("data/orphaned/rp/1", dir=True)
     params = {"data_dir": str(tmpdir.join("data")), "wal_dir": "", "from_version": "1.11.8", "to_version": "1.12.4"}
     guard = CompactionGuard("influxdb", str(tmpdir))
     guard.install()

@@ -143,6 +143,14 @@ def test_the_values_of_a_measurement_are_found_under_its_escaped_name(tmpdir):
     assert field_files(shard) == {"fields.idx": index_of(V + W, name)}
 
 
+def test_an_orphaned_directory_with_the_same_id_hides_no_shard(tmpdir):
+    shard = shard_with(tmpdir, DELETION + ADD_W, path="middle/rp/1")
+    for database in ("before", "past"):
+        tmpdir.ensure("data", database, "rp", "1", dir=True)
+    hooks_for(tmpdir).before_start([].append)
+    assert field_files(shard) == {"fields.idx": index_of(W)}
+
+
 def test_a_shard_that_fails_stops_neither_the_next_one_nor_the_start(host, tmpdir):
     failing = shard_with(tmpdir, DELETION + ADD_W)
     following = shard_with(tmpdir, DELETION + ADD_W, path="other/rp/2")
