@@ -12,8 +12,9 @@ tsdb/shard.go). 2.x never stops cleanly on SIGTERM. A log that is left causes tw
   One that is named like a tag hides that tag from queries. One whose type has changed hides all later fields.
 
 The merge removes a field only if its measurement has gained another one since a deletion, and the shard stores no value
-of it. A deleted measurement that was not written again keeps its fields, because finding it would mean reading every
-shard during the downtime. A deletion that shares its entry with another client's new field is not seen.
+of it. A shard that cannot be read completely keeps every field. So does a deleted measurement that was not written again,
+because finding it would mean reading every shard during the downtime. A deletion that shares its entry with another
+client's new field is not seen.
 
 The index is not left to the server to rebuild: that takes longer, and fails if a field is stored in two types.
 """
@@ -29,10 +30,10 @@ import struct
 
 from ..._errors import FleetError
 from ..._host import files
-from ..._host.paths import move_aside
+from ..._host.paths import move_aside, path_text
 from ..formats import column, keys
 from ..formats import shard as shards
-from ..formats.errors import Damaged, parsing
+from ..formats.errors import parsing
 from ..formats.meta_file import content_of, fields
 
 try:
@@ -78,7 +79,8 @@ def remove_deleted_fields(dirs, on_error):
     # type: (Dict[str, str], Callable[[str, Exception], None]) -> List[str]
     """Merge the logs that a stopped server would misread, and return the paths of their shards.
 
-    dirs: the server's "data" and "wal". on_error receives the path of a shard or directory that fails, and the error.
+    dirs: the server's "data" and "wal". on_error receives the path of a shard or directory in which deleted fields may
+    return, and the reason.
     """
     try:
         paths = shards.find(dirs["data"])
@@ -89,18 +91,19 @@ def remove_deleted_fields(dirs, on_error):
     for path in paths:
         try:
             if _has_fields_after_deletion(os.path.join(dirs["data"], path)):
-                apply_log(dirs, path)
+                apply_log(dirs, path, on_error)
                 merged.append(path)
         except (FleetError, EnvironmentError) as error:
             on_error(path, error)
     return merged
 
 
-def apply_log(dirs, path):
-    # type: (Dict[str, str], str) -> bool
+def apply_log(dirs, path, on_unreadable=lambda _path, _error: None):
+    # type: (Dict[str, str], str, Callable[[str, Exception], None]) -> bool
     """Merge a shard's log into its index, and move the log aside. Return whether it had one. Safe to repeat.
 
     path: DATABASE/POLICY/ID. If either file cannot be parsed, both are moved aside.
+    on_unreadable receives the path and the reason if every field stays because the shard's values cannot be read.
     """
     index_path = os.path.join(dirs["data"], path, INDEX)
     log_path = os.path.join(dirs["data"], path, LOG)
@@ -110,7 +113,12 @@ def apply_log(dirs, path):
         measurements = _read_index(index_path)
         deletions_before = _replay(content_of(log_path), measurements)
         possibly_deleted = _possibly_deleted(measurements, deletions_before)
-        for measurement, field in _without_values(possibly_deleted, dirs, path):
+        try:
+            deleted = _without_values(possibly_deleted, dirs, path)
+        except FleetError as error:
+            on_unreadable(path, error)
+            deleted = []
+        for measurement, field in deleted:
             del measurements[measurement][field]
         _write_index(index_path, measurements, files.ownership(log_path))
     except (ValueError, LookupError, TypeError):
@@ -157,24 +165,26 @@ def _possibly_deleted(measurements, deletions_before):
 
 def _without_values(names, dirs, path):
     # type: (List[FieldName], Dict[str, str], str) -> List[FieldName]
-    """Return those of some fields of which a shard stores no value; none if it cannot be read."""
+    """Return those of some fields of which a shard stores no value. Raises FleetError if that cannot be known."""
     if not names:
         return []
     unseen = {_without_escapes(name) for name in names}
     field_names = {name.field for name in names}
-    try:
-        with parsing(path), shards.Shard(dirs, path) as shard:
-            for key, parts in shard.columns():
-                series, _separator, field = key.partition(keys.SEPARATOR)
-                if field not in field_names:
-                    continue
-                stored = _without_escapes(FieldName(keys.measurement_of(series), field))
-                if stored in unseen and column.first_point(parts):
-                    unseen.remove(stored)
-                if not unseen:
-                    break
-    except Damaged:  # the data check reports that
-        return []
+    with parsing(path), shards.Shard(dirs, path) as shard:
+        for key, parts in shard.columns():
+            series, _separator, field = key.partition(keys.SEPARATOR)
+            if field not in field_names:
+                continue
+            stored = _without_escapes(FieldName(keys.measurement_of(series), field))
+            if stored in unseen and column.first_point(parts):
+                unseen.remove(stored)
+            if not unseen:
+                return []
+        # The values may be in a lost part of the WAL. Without their field, they would stay hidden once it is restored.
+        if not os.path.isdir(shard.wal_dir):
+            raise FleetError("{0} is missing".format(path_text(shard.wal_dir)))
+        if shard.incomplete:
+            raise shard.incomplete[0]
     return [name for name in names if _without_escapes(name) in unseen]
 
 

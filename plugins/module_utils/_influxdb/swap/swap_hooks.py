@@ -72,7 +72,7 @@ class FieldIndexHooks(Hooks):
             merged += field_index.remove_deleted_fields(dirs, note_error)
         if merged:
             names = name_list([path_text(path) for path in merged], 5)
-            note("fields.idxl merged, so that deleted fields do not return: {0}".format(names))
+            note("fields.idxl merged, because it logs a deleted measurement: {0}".format(names))
         return bool(merged)
 
 

@@ -46,6 +46,7 @@ def index_of(encoded_fields, measurement=b"m"):
 
 def shard_with(tmpdir, log, index=INDEX_OF_V, path=SHARD):
     shard = tmpdir.ensure("data", path, dir=True)
+    tmpdir.ensure("wal", path, dir=True)
     shard.join("fields.idx").write_binary(index)
     shard.join("fields.idxl").write_binary(log)
     return shard
@@ -65,7 +66,8 @@ def test_an_upgrade_removes_the_deleted_field_and_reports_the_shard(host, tmpdir
     shard = shard_with(tmpdir, DELETION + ADD_W)
     result = swaps.swap(host, hooks=hooks_for(tmpdir))
     assert (result["outcome"], field_files(shard)) == ("swapped", {"fields.idx": index_of(W)})
-    assert "do not return: " + SHARD in " ".join(result["notes"])
+    assert "logs a deleted measurement: " + SHARD in " ".join(result["notes"])
+    assert "may return" not in " ".join(result["notes"])
 
 
 def test_a_rollback_removes_it_too(host, tmpdir):
@@ -120,19 +122,44 @@ def test_a_measurement_without_later_fields_keeps_its_own(tmpdir):
     [
         ({"1.tsm": STORED_V}, V + W),
         ({"_1.wal": shard_files.wal_write("m", 1, 1)}, V + W),
-        ({"1.tsm": STORED_V[:-3]}, V + W),
         ({"1.tsm": shard_files.tsm(other={1: 1})}, W),
         ({"1.tsm": STORED_V, "1.tombstone": shard_files.tombstone("m", 0, 9)}, W),
         ({"_1.wal": shard_files.wal_write("m", 1, 1) + shard_files.wal_delete("m", 0, 9)}, W),
     ],
-    ids=["file", "wal", "damaged", "other-measurement", "tombstone", "deleted-in-wal"],
+    ids=["file", "wal", "other-measurement", "tombstone", "deleted-in-wal"],
 )
-def test_a_field_stays_if_it_may_have_values(tmpdir, stored, expected):
+def test_a_field_stays_if_it_has_values(tmpdir, stored, expected):
     shard = shard_with(tmpdir, DELETION + ADD_W)
     for name, content in stored.items():
         tmpdir.ensure("wal" if name.endswith(".wal") else "data", SHARD, name).write_binary(content)
     hooks_for(tmpdir).before_start([].append)
     assert field_files(shard) == {"fields.idx": index_of(expected)}
+
+
+def truncate_file(tmpdir):
+    tmpdir.join("data", SHARD, "1.tsm").write_binary(STORED_V[:-3])
+
+
+def truncate_segment(tmpdir):
+    tmpdir.join("wal", SHARD, "_1.wal").write_binary(shard_files.wal_write("m", 1, 1)[:-3])
+
+
+def remove_wal(tmpdir):
+    tmpdir.join("wal", SHARD).remove()
+
+
+@pytest.mark.parametrize(
+    "damage,reason",
+    [(truncate_file, "1.tsm is damaged"), (truncate_segment, "_1.wal is damaged"), (remove_wal, "is missing")],
+)
+def test_a_shard_that_cannot_be_read_completely_keeps_every_field_and_is_reported(tmpdir, damage, reason):
+    shard = shard_with(tmpdir, DELETION + ADD_W)
+    damage(tmpdir)
+    notes = []
+    hooks_for(tmpdir).before_start(notes.append)
+    assert field_files(shard) == {"fields.idx": index_of(V + W)}
+    assert notes[0].startswith("deleted fields may return in " + SHARD)
+    assert reason in notes[0]
 
 
 def test_the_values_of_a_measurement_are_found_under_its_escaped_name(tmpdir):
