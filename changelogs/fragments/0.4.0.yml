@@ -51,6 +51,7 @@ bugfixes:
   - influxdb, influxdb2 - the fields of a measurement that was deleted and written again no longer return at the restart, where they hid tags and
     newer fields, or caused ``trial-loss``.
   - influxdb, influxdb2 - an orphaned directory with the id of a shard no longer hides that shard from the data check.
+  - influxdb - a rollback to 1.4 or earlier also moves aside the series file of a database whose name starts with a dot.
   - influxdb - one failed look no longer clears a damaged shard, a missing WAL segment, a wrong tag index, a value that is not served,
     a difference in the metadata, or a cluster's lost replica.
   - A CouchDB replication that has not started, and a container's health check that cannot be run, are listed as not checked.

@@ -95,7 +95,11 @@ def move_aside(path, directory):
 def move_matches_aside(directory, pattern):
     # type: (str, str) -> List[str]
     """Move aside what a glob pattern matches below a directory, and return the new paths."""
-    return [move_aside(path, directory) for path in matches(directory, pattern)]
+    paths = matches(directory, pattern)
+    if pattern.startswith("*"):
+        # A wildcard skips names that start with a dot, which is valid in the name of a database.
+        paths += matches(directory, "." + pattern)
+    return [move_aside(path, directory) for path in paths]
 
 
 def matches(directory, pattern):

@@ -15,3 +15,11 @@ def test_nothing_that_was_moved_aside_is_overwritten(tmpdir):
         paths.move_matches_aside(str(tmpdir.join("data")), "*/index")
     moved = {path.basename: path.read() for path in tmpdir.join("data.dbfleet-aside/db").listdir()}
     assert moved == {"index": "a", "index-2": "b", "index-3": "c"}
+
+
+def test_a_directory_whose_name_starts_with_a_dot_is_matched_too(tmpdir):
+    tmpdir.ensure("_series", dir=True)  # beside the data directory, where ".." would find it
+    for database in ("db", ".db"):
+        tmpdir.ensure("data", database, "_series", dir=True)
+    moved = paths.move_matches_aside(str(tmpdir.join("data")), "*/_series")
+    assert moved == [str(tmpdir.join("data.dbfleet-aside", database, "_series")) for database in ("db", ".db")]
