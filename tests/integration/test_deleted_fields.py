@@ -133,3 +133,27 @@ def test_version_2_answers_alike_after_an_upgrade(tmp_path, is_flushed):
         assert record["differences"] == []
         assert all(expected)
         assert answers(server, "db") == expected
+
+
+@needs("2.7.12", "2.9.1")
+def test_a_client_that_returned_to_the_first_type_after_an_earlier_restart_keeps_it(tmp_path):
+    with Influxd2(tmp_path / "influxd", "2.7.12") as server:
+        with closing(server.client()) as client:
+            influxdb2_api.create_policy(client, influxdb2_fixture.set_up(client), "db", "autogen")
+        server.write("db", FIRST)
+        server.restart()
+        server.query("DELETE FROM retyped", "db")
+        server.write("db", "retyped,client=a v=2i 2")
+        server.restart()  # the server misreads its log, and accepts only floats again
+        server.write("db", "retyped,client=b v=3.5 3")
+        query = "SELECT v FROM retyped WHERE client='b'"
+        expected = server.query(query, "db")
+
+        hooks = swap_hooks(Change2(server, tmp_path / "backup").swap_options(), str(tmp_path), None)
+        server.stop()
+        assert hooks.before_start(print)
+        server.binary = BINARIES / "2.9.1/influxd"
+        server.start()
+        assert expected
+        assert server.query(query, "db") == expected
+        server.write("db", "retyped,client=b v=4.5 4")

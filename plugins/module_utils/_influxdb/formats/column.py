@@ -34,6 +34,7 @@ try:
         List,
         Optional,
         Sequence,
+        Set,
         Tuple,
     )
 except ImportError:  # Python 2.7 on the node has no typing
@@ -68,9 +69,14 @@ class Block(object):
         """Return the ascending timestamps and their values, including deleted ones."""
         raise NotImplementedError
 
+    def value_type(self):
+        # type: () -> int
+        """Return one of the types of encoding.py."""
+        raise NotImplementedError
+
     def is_unsigned(self):
         # type: () -> bool
-        raise NotImplementedError
+        return self.value_type() == encoding.UNSIGNED
 
     def count(self):
         # type: () -> int
@@ -125,10 +131,9 @@ class FileBlock(Block):
             raise Damaged(self._source.path, problem)
         return self._decoded
 
-    def is_unsigned(self):
-        # type: () -> bool
-        value_type = self.content()[0]
-        return bool(value_type == encoding.UNSIGNED)
+    def value_type(self):
+        # type: () -> int
+        return int(self.content()[0])
 
     def count(self):
         # type: () -> int
@@ -165,9 +170,9 @@ class WalBlock(Block):
         # type: () -> Tuple[List[int], List[Any]]
         return self._decoded
 
-    def is_unsigned(self):
-        # type: () -> bool
-        return wal.last_type(self._log) == wal.UNSIGNED
+    def value_type(self):
+        # type: () -> int
+        return wal.last_type(self._log) - 1  # the WAL numbers the same types from 1
 
 
 def blocks(column):
@@ -186,6 +191,13 @@ def blocks(column):
     for rank, block in enumerate(ranked):
         block.rank = rank
     return ranked
+
+
+def value_types(column):
+    # type: (Sequence[Any]) -> Set[int]
+    """Return the types (encoding.py) of a column's values that are not deleted. Each part has only one."""
+    remaining_parts = [part for part in column if first_point([part])]
+    return {blocks([part])[0].value_type() for part in remaining_parts}
 
 
 def reaches(part, first, last):

@@ -14,7 +14,7 @@ tsdb/shard.go). 2.x never stops cleanly on SIGTERM. A log that is left causes tw
 The merge removes a field only if its measurement has gained another one since a deletion, and the shard stores no value
 of it. A shard that cannot be read completely keeps every field. So does a deleted measurement that was not written again,
 because finding it would mean reading every shard during the downtime. A deletion that shares its entry with another
-client's new field is not seen.
+client's new field is not seen. A field keeps its type if the shard stores a value of that type.
 
 The index is not left to the server to rebuild: that takes longer, and fails if a field is stored in two types.
 """
@@ -30,14 +30,17 @@ import struct
 
 from ..._errors import FleetError
 from ..._host import files
-from ..._host.paths import move_aside, path_text
-from ..formats import column, keys
+from ..._host.paths import move_aside
+from ..formats import encoding
 from ..formats import shard as shards
-from ..formats.errors import parsing
 from ..formats.meta_file import content_of, fields
+from . import stored_fields
+from .stored_fields import FieldName
 
 try:
     from typing import Any, Callable, Dict, Iterator, List  # noqa: F401 (read by type comments)
+
+    Fields = Dict[bytes, Dict[bytes, bytes]]  # the encoded definitions, by measurement and name
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -50,6 +53,7 @@ ENTRY_LENGTH = struct.Struct("<Q")
 MEASUREMENTS = 1  # of the index
 NAME = 1  # of a measurement and of a field. In a change, that of the measurement.
 FIELD = 2  # of a measurement and of a change
+TYPE = 2  # of a field
 CHANGE_TYPE = 3
 
 DELETE_MEASUREMENT = 1
@@ -57,7 +61,15 @@ DELETE_MEASUREMENT = 1
 LENGTH_DELIMITED = 2
 """The protobuf wire type of bytes and messages."""
 
-FieldName = collections.namedtuple("FieldName", ["measurement", "field"])
+VALUE_TYPES = {1: encoding.FLOAT, 2: encoding.INTEGER, 3: encoding.STRING, 4: encoding.BOOLEAN, 9: encoding.UNSIGNED}
+"""The type of the stored values, by the number that the index has for it (influxql.DataType)."""
+
+History = collections.namedtuple("History", ["deletions_before", "first_definitions"])
+"""What a log says beyond the resulting fields. Both are by FieldName.
+
+deletions_before: how many unnamed deletions precede a field's last addition; 0 for a field that only the index has.
+first_definitions: for a field that was added while it was still known, its first encoded definition.
+"""
 
 
 def _has_fields_after_deletion(shard_dir):
@@ -111,15 +123,14 @@ def apply_log(dirs, path, on_unreadable=lambda _path, _error: None):
         return False
     try:
         measurements = _read_index(index_path)
-        deletions_before = _replay(content_of(log_path), measurements)
-        possibly_deleted = _possibly_deleted(measurements, deletions_before)
+        history = _replay(content_of(log_path), measurements)
+        possibly_deleted = _possibly_deleted(measurements, history.deletions_before)
         try:
-            deleted = _without_values(possibly_deleted, dirs, path)
-        except FleetError as error:
+            _keep_types_in_use(measurements, history.first_definitions, dirs, path)
+            for measurement, field in stored_fields.without_values(possibly_deleted, dirs, path):
+                del measurements[measurement][field]
+        except (FleetError, EnvironmentError) as error:
             on_unreadable(path, error)
-            deleted = []
-        for measurement, field in deleted:
-            del measurements[measurement][field]
         _write_index(index_path, measurements, files.ownership(log_path))
     except (ValueError, LookupError, TypeError):
         if os.path.exists(index_path):
@@ -130,28 +141,30 @@ def apply_log(dirs, path, on_unreadable=lambda _path, _error: None):
 
 
 def _replay(log, measurements):
-    # type: (bytes, Dict[bytes, Dict[bytes, bytes]]) -> Dict[FieldName, int]
-    """Apply a log to the fields of an index. Return how many unnamed deletions precede each field's last addition."""
+    # type: (bytes, Fields) -> History
+    """Apply a log to the fields of an index. A field that is added again gets its later type."""
     deletions = 0
-    deletions_before = collections.Counter()  # type: Dict[FieldName, int]  # 0 for a field that only the index has
+    history = History(deletions_before=collections.Counter(), first_definitions={})
     for entry in _entries(log):
         if not entry:
             deletions += 1
         for _number, _kind, encoded_change in fields(entry):
             change = _decoded(encoded_change)
-            measurement = change[NAME]
             if change.get(CHANGE_TYPE) == DELETE_MEASUREMENT:
-                measurements.pop(measurement, None)
+                for field in measurements.pop(change[NAME], {}):
+                    history.first_definitions.pop(FieldName(change[NAME], field), None)
                 continue
-            # The server logs only a field that it has accepted, so the later type is the right one.
-            field = _decoded(change[FIELD])[NAME]
-            measurements.setdefault(measurement, {})[field] = change[FIELD]
-            deletions_before[FieldName(measurement, field)] = deletions
-    return deletions_before
+            name = FieldName(change[NAME], _decoded(change[FIELD])[NAME])
+            known_fields = measurements.setdefault(name.measurement, {})
+            if name.field in known_fields:
+                history.first_definitions.setdefault(name, known_fields[name.field])
+            known_fields[name.field] = change[FIELD]
+            history.deletions_before[name] = deletions
+    return history
 
 
 def _possibly_deleted(measurements, deletions_before):
-    # type: (Dict[bytes, Dict[bytes, bytes]], Dict[FieldName, int]) -> List[FieldName]
+    # type: (Fields, Dict[FieldName, int]) -> List[FieldName]
     """Return the fields that a deletion separates from the newest field of their measurement."""
     possibly_deleted = []  # type: List[FieldName]
     for measurement, known_fields in measurements.items():
@@ -163,35 +176,18 @@ def _possibly_deleted(measurements, deletions_before):
     return possibly_deleted
 
 
-def _without_values(names, dirs, path):
-    # type: (List[FieldName], Dict[str, str], str) -> List[FieldName]
-    """Return those of some fields of which a shard stores no value. Raises FleetError if that cannot be known."""
-    if not names:
-        return []
-    unseen = {_without_escapes(name) for name in names}
-    field_names = {name.field for name in names}
-    with parsing(path), shards.Shard(dirs, path) as shard:
-        for key, parts in shard.columns():
-            series, _separator, field = key.partition(keys.SEPARATOR)
-            if field not in field_names:
-                continue
-            stored = _without_escapes(FieldName(keys.measurement_of(series), field))
-            if stored in unseen and column.first_point(parts):
-                unseen.remove(stored)
-            if not unseen:
-                return []
-        # The values may be in a lost part of the WAL. Without their field, they would stay hidden once it is restored.
-        if not os.path.isdir(shard.wal_dir):
-            raise FleetError("{0} is missing".format(path_text(shard.wal_dir)))
-        if shard.incomplete:
-            raise shard.incomplete[0]
-    return [name for name in names if _without_escapes(name) in unseen]
+def _keep_types_in_use(measurements, first_definitions, dirs, path):
+    # type: (Fields, Dict[FieldName, bytes], Dict[str, str], str) -> None
+    """Give a field its first type again if the shard stores values of that type.
 
-
-def _without_escapes(name):
-    # type: (FieldName) -> FieldName
-    """Return a name that is the same in a key and in the index. If two measurements share it, more fields are kept."""
-    return FieldName(name.measurement.replace(b"\\", b""), name.field)
+    A server that has misread the log at an earlier start leaves it in place, and goes on accepting only the first type.
+    """
+    retyped = [name for name, first in first_definitions.items() if first != measurements[name.measurement][name.field]]
+    for name, stored_types in stored_fields.value_types(retyped, dirs, path).items():
+        first = first_definitions[name]
+        first_type = VALUE_TYPES[_decoded(first)[TYPE]]
+        if first_type in stored_types:
+            measurements[name.measurement][name.field] = first
 
 
 def _decoded(message):
@@ -201,7 +197,7 @@ def _decoded(message):
 
 
 def _read_index(path):
-    # type: (str) -> Dict[bytes, Dict[bytes, bytes]]
+    # type: (str) -> Fields
     """Return the encoded fields by measurement and name. A missing index has none."""
     if not os.path.exists(path):
         return {}
@@ -230,7 +226,7 @@ def _entries(content):
 
 
 def _write_index(path, measurements, owner):
-    # type: (str, Dict[bytes, Dict[bytes, bytes]], Dict[str, Any]) -> None
+    # type: (str, Fields, Dict[str, Any]) -> None
     parts = [MAGIC]
     for name, known_fields in sorted(measurements.items()):
         encoded_fields = [_encoded(FIELD, known_fields[field_name]) for field_name in sorted(known_fields)]

@@ -52,6 +52,11 @@ def shard_with(tmpdir, log, index=INDEX_OF_V, path=SHARD):
     return shard
 
 
+def store(tmpdir, content_by_name):
+    for name, content in content_by_name.items():
+        tmpdir.ensure("wal" if name.endswith(".wal") else "data", SHARD, name).write_binary(content)
+
+
 def hooks_for(tmpdir, option="snapshot"):
     directories = {"data_dir": str(tmpdir.join("data")), "wal_dir": str(tmpdir.join("wal"))}
     settings = dict(directories, from_version="1.11.8", to_version="1.12.4", index_version="inmem")
@@ -130,8 +135,25 @@ def test_a_measurement_without_later_fields_keeps_its_own(tmpdir):
 )
 def test_a_field_stays_if_it_has_values(tmpdir, stored, expected):
     shard = shard_with(tmpdir, DELETION + ADD_W)
-    for name, content in stored.items():
-        tmpdir.ensure("wal" if name.endswith(".wal") else "data", SHARD, name).write_binary(content)
+    store(tmpdir, stored)
+    hooks_for(tmpdir).before_start([].append)
+    assert field_files(shard) == {"fields.idx": index_of(expected)}
+
+
+@pytest.mark.parametrize(
+    "first,later,stored,expected",
+    [
+        (V, V_AS_INTEGER, {"_1.wal": shard_files.wal_write("m", 1, 1)}, V_AS_INTEGER),
+        (V, V_AS_INTEGER, {"1.tsm": STORED_V, "_1.wal": shard_files.wal_write("m", 2, 2.5)}, V),
+        (V, V_AS_INTEGER, {"_1.wal": shard_files.wal_write("other", 2, 2.5)}, V_AS_INTEGER),
+        (V_AS_INTEGER, V, {"1.tsm": STORED_V}, V_AS_INTEGER),
+        (V_AS_INTEGER, V, {"1.tsm": STORED_V, "1.tombstone": shard_files.tombstone("m", 0, 9)}, V),
+    ],
+    ids=["later-type", "both-types", "other-measurement", "first-type", "first-type-deleted"],
+)
+def test_a_field_keeps_its_type_if_values_of_that_type_are_stored(tmpdir, first, later, stored, expected):
+    shard = shard_with(tmpdir, DELETION + field_log(b"\x0a\x01m" + later), index=index_of(first))
+    store(tmpdir, stored)
     hooks_for(tmpdir).before_start([].append)
     assert field_files(shard) == {"fields.idx": index_of(expected)}
 
@@ -144,13 +166,27 @@ def truncate_segment(tmpdir):
     tmpdir.join("wal", SHARD, "_1.wal").write_binary(shard_files.wal_write("m", 1, 1)[:-3])
 
 
+def set_file_aside(tmpdir):
+    tmpdir.join("data", SHARD, "1.tsm.bad").write_binary(STORED_V)
+
+
+def make_segment_unreadable(tmpdir):
+    tmpdir.ensure("wal", SHARD, "_1.wal", dir=True)
+
+
 def remove_wal(tmpdir):
     tmpdir.join("wal", SHARD).remove()
 
 
 @pytest.mark.parametrize(
     "damage,reason",
-    [(truncate_file, "1.tsm is damaged"), (truncate_segment, "_1.wal is damaged"), (remove_wal, "is missing")],
+    [
+        (truncate_file, "1.tsm is damaged"),
+        (truncate_segment, "_1.wal is damaged"),
+        (set_file_aside, "1.tsm.bad"),
+        (make_segment_unreadable, "Is a directory"),
+        (remove_wal, "is missing"),
+    ],
 )
 def test_a_shard_that_cannot_be_read_completely_keeps_every_field_and_is_reported(tmpdir, damage, reason):
     shard = shard_with(tmpdir, DELETION + ADD_W)
