@@ -152,8 +152,9 @@ def test_the_old_version_serves_again(fleet, path):
     for moment, fault in faults.items():
         before = upgrade.served()
         run = upgrade.run_broken(moment, fault)
-        # A single CouchDB node has served writes since its baseline, and only its API could have given a new one.
-        is_partial = (path, moment) == ("couchdb_single", "verified")
+        # A verified CouchDB node has served writes since its baselines, and only its API could have given new ones.
+        # Peers vouch for a member's replicas, but not for its views.
+        is_partial = path.startswith("couchdb") and moment == "verified"
         status = "rollback_unverified" if is_partial else "rolled_back"
         assert run.statuses()[upgrade.node] == status, f"{moment}, {fault}: {run.text[-4000:]}"
         assert upgrade.served() == before, (moment, fault)
