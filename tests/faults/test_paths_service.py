@@ -67,7 +67,7 @@ def test_influxdb_0_7(fleet: Start) -> None:
     fill(one.influx())
     config = f"{SHARED}/config.toml"
     one.sh("influx1", f"chown influxdb {config}; chmod 640 {config}")
-    kill_at(one.start(), task("influxdb_legacy", "Read the database names from the baseline"))
+    kill_at(one.start(), task("influxdb_legacy", "Migrate the shards of 0.7"))
     crash(one, "influx1")
     one.sh("influx1", f"echo '# edited' >> {config}")
     assert verified(one.run(), "influx1") == {"listeners", "tls", "anonymous"}
