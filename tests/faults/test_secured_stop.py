@@ -60,11 +60,11 @@ def test_only_a_live_swap_blocks_starts_and_dpkg(fleet: Callable[..., Fleet], im
     kill_swap(one, frozen, "copy_keep")
     wait_until("the service starts", lambda: bool(one.sh("influx1", start)))
     assert one.sh("influx1", f"dpkg --configure -a && {LEFT}") == ""
+    # The package was installed before the stop, so the new version started without a snapshot.
     again = one.run()
-    if image == "debian12":  # the package was installed before the stop, so the new version started without a snapshot
-        assert again.code != 0 and "has no snapshot" in again.report["verdict"], again.text
-        again = one.run(fleet_accept=["verification-partial"])
-    assert again.code == 0, again.text
+    assert again.code != 0 and "has no snapshot" in again.report["verdict"], again.text
+    accepted = one.run(fleet_accept=["verification-partial"])
+    assert accepted.code == 0, accepted.text
     assert "DPKG" not in one.sh("influx1", "su influxdb -s /bin/sh -c 'cat /proc/$(pgrep -x influxd)/environ'")
 
 
