@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import contextlib
 import inspect
 import os
 import socket
@@ -38,25 +39,42 @@ def routes(tmp_path):
         yield found
 
 
-def listen(address="127.0.0.1", port=0):
-    server = socket.socket()
+@pytest.fixture
+def port():
+    """Yield a port that is reserved on every address, without listening on it.
+
+    The kernel assigns ports per address. A port of 127.0.0.9 may be another program's on 127.0.0.1, which the relay prefers.
+    """
+    with contextlib.closing(reusable_socket()) as reserved:
+        reserved.bind(("0.0.0.0", 0))
+        yield reserved.getsockname()[1]
+
+
+def reusable_socket():
+    created = socket.socket()
+    created.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    return created
+
+
+def listen(address, port):
+    server = reusable_socket()
     server.settimeout(60)
     server.bind((address, port))
     server.listen(5)
-    return server, server.getsockname()[1]
+    return server
 
 
 @pytest.mark.parametrize("address", ["127.0.0.1", "127.0.0.9"])
 @pytest.mark.parametrize("direction", [1, -1])
-def test_all_bytes_and_the_end_of_the_stream_are_relayed(routes, address, direction):
-    server, port = listen(address)
+def test_all_bytes_and_the_end_of_the_stream_are_relayed(routes, port, address, direction):
+    server = listen(address, port)
     sender, receiver = [routing.connect("127.0.0.2", port, 60), server.accept()[0]][::direction]
     data = os.urandom(3 << 20)
     threading.Thread(target=lambda: (sender.sendall(data), sender.close())).start()
     assert b"".join(iter(lambda: receiver.recv(65536), b"")) == data
 
 
-def test_a_filtered_port_is_tried_once(routes, monkeypatch):
+def test_a_filtered_port_is_tried_once(routes, port, monkeypatch):
     attempts = []
 
     def dropped(_host, _port, timeout):
@@ -64,26 +82,24 @@ def test_a_filtered_port_is_tried_once(routes, monkeypatch):
         raise socket.timeout()
 
     monkeypatch.setattr(routing, "_direct", dropped)
-    server, port = listen()
+    server = listen("127.0.0.1", port)
     for _request in range(2):
         routing.connect("127.0.0.2", port, 60).close()
         server.accept()
     assert attempts == [routing.DIRECT_TIMEOUT]
 
 
-def test_an_api_that_stops_accepting_direct_connections_is_unreachable(routes):
-    before, port = listen("127.0.0.2")
+def test_an_api_that_stops_accepting_direct_connections_is_unreachable(routes, port):
+    before = listen("127.0.0.2", port)
     assert routing.connect("127.0.0.2", port, 60).getpeername() == ("127.0.0.2", port)
     before.close()
-    after = listen(port=port)[0]
+    after = listen("127.0.0.1", port)
     with pytest.raises(socket.error, match=r"refused$"):
         routing.connect("127.0.0.2", port, 60)
     after.close()
 
 
-def test_errors_name_the_cause_and_the_node(routes):
-    server, port = listen()
-    server.close()
+def test_errors_name_the_cause_and_the_node(routes, port):
     with pytest.raises(socket.error, match="Connection refused, through SSH to db1"):
         routing.connect("127.0.0.2", port, 60)
     routes.argv = ["sh", "-c", "echo Permission denied. >&2"]
