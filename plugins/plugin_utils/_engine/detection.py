@@ -23,6 +23,7 @@ from ...module_utils._verdict import accepted_ids
 from .._inputs.values import target_version
 from .._node.changes import is_over, path_of, read_note
 from .._node.inventory import cluster_of
+from .._node.product import recorded_change
 from .._plan.paths import PATHS
 from .._products.registry import BY_ROLE
 from .._records import Facts, Finding, HostVars, NodeSummary, Recovery
@@ -42,12 +43,12 @@ def machine(probe: Facts) -> str:
     return match[1] if match else ""
 
 
-def plan_nodes(hosts: Sequence[str], hostvars: HostVars) -> list[dict[str, Any]]:
+def plan_nodes(hosts: Sequence[str], hostvars: HostVars, direction: str = "upgrade") -> list[dict[str, Any]]:
     """Return the nodes for the planner. A host without facts counts as unreachable."""
-    return [_plan_node(host, hostvars[host]) for host in hosts]
+    return [_plan_node(host, hostvars[host], direction) for host in hosts]
 
 
-def _plan_node(host: str, facts: Facts) -> dict[str, Any]:
+def _plan_node(host: str, facts: Facts, direction: str) -> dict[str, Any]:
     node: NodeSummary = facts.get("fleet_node") or {}
     recovery: Recovery = facts.get("fleet_kept") or {}
     findings = list(facts.get("fleet_findings") or [])
@@ -77,7 +78,7 @@ def _plan_node(host: str, facts: Facts) -> dict[str, Any]:
         "rollback_removed": _rollback_removed(facts, version),
         "snapshot_bytes": node.get("snapshot_bytes") or 0,
         "revision": list(node.get("revision") or ()),
-        "footprint": footprint(facts) if node else [],
+        "footprint": footprint(facts, direction) if node else [],
         "hold": facts.get("fleet_hold_state") or "",
         "moved": bool(node.get("moved")),
         "name": host,
@@ -95,11 +96,19 @@ def _plan_node(host: str, facts: Facts) -> dict[str, Any]:
     }
 
 
-def footprint(facts: Facts) -> list[str]:
-    """List what an upgrade installs, edits, starts or leaves besides the package. docs/security.md has the reasons."""
+def footprint(facts: Facts, direction: str = "upgrade") -> list[str]:
+    """List what a run installs, edits, starts or leaves besides the package. docs/security.md has the reasons."""
     lines = ["Keeps its state, backups and packages in the state directory (fleet_state_dir)"]
-    if product := BY_ROLE.get(facts.get("fleet_role") or ""):
+    product = BY_ROLE.get(facts.get("fleet_role") or "")
+    if not product:
+        return lines
+    change = recorded_change(facts)
+    # A change that cannot be undone is finished instead.
+    if direction == "upgrade" or (change and change.get("one_way")):
         lines += product.footprint(facts)
+    elif change:
+        rollback_footprint = product.rollback_footprint or product.footprint
+        lines += rollback_footprint(facts)
     return lines
 
 

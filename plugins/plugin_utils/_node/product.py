@@ -68,6 +68,8 @@ class Product(Role[S]):
 
     footprint: Callable[[Facts], Iterable[str]]
     """Lists what a change installs, edits, starts or leaves besides the package, given the facts after preflight."""
+    rollback_footprint: Callable[[Facts], Iterable[str]] | None = None
+    """The same for the rollback of recorded_change(), if that differs."""
     installations: Sequence[Installation] = ()
     health: Callable[[Facts], Health] = api_health
     """Judges a running node for the playbook status, given the fact ROLE_node."""
@@ -90,28 +92,46 @@ def _is_at_least(text: str, first: Release) -> bool:
     return version is not None and version.release >= first
 
 
+def recorded_change(facts: Facts) -> Facts:
+    """Return the change that a rollback would undo, or {}."""
+    recovery = facts.get("fleet_kept") or {}
+    return recovery.get("unfinished") or recovery.get("last") or {}
+
+
+def if_rolled_back(lines: Iterable[str]) -> Iterator[str]:
+    """Reword the side effects of a rollback for the plan of an upgrade, which is rolled back if it fails."""
+    for line in lines:
+        yield f"A rollback {line[0].lower()}{line[1:]}"
+
+
 def _container_footprint(container: Facts) -> Iterator[str]:
     selection = container["selection"]
-    yield "Pulls the image, and saves the running one in the state directory"
     for path in container["edits"]:
         yield f"Edits the image in {path}"
     yield f"Replaces the container {selection['name']} in a detached process, and removes no volume"
-    yield "Gives the data to the new image's user, if that is another one"
+    yield "Gives the data to the user of the image that starts, if that is another one"
     yield f"Runs temporary containers, and keeps a copy of the configuration in {selection['root']}"
 
 
 def package_footprint(facts: Facts) -> Iterator[str]:
-    """Yield what the swap of a package or an image does to a node, for any product."""
+    """Yield what the upgrade of a package or an image does to a node, for any product."""
+    packages = facts.get("fleet_packages") or {}
+    if facts.get("fleet_runtime"):
+        yield "Pulls the image, and saves the running one in the state directory"
+    elif not packages.get("old"):
+        yield "Rebuilds the installed package for a rollback, unless it is staged or cached"
+    yield from swap_footprint(facts)
+    for package in facts.get("fleet_displaced") or ():
+        yield f"Removes the package {package['name']}"
+
+
+def swap_footprint(facts: Facts) -> Iterator[str]:
+    """Yield the part of package_footprint() that a rollback has too."""
     if facts.get("fleet_runtime"):
         yield from _container_footprint(facts["fleet_runtime"])
         return
-    packages = facts.get("fleet_packages") or {}
     installation = facts.get("fleet_installation") or {}
-    if not packages.get("old"):
-        yield "Rebuilds the installed package for a rollback, unless it is staged or cached"
     yield "Runs the change as a detached process, with temporary drop-ins in /run/systemd; a slow start adds one to /etc/systemd"
-    for package in facts.get("fleet_displaced") or ():
-        yield f"Removes the package {package['name']}"
     for path in installation.get("kept", ()):
         yield f"Keeps {path} in place of the package's"
     if installation.get("noexec"):

@@ -52,7 +52,7 @@ def plan_rollback(node: Node, options: Options) -> PlannedNode:
     if stopping:
         entry = plan_entry(node, options, REFUSED, stopping[0].message)
     elif change:
-        entry = plan_entry(node, options, UPGRADE)
+        entry = replace(plan_entry(node, options, UPGRADE), footprint=node.footprint)
     else:
         entry = plan_entry(node, options, NOTHING, "There is no change to roll back")
 

@@ -16,9 +16,9 @@ from .model import UPGRADE, Finding, Plan, PlannedNode
 from .paths import PATHS
 
 _ROUTINE_FINDINGS = ("api-removed", "format-former", "node-alone")
-# How the side effects start that name the run's own files and processes. What it edits, installs or converts is always
-# shown.
-_ROUTINE_SIDE_EFFECTS = ("Keeps ", "Rebuilds ", "Runs ", "Starts ", "Can move ")
+# How the side effects start that name the run's own files and processes, or what only a failure leads to. What it edits,
+# installs or converts is always shown.
+_ROUTINE_SIDE_EFFECTS = ("Keeps ", "Rebuilds ", "Runs ", "Starts ", "A rollback ")
 
 
 def without_routine(plan: Plan) -> tuple[Plan, str]:

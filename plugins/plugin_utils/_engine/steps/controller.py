@@ -149,7 +149,7 @@ def _call_planner(fleet: Fleet) -> Result:
     """Return the result of fleet_plan, also if it failed."""
     run = fleet.run
     settings = run.settings
-    nodes = plan_nodes(run.selected_hosts, fleet.host.hostvars)
+    nodes = plan_nodes(run.selected_hosts, fleet.host.hostvars, fleet.direction)
     options: Result = {"direction": fleet.direction, "path": None if fleet.path == "auto" else fleet.path}
     for name in SCHEDULE:
         options[name] = settings[name] or 0

@@ -6,33 +6,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
-from ..._node.product import Health, Installation, Product, StartNeeds, api_health, package_footprint
+from ..._node.product import Health, Installation, Product, StartNeeds, api_health
 from ..._records import Facts
 from ..influxdb.start import start_needs
 from ..influxdb.steps import rollback, trial, upgrade
-from ..influxdb.verification import paths_of
+from . import footprint
 from .checks import failing_tasks_message
 from .scope import PACKAGE, InfluxDB2
 from .steps import change, detection, preflight, stage
-
-
-def footprint(facts: Facts) -> Iterator[str]:
-    """Yield what a change installs, edits, starts or leaves, given the host's variables after preflight."""
-    servers = facts.get("influxdb2_servers") or {}
-    yield from package_footprint(facts)
-    yield "Keeps a snapshot of the data as hard links, in the state directory or in DATA_DIR.dbfleet-snapshots"
-    yield "Starts a detached process that lists the data files when the server accepts connections again, and then ends"
-    if facts.get("influxdb_tries"):
-        yield "Starts a test server on a loopback port, on a clone of the data"
-    if staged_files := facts.get("influxdb2_staged_files"):  # only a conversion has any
-        data_paths = paths_of(servers["new"]["settings"]).values()
-        yield f"Removes the package {servers['old']['package']}, and keeps its configuration and its directories"
-        yield f"Writes {', '.join([*staged_files, *data_paths])}"
-    elif "bolt_path" in servers.get("old", {}).get("settings", ()):
-        yield "A rollback rewrites the bolt file, and can replace the SQLite file"
-        yield "Can move files to DATA_DIR.dbfleet-aside"
 
 
 def health(node: Facts) -> Health:
@@ -75,7 +56,8 @@ PRODUCT = Product(
         change.prepare_rollback,
         change.restore,
     ),
-    footprint=footprint,
+    footprint=footprint.of_upgrade,
+    rollback_footprint=footprint.of_rollback,
     start_needs=next_start_needs,
     kept_paths=lambda db: start_needs(db.node),
     installations=[Installation(label=PACKAGE, package=PACKAGE, program="influxd", service="influxdb")],

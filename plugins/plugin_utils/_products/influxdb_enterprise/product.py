@@ -8,9 +8,20 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..._node.product import Health, Installation, Product, StartNeeds, degraded_by, package_footprint
+from ..._inputs.values import target_version
+from ..._node.product import (
+    Health,
+    Installation,
+    Product,
+    StartNeeds,
+    degraded_by,
+    if_rolled_back,
+    package_footprint,
+    recorded_change,
+    swap_footprint,
+)
 from ..._records import Facts
-from ..influxdb.product import storage_footprint
+from ..influxdb.footprint import MAY_RESTORE_METADATA, MOVES_INDEXES, SNAPSHOT, compaction_guard, is_enabled
 from ..influxdb.start import start_needs
 from .instances import entry_error
 from .membership import membership_file
@@ -20,13 +31,36 @@ from .steps import cluster, detection, preflight, rollback, stage, traffic, upgr
 
 
 def footprint(facts: Facts) -> Iterator[str]:
-    """Yield what a change does on a host, for the plan."""
-    node = facts.get("influxdb_enterprise_node") or {}
+    """Yield what an upgrade does on a host, for the plan."""
     yield from package_footprint(facts)
-    if node.get("kind") == DATA:
-        yield "Drains the node in the load balancers, if any are given"
+    yield from _restart_footprint(facts, target_version(facts))
+    yield from if_rolled_back(_rollback_writes(facts))
+
+
+def rollback_footprint(facts: Facts) -> Iterator[str]:
+    yield from swap_footprint(facts)
+    yield from _restart_footprint(facts, recorded_change(facts)["source"])
+    yield from _rollback_writes(facts)
+
+
+def _restart_footprint(facts: Facts, starting_version: str) -> Iterator[str]:
+    node = facts.get("influxdb_enterprise_node") or {}
+    if node.get("kind") != DATA:
+        return
+    yield "Drains the node in the load balancers, if any are given"
+    if facts.get("influxdb_uses_snapshot"):
+        yield from SNAPSHOT
+    if is_enabled(facts, "influxdb_enterprise_compaction_guard"):
         shard_info = facts.get("influxdb_enterprise_shard_info") or {}
-        yield from storage_footprint(facts, node, shard_info, "influxdb_enterprise_compaction_guard")
+        yield from compaction_guard(node, shard_info, starting_version)
+
+
+def _rollback_writes(facts: Facts) -> Iterator[str]:
+    node = facts.get("influxdb_enterprise_node") or {}
+    yield MAY_RESTORE_METADATA
+    if node.get("kind") == DATA:
+        yield MOVES_INDEXES
+        yield "Moves the shards that restored metadata lacks to DATA_DIR.dbfleet-aside"
 
 
 def needs_at_start(db: ClusterNode) -> StartNeeds:
@@ -90,6 +124,7 @@ PRODUCT = Product(
         rollback.restore,
     ),
     footprint=footprint,
+    rollback_footprint=rollback_footprint,
     start_needs=needs_at_start,
     installations=[
         Installation("influxdb enterprise (meta node)", "influxdb-meta", "influxd-meta", "influxdb-meta"),

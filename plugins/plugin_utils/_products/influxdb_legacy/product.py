@@ -9,7 +9,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ....module_utils._version_rules.influxdb import LEGACY_SERVER, SHARD_SPACES
-from ..._node.product import Installation, Product, StartNeeds, crosses, package_footprint
+from ..._node.product import (
+    Installation,
+    Product,
+    StartNeeds,
+    crosses,
+    if_rolled_back,
+    package_footprint,
+    swap_footprint,
+)
 from ..._records import Facts
 from ..._versions import dotted
 from .scope import InfluxLegacy
@@ -17,6 +25,9 @@ from .steps import backup, inspection, rollback, server, upgrade, verify
 
 FIRST_UNSUPPORTED_VERSION = dotted(LEGACY_SERVER.at)
 """From this version on, a package of the same name is not an installation for this role."""
+RESTORES_DATA = (
+    "Restores the data as it was at the stop, and moves the new version's directories to DIRECTORY.dbfleet-aside-N"
+)
 
 
 def footprint(facts: Facts) -> Iterator[str]:
@@ -25,8 +36,13 @@ def footprint(facts: Facts) -> Iterator[str]:
     source_is_08, _target_is_08 = crosses(facts, SHARD_SPACES.at)
     if not source_is_08:
         yield "Replaces the configuration while clients are turned away, and puts it back"
-        yield "Creates shard spaces, and leaves the shards of 0.7 with a marker in each"
-    yield "A rollback moves the new version's directories to DIRECTORY.dbfleet-aside-N"
+        yield "Creates shard spaces, migrates the data into them, and leaves the shards of 0.7 with a marker in each"
+    yield from if_rolled_back([RESTORES_DATA])
+
+
+def rollback_footprint(facts: Facts) -> Iterator[str]:
+    yield from swap_footprint(facts)
+    yield RESTORES_DATA
 
 
 def start_needs(db: InfluxLegacy) -> StartNeeds:
@@ -77,6 +93,7 @@ PRODUCT = Product(
         rollback.finish_rollback,
     ),
     footprint=footprint,
+    rollback_footprint=rollback_footprint,
     start_needs=start_needs,
     installations=[
         Installation("influxdb (0.7 and 0.8)", "influxdb", "influxdb", "influxdb", before=FIRST_UNSUPPORTED_VERSION)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..._node.product import Product
+from ..._node.product import Product, if_rolled_back
 from ..._records import Facts
 from .join_facts import JOIN_PATH
 from .scope import ToEnterprise
@@ -18,11 +18,21 @@ from .steps import copy, detection, join, preflight, rollback
 def footprint(facts: Facts) -> Iterator[str]:
     """Yield what a migration does on the server's host and in the cluster, for the plan."""
     yield "Starts a detached process that transfers and compares the data"
-    yield "Creates the databases, policies, users, grants and continuous queries in the cluster"
+    yield "Creates the databases, policies, users, grants and continuous queries in the cluster, and writes the points there"
+    if facts.get("influxdb_to_enterprise_conflicts") == "overwrite":
+        yield "Overwrites the cluster's values where they differ from the server's, and keeps no copy of them"
     if facts["fleet_node"].get("path") == JOIN_PATH:
         yield "Removes the OSS package, replaces the configuration, and moves the directories to DIRECTORY.dbfleet-oss"
+        yield "Adds the node to the cluster, and replicates the shards"
+        yield from if_rolled_back(rollback_footprint(facts))
     else:
         yield "Stops and disables the service, if influxdb_to_enterprise_finish is set"
+
+
+def rollback_footprint(_facts: Facts) -> Iterator[str]:
+    """Yield what the rollback of a join does. No other migration has one."""
+    yield "Removes the node from the cluster, which keeps the transferred data"
+    yield "Moves the data node's directories to DIRECTORY.dbfleet-newer-N, and puts back those of OSS with its configuration"
 
 
 PRODUCT = Product(
@@ -68,4 +78,5 @@ PRODUCT = Product(
         rollback.verify_restored_service,
     ),
     footprint=footprint,
+    rollback_footprint=rollback_footprint,
 )

@@ -208,7 +208,7 @@ def test_the_plan_counts_the_space_for_the_old_image():
         "fleet_wish": {"accept": [], "target_version": "1.12.4"},
         "fleet_runtime": {"unsaved_bytes": 300},
     }
-    assert _plan_node("a", facts)["disk"]["needed"] == 300
+    assert _plan_node("a", facts, "upgrade")["disk"]["needed"] == 300
 
 
 def test_the_plan_of_an_image_has_no_note_about_package_scripts():

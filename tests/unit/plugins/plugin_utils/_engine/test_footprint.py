@@ -41,6 +41,46 @@ def test_an_item_is_listed_only_where_it_applies(facts, words):
     assert [words in "\n".join(footprint(one)) for one in (FACTS, {**FACTS, **facts})] == [False, True]
 
 
+def with_last_change(role, source, **facts):
+    return {**FACTS, "fleet_role": role, "fleet_kept": {"unfinished": None, "last": {"source": source}}, **facts}
+
+
+@pytest.mark.parametrize(
+    ("facts", "listed", "unlisted"),
+    [
+        (with_last_change("influxdb", "1.8.10"), "Moves index files", "with the snapshot"),
+        (with_last_change("influxdb", "1.8.10", **TSI), "Backfills", "Installs /etc/default"),
+        (with_last_change("influxdb", "1.11.8", **TSI), "Installs /etc/default", "b1"),
+        (with_last_change("influxdb", "0.11.1", influxdb_catch_up="no"), "moves the shards", "Backfills"),
+        (with_last_change("influxdb", "1.8.10", influxdb_rollback_data="snapshot"), "with the snapshot", "index"),
+        (with_last_change("influxdb2", "2.7.12"), "Rewrites the bolt file", "meta.db"),
+        (with_last_change("influxdb2", "1.8.10"), "rewrites meta.db", "bolt"),
+        (with_last_change("influxdb2", "1.8.10", influxdb_rollback_data="snapshot"), "files of 2.x", "meta.db"),
+        (with_last_change("influxdb_legacy", "0.7.3"), "Restores the data", "shard spaces"),
+        (with_last_change("influxdb_enterprise", "1.1.5"), "Restores the saved metadata", "Drains"),
+        (with_last_change("influxdb_to_enterprise", "1.8.10"), "Removes the node", "Creates"),
+    ],
+)
+def test_a_rollback_lists_its_own_writes(facts, listed, unlisted):
+    text = "\n".join(footprint(facts, "rollback"))
+    assert (listed in text, unlisted in text) == (True, False)
+
+
+@pytest.mark.parametrize("queries", [[], [{"name": "hourly"}]])
+def test_the_backfill_is_listed_for_a_server_with_continuous_queries(queries):
+    server = {"metadata": {"databases": [{"continuous_queries": queries}]}}
+    lines = footprint({**FACTS, "influxdb_node": {**NODE, "server": server}})
+    assert any(line.startswith("Backfills") for line in lines) == bool(queries)
+
+
+def test_the_plan_of_a_rollback_shows_its_writes():
+    last = {"id": "influxdb-1.2.4-1.3.9", "source": "1.2.4", "target": "1.3.9"}
+    made = plan(node("a", last=last, footprint=["Rewrites a file"]), direction="rollback")
+    pages = files.rendered(build({}, made.to_dict(), [{"name": "a"}]))
+    for text in (table(made, is_compact=True), pages[files.HTML], pages[files.MARKDOWN]):
+        assert "Rewrites a file" in text
+
+
 def test_a_guard_that_is_turned_off_is_not_listed():
     assert footprint({**FACTS, **TSI, "influxdb_compaction_guard": "false"}) == footprint(FACTS)
 
@@ -51,7 +91,9 @@ def test_the_plan_keeps_the_list_and_shows_each_item_once():
 
 
 def test_what_every_plan_has_takes_one_line_and_stays_whole_in_the_report():
-    usual = footprint({**FACTS, "fleet_packages": {"old": {}}, "influxdb_uses_snapshot": True})
+    usual = footprint(
+        {**FACTS, "fleet_packages": {"old": {}}, "influxdb_uses_snapshot": True, "influxdb_catch_up": False}
+    )
     alone = {"id": "node-alone", "severity": "warning", "message": "A single node", "remedy": "wait"}
     made = plan(node("a", footprint=[*usual, "Edits a file"], findings=[alone], hooks={"preflight": "own.yml"}))
     compact = table(made, is_compact=True)

@@ -1,0 +1,124 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The side effects that a plan announces for InfluxDB, given a host's variables after preflight.
+
+Every write to the server's files or data needs a line here, and a row in docs/security.md.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ansible.module_utils.parsing.convert_bool import boolean
+
+from ....module_utils._version_rules.influxdb import COMPACTS_SERIES_FILES
+from ..._inputs.values import target_version
+from ..._node.product import if_rolled_back, package_footprint, recorded_change, swap_footprint
+from ..._records import Facts
+from ..._versions import parse
+from .node import has_raft
+
+SNAPSHOT = (
+    "Keeps a snapshot of the data as hard links, in the state directory or in DATA_DIR.dbfleet-snapshots",
+    "Starts a detached process that lists the data files when the server accepts connections again, and then ends",
+)
+RESTORES_SNAPSHOT = (
+    "Replaces the data and the metadata with the snapshot, and moves the current files to PATH.dbfleet-newer-N"
+)
+MOVES_INDEXES = "Moves index files that the old version cannot use to DATA_DIR.dbfleet-aside, and has them rebuilt"
+MAY_RESTORE_METADATA = (
+    "Restores the saved metadata if the old version cannot use the current one, which is then kept in the backup"
+)
+RESTORES_RAFT = (
+    "Restores the saved metadata, and moves the shards that it lacks to DATA_DIR.dbfleet-aside",
+    "Puts back the originals of converted b1 and bz1 shards that have not changed since",
+)
+
+
+def of_upgrade(facts: Facts) -> Iterator[str]:
+    node = facts.get("influxdb_node") or {}
+    shards = node.get("shards") or {}
+    config = facts.get("fleet_config") or {}
+    yield from package_footprint(facts)
+    if config.get("diff"):
+        yield f"Edits {node['config_path']}"
+    yield _test_servers(facts)
+    if node.get("raft_db"):
+        yield "Converts the metadata from raft.db to meta.db"
+    if node.get("convert_shards") and shards.get("b1"):
+        yield "Converts b1 and bz1 shards, and keeps the originals in DATA_DIR.dbfleet-b1"
+    if facts.get("influxdb_uses_snapshot"):
+        yield from SNAPSHOT
+    if is_enabled(facts, "influxdb_compaction_guard"):
+        yield from compaction_guard(node, shards, target_version(facts))
+    if may_have_continuous_queries(node):
+        yield from backfill(facts, "continuous queries")
+    yield from if_rolled_back(_rollback_writes(is_raft=bool(node.get("raft_db"))))
+
+
+def of_rollback(facts: Facts) -> Iterator[str]:
+    node = facts.get("influxdb_node") or {}
+    old_version = recorded_change(facts)["source"]
+    yield from swap_footprint(facts)
+    yield "Undoes the upgrade's edits of the configuration, and keeps yours"
+    yield _test_servers(facts)
+    if facts.get("influxdb_uses_snapshot"):
+        yield from SNAPSHOT
+    if is_enabled(facts, "influxdb_compaction_guard"):
+        yield from compaction_guard(node, node.get("shards") or {}, old_version)
+    if restores_snapshot(facts):
+        yield RESTORES_SNAPSHOT
+    else:
+        yield from _rollback_writes(has_raft(old_version))
+    if may_have_continuous_queries(node):
+        yield from backfill(facts, "continuous queries")
+
+
+def _rollback_writes(is_raft: bool) -> Iterator[str]:
+    yield MOVES_INDEXES
+    if is_raft:
+        yield from RESTORES_RAFT
+    else:
+        yield MAY_RESTORE_METADATA
+
+
+def _test_servers(facts: Facts) -> str:
+    test_data = "one of them on a clone of the data" if facts.get("influxdb_tries") else "on empty directories"
+    return f"Starts test servers on loopback ports, {test_data}"
+
+
+def is_enabled(facts: Facts, variable: str) -> bool:
+    """Return the value of a variable that is true by default. A host's variables lack the roles' defaults."""
+    return bool(boolean(facts.get(variable, True), strict=False))
+
+
+def restores_snapshot(facts: Facts) -> bool:
+    return facts.get("influxdb_rollback_data") == "snapshot"
+
+
+def may_have_continuous_queries(node: Facts) -> bool:
+    """Return False only if the server has said that it has none."""
+    server = node.get("server") or {}
+    databases = server.get("metadata", {}).get("databases")
+    return databases is None or any(database["continuous_queries"] for database in databases)
+
+
+def backfill(facts: Facts, work: str) -> Iterator[str]:
+    if is_enabled(facts, "influxdb_catch_up"):
+        yield f"Backfills the points that {work} miss because of the restart (influxdb_catch_up)"
+
+
+def compaction_guard(node: Facts, shards: Facts, starting_version: str) -> Iterator[str]:
+    """Yield the guard's files, if a version's start script would compact the series file of a tsi1 index."""
+    if node.get("package", {}).get("manager") == "image":  # which has no such script
+        return
+    settings = node.get("settings") or {}
+    has_tsi1_shards = any(shard.get("index") == "tsi1" for shard in shards.get("shards", ()))
+    if settings.get("index_version") != "tsi1" and not has_tsi1_shards:
+        return
+    version = parse(starting_version)
+    if version and COMPACTS_SERIES_FILES.applies_to(version.release):
+        name = node["service"]["name"]
+        yield f"Installs /etc/default/{name}.dbfleet, loaded by the drop-in dbfleet-series.conf or by a line in /etc/default/{name}"

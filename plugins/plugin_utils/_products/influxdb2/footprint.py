@@ -1,0 +1,63 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The side effects that a plan announces for a change to, within or from 2.x. See also ../influxdb/footprint.py."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ....module_utils._version_rules.influxdb import V1_PREFIX
+from ..._node.product import if_rolled_back, package_footprint, recorded_change, swap_footprint
+from ..._records import Facts
+from ..influxdb.footprint import RESTORES_SNAPSHOT, SNAPSHOT, backfill, restores_snapshot
+from ..influxdb.verification import paths_of
+
+DOWNGRADES_METADATA = (
+    "Rewrites the bolt file and restores the saved SQLite file, if the new version has migrated them; the backup keeps both",
+    "Moves replication queues and index files that the old version cannot use to PATH.dbfleet-aside",
+)
+CARRIES_BACK = (
+    "Copies the changed shards to 1.x and rewrites meta.db, and moves the replaced shard files to PATH.dbfleet-aside"
+)
+RETIRES_V2 = "Moves the files of 2.x to PATH.dbfleet-newer-N, and removes its configuration and the directory node.json"
+
+
+def of_upgrade(facts: Facts) -> Iterator[str]:
+    yield from package_footprint(facts)
+    yield from _verification(facts)
+    servers = facts.get("influxdb2_servers") or {}
+    if "meta_dir" not in servers.get("old", {}).get("settings", ()):
+        yield from backfill(facts, "tasks")
+        yield from if_rolled_back(DOWNGRADES_METADATA)
+        return
+    yield f"Removes the package {servers['old']['package']}, and keeps its configuration and its directories"
+    if "new" in servers:
+        data_paths = paths_of(servers["new"]["settings"]).values()
+        staged_files = facts.get("influxdb2_staged_files") or ()
+        yield f"Writes {', '.join([*staged_files, *data_paths])}"
+    yield "Creates a directory node.json beside meta.db, which keeps 1.x from starting"
+    yield from if_rolled_back([CARRIES_BACK, RETIRES_V2, *backfill(facts, "continuous queries")])
+
+
+def of_rollback(facts: Facts) -> Iterator[str]:
+    yield from swap_footprint(facts)
+    yield from _verification(facts)
+    if recorded_change(facts)["source"].startswith(V1_PREFIX):
+        if not restores_snapshot(facts):
+            yield CARRIES_BACK
+        yield RETIRES_V2
+        yield from backfill(facts, "continuous queries")
+        return
+    if restores_snapshot(facts):
+        yield RESTORES_SNAPSHOT
+    else:
+        yield from DOWNGRADES_METADATA
+    yield from backfill(facts, "tasks")
+
+
+def _verification(facts: Facts) -> Iterator[str]:
+    yield from SNAPSHOT
+    if facts.get("influxdb_tries"):
+        yield "Starts a test server on a loopback port, on a clone of the data"
