@@ -38,6 +38,7 @@ REQUIREMENTS = (
     Requirement("debian-archive-keyring", "/usr/share/keyrings/debian-archive-keyring.gpg"),
     Requirement("golang-go", "go"),
     Requirement("golang-github-influxdb-influxdb-dev", "/usr/share/gocode/src/github.com/influxdata/influxdb"),
+    Requirement("golang-github-coreos-bbolt-dev", "/usr/share/gocode/src/go.etcd.io/bbolt"),
     Requirement("openssh-client", "ssh-keygen"),
     Requirement("openssl", "openssl"),
 )
