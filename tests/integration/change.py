@@ -11,6 +11,7 @@ import os
 import signal
 import time
 from contextlib import contextmanager
+from functools import partial
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap import swap_snapshots
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import job
@@ -52,9 +53,10 @@ class Change:
             snapshots.begin_rollback(self.notes.append)
         snapshots.prepare()
         self.server.stop()
-        for change in changes if rollback else ():
-            change.undo(self.notes.append)
-        for step in (at_stop, snapshots.take, damage, self.server.start):
+        undone = changes if rollback else []
+        restores = [partial(change.undo, self.notes.append) for change in undone if not change.edits_in_place]
+        edits = [partial(change.undo, self.notes.append) for change in undone if change.edits_in_place]
+        for step in (*restores, at_stop, snapshots.take, *edits, damage, self.server.start):
             if step:
                 step()
 

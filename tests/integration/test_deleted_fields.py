@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A measurement that was deleted and written again keeps its new fields after an unclean stop.
+"""A measurement that was deleted and written again keeps its new fields in the trial, and after the restart.
 
 The tests of 1.12.4 and 2.x need the vendor's binaries in DBFLEET_BINARIES/VERSION.
 """
@@ -20,6 +20,8 @@ from change import Change
 from test_influxdb2 import Change2
 from trial import Trial
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.clean_stop import CleanStop
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap.swap_hooks import swap_hooks
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import control
 from dbfleet_lab.clients import influxdb2_api
@@ -30,7 +32,12 @@ BINARIES = Path(os.environ.get("DBFLEET_BINARIES", "/nonexistent"))
 LOG = bytes(8) + struct.pack("<Q", 12) + b"\x0a\x0a\x0a\x01m\x12\x05\x0a\x01w\x10\x01"
 """What 1.11 and later log when a client deletes some measurement, and then writes the field w of m."""
 
-FIRST = ['meter,n=1 account="a",power=1 1', "retyped v=1 1", *(f"load,n={number} v=1 1" for number in range(400))]
+FIRST = [
+    'meter,n=1 account="a",power=1 1',
+    "retyped v=1 1",
+    "gone v=1 1",
+    *(f"load,n={number} v=1 1" for number in range(400)),
+]
 SECOND = ["meter,account=a power=2 2", "retyped v=2i 2", "later v=3 3"]
 QUERIES = [
     "SELECT power FROM meter WHERE account='a'",
@@ -47,6 +54,24 @@ def needs(*versions):
 
 def answers(server, database):
     return [server.query(query, database) for query in QUERIES]
+
+
+def stop_cleanly(server):
+    stop = CleanStop(procfs.process(server.process.pid))
+    stop.interrupt()
+    stop.await_exit()
+    server.stop()
+    assert not list(server.data_dir.rglob("fields.idxl"))
+
+
+def require_trial(server, change, tmp_path):
+    params = {name: spec.get("default") for name, spec in control.ARGUMENTS.items()} | change.params()
+    params |= {"program": str(BINARIES / "2.9.1/influxd"), "config": str(server.config_file)}
+    params |= {"process": server.process.pid, "state_dir": str(tmp_path / "state"), "run_id": "1"}
+    params |= {"user": getpass.getuser(), "service": "dbfleet-test", "verify_files": False}
+    result = control.trial(params, False)
+    control.trial(params | {"state": "absent"}, False)
+    assert (result["problem"], result["served"]["differences"]) == ("", [])
 
 
 @pytest.fixture
@@ -72,15 +97,15 @@ def test_the_trial_merges_the_log_of_its_clone_only(server, tmp_path):
 
 
 @needs("1.12.4", "1.8.10")
-@pytest.mark.parametrize("following", ["1.12.4", "1.8.10"])
-def test_version_1_answers_alike_after_a_kill(server, tmp_path, following):
+@pytest.mark.parametrize("following,is_killed", [("1.12.4", False), ("1.8.10", False), ("1.8.10", True)])
+def test_version_1_answers_alike(server, tmp_path, following, is_killed):
     server.binary = BINARIES / "1.12.4/influxd"
     server.restart()
     server.query("CREATE DATABASE db")
     server.write("db", FIRST)
     server.flush()
     server.restart()
-    server.query("DROP MEASUREMENT meter; DELETE FROM retyped", "db")
+    server.query("DROP MEASUREMENT meter; DROP MEASUREMENT gone; DELETE FROM retyped", "db")
     server.write("db", SECOND)
     expected = answers(server, "db")
     storage = {"from_version": following, "to_version": "1.12.4", "index_version": "tsi1"}
@@ -91,11 +116,10 @@ def test_version_1_answers_alike_after_a_kill(server, tmp_path, following):
     trial.call(state="absent")
     assert (result["problem"], result["served"]["differences"]) == ("", [])
 
-    server.stop(kill=True)
+    server.stop(kill=is_killed)
     directories = Change(server, tmp_path / "backup").dirs
     hooks = swap_hooks({"service": "dbfleet-test", "storage": storage | directories}, str(tmp_path), None)
-    hooks.downgrade_data(print)
-    hooks.before_start(print)
+    assert hooks.downgrade_data(print) == is_killed
     server.binary = program
     server.start()
     assert all(expected)
@@ -111,28 +135,23 @@ def test_version_2_answers_alike_after_an_upgrade(tmp_path, is_flushed):
         server.write("db", FIRST)
         if is_flushed:
             server.flush()
-        server.query("DROP MEASUREMENT meter; DELETE FROM retyped", "db")
+        server.query("DROP MEASUREMENT meter; DROP MEASUREMENT gone; DELETE FROM retyped", "db")
         server.write("db", SECOND)
         expected = answers(server, "db")
         change = Change2(server, tmp_path / "backup")
         assert change.check()["damage"] == []
 
-        params = {name: spec.get("default") for name, spec in control.ARGUMENTS.items()} | change.params()
-        params |= {"program": str(BINARIES / "2.9.1/influxd"), "config": str(server.config_file)}
-        params |= {"process": server.process.pid, "state_dir": str(tmp_path / "state"), "run_id": "1"}
-        params |= {"user": getpass.getuser(), "service": "dbfleet-test", "verify_files": False}
-        result = control.trial(params, False)
-        control.trial(params | {"state": "absent"}, False)
-        assert (result["problem"], result["served"]["differences"]) == ("", [])
+        require_trial(server, change, tmp_path)
 
-        hooks = swap_hooks(change.swap_options(), str(tmp_path), None)
         server.binary = BINARIES / "2.9.1/influxd"
-        change.restart(at_stop=lambda: hooks.before_start(print))
+        stop_cleanly(server)
+        change.restart()
         record = change.verify()
         change.conclude(record)
         assert record["differences"] == []
         assert all(expected)
         assert answers(server, "db") == expected
+        server.write("db", 'gone v="another type" 4')
 
 
 @needs("2.7.12", "2.9.1")
@@ -149,9 +168,7 @@ def test_a_client_that_returned_to_the_first_type_after_an_earlier_restart_keeps
         query = "SELECT v FROM retyped WHERE client='b'"
         expected = server.query(query, "db")
 
-        hooks = swap_hooks(Change2(server, tmp_path / "backup").swap_options(), str(tmp_path), None)
-        server.stop()
-        assert hooks.before_start(print)
+        stop_cleanly(server)
         server.binary = BINARIES / "2.9.1/influxd"
         server.start()
         assert expected

@@ -97,9 +97,18 @@ def test_an_upgrade_and_its_rollback_are_verified_and_keep_later_points_and_the_
 
     change2.conclude(record)
     server2.write(fixture.UNMAPPED, f"later value=1 {DAY}")
+    with closing(server2.client()) as client:  # the rollback announces that it loses this token
+        [bucket] = api.call(client, "GET", "buckets", name=fixture.UNMAPPED)["buckets"]
+        permissions = api.permissions(bucket["orgID"], [bucket["id"]], "READ")
+        api.call(client, "POST", "authorizations", {"orgID": bucket["orgID"], "permissions": permissions})
     change2.restart(lambda: setattr(server2, "binary", Influxd2(server2.directory, OLD).binary), rollback=True)
     record = change2.verify()
     assert (record["differences"], record["skipped"], record["after"]["values"]) == ([], [], 21)
+    assert record["before"]["authorizations"] == record["after"]["authorizations"] + 1
+
+    (change2.backup_dir / "metadata/lost.json").unlink()
+    [unannounced] = change2.verify()["differences"]
+    assert unannounced.startswith("Token")
 
 
 @pytest.mark.skipif(not os.environ.get(VARIABLE), reason="the simulator has no replications")

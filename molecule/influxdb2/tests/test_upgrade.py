@@ -53,3 +53,10 @@ def test_metadata(host: Host, influx: Influx) -> None:
         assert found == json.loads((NOTES / "metadata.json").read_text(encoding="utf-8"))
     else:
         assert [one["name"] for kind in ("orgs", "users") for one in found[kind].values()] == ["lab", "admin"]
+
+
+def test_version_2_was_stopped_with_sigint_and_the_unit_is_as_before(host: Host) -> None:
+    has_stopped_cleanly = "Stopping subsystem" in host.check_output("journalctl -u influxdb -o cat")
+    assert has_stopped_cleanly == (host.backend.get_hostname() == "influx1")
+    shown = host.check_output("systemctl show influxdb -p KillSignal,RestartPreventExitStatus")
+    assert set(shown.split()) == {"KillSignal=15", "RestartPreventExitStatus="}

@@ -12,21 +12,23 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import functools
 import os
-import re
 import signal
 
 from .._errors import FleetError
 from .._host import procfs
+from .._host.clean_stop import send_signal
 from .._host.error_output import excerpt
 from .._host.job import finish, launch
-from .._host.service import STOP_LIMIT, TAIL, State, Systemd, Sysv
+from .._host.service import EXPECTED_EXIT, STOP_LIMIT, TAIL, State, Systemd, Sysv
 from .._runtime.engine import pid_of
 from .._runtime.launcher import KILLED
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 
+    from .._host.clean_stop import CleanStop  # noqa: F401 (read by type comments)
     from .._host.job import Log  # noqa: F401 (read by type comments)
     from .._runtime.container import Container  # noqa: F401 (read by type comments)
     from .manager import ImageManager  # noqa: F401 (read by type comments)
@@ -92,6 +94,34 @@ class _ContainerService(object):
         is_running = bool(pid) and not is_restarting
         return State(running=is_running, failed=False, restarting=is_restarting, pid=pid, starting=False)
 
+    def _prepare_stop(self):
+        # type: () -> Callable[[], None]
+        """Compare the definition with the container, and return the function that stops it."""
+        raise NotImplementedError
+
+    def stop(self):
+        # type: () -> None
+        stop = self._prepare_stop()
+        stop()
+
+    def prepare_clean_stop(self, clean_stop):
+        # type: (CleanStop) -> Callable[[], None]
+        """Return the function that stops the server with SIGINT, and then the container as usual."""
+        usual_stop = self._prepare_stop()
+        if _stops_with_sigint(self._container.inspect(), clean_stop.process.pid):
+            return usual_stop
+        # Both engines suspend the restart policy of a container that was sent a signal, here a harmless one. SIGINT
+        # goes to the server itself, because the first process may drop it or turn it into SIGTERM.
+        self._container.engine.attempt(["kill", "--signal", "CONT", self._container.name])
+
+        def stop():
+            # type: () -> None
+            clean_stop.interrupt()
+            clean_stop.await_exit()
+            usual_stop()
+
+        return stop
+
     def _stop_with(self, argv, environ=None):
         # type: (List[str], Optional[Dict[str, str]]) -> None
         """Run a stop command, and set was_killed if it kills the server. Raises FleetError if it fails or hangs."""
@@ -105,9 +135,9 @@ class _ContainerService(object):
 
         stopping = launch(argv, self._log.path, environ)
         if server and _swallows_stop_signal(pid_of(described), server.pid):
-            if finish(stopping, SIGNAL_SECONDS) is None and procfs.alive(server):
-                os.kill(server.pid, signal.SIGTERM)
-        code = finish(stopping, 2 * STOP_LIMIT)
+            if finish(stopping, SIGNAL_SECONDS) is None:
+                send_signal(server, signal.SIGTERM)
+        code = self._await_stop(stopping, server)
 
         if waiting and finish(waiting, 0) is None:
             waiting.kill()
@@ -117,10 +147,32 @@ class _ContainerService(object):
             log_tail = self._masked(self._log.tail(position))
             raise FleetError("stopping the container {0} failed".format(self._container.name), log_tail=log_tail)
 
+    def _await_stop(self, stopping, server):
+        # type: (Any, Optional[procfs.Process]) -> Optional[int]
+        """Return the exit code of a stop command, or None if it hangs. server: the process when the command began."""
+        for _round in range(int(2 * STOP_LIMIT / SIGNAL_SECONDS)):
+            code = finish(stopping, SIGNAL_SECONDS)
+            if code is not None:
+                return code
+            # A container that has just restarted drops the signal in its entry point. With restart: always and an
+            # explicit stop signal, Docker restarts it after a clean stop.
+            restarted = self._container.server()
+            if restarted and restarted != server:
+                send_signal(restarted, signal.SIGTERM)
+        return None
+
     def stop_by_script(self):
         # type: () -> None
         """Stop the container through its engine. A unit may leave it running."""
         self._stop_with(self._container.engine.command(["stop", "-t", str(int(STOP_LIMIT)), self._container.name]))
+
+
+def _stops_with_sigint(described, server_pid):
+    # type: (Dict[str, Any], int) -> bool
+    """Return whether a container's own stop signal is SIGINT, and goes straight to the server."""
+    if pid_of(described) != server_pid:
+        return False
+    return str(described["Config"].get("StopSignal")).upper() in ("SIGINT", "INT", "2")
 
 
 def _swallows_stop_signal(first_pid, server_pid):
@@ -129,12 +181,8 @@ def _swallows_stop_signal(first_pid, server_pid):
     # The first process gets only the signals that it catches, and so passes no other on.
     if first_pid == server_pid:
         return False
-    caught = re.search(r"SigCgt:\s*(\w+)", procfs.read_text("/proc/{0}/status".format(first_pid)))
     is_shell = procfs.INTERPRETER.match(procfs.read_text("/proc/{0}/comm".format(first_pid)))
-    if not (is_shell and caught):
-        return False
-    sigterm_bit = 1 << (signal.SIGTERM - 1)
-    return not int(caught.group(1), 16) & sigterm_bit
+    return bool(is_shell) and not procfs.catches(first_pid, signal.SIGTERM)
 
 
 class EngineService(_ContainerService, Sysv):
@@ -149,11 +197,11 @@ class EngineService(_ContainerService, Sysv):
             return State(running=True, failed=False, restarting=False, pid=server.pid, starting=False)
         return self._container_state()._replace(pid=0)
 
-    def stop(self):
-        # type: () -> None
+    def _prepare_stop(self):
+        # type: () -> Callable[[], None]
         definition = self._packages.definition
         definition.require_compared()
-        self._stop_with(definition.stop_command(int(STOP_LIMIT)), definition.environ)
+        return functools.partial(self._stop_with, definition.stop_command(int(STOP_LIMIT)), definition.environ)
 
     def start(self):
         # type: () -> Any
@@ -181,12 +229,17 @@ class UnitService(_ContainerService, Systemd):
             return self._container_state()
         return state
 
-    def stop(self):
-        # type: () -> None
-        """Stop the unit. The units that require it keep running."""
+    def _prepare_stop(self):
+        # type: () -> Callable[[], None]
+        """Return the function that stops the unit. The units that require it keep running."""
         self._packages.definition.require_compared()
         self._unit.allow_stops()
-        self._stop_with(["systemctl", "stop", "--job-mode=ignore-requirements", self.name])
+        return functools.partial(self._stop_with, ["systemctl", "stop", "--job-mode=ignore-requirements", self.name])
+
+    def prepare_clean_stop(self, clean_stop):
+        # type: (CleanStop) -> Callable[[], None]
+        self._unit.add_stop_settings(EXPECTED_EXIT)
+        return super(UnitService, self).prepare_clean_stop(clean_stop)
 
     def start(self):
         # type: () -> Any

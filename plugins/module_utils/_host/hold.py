@@ -59,7 +59,7 @@ class UnitHold(object):
         The condition is a link into /proc. So it ends with the companion, and allow_starts() adds no reload to the
         downtime.
         """
-        self._add(".start.conf", "ConditionPathExists=!" + self._path(".alive").replace("%", "%%"))
+        self._add(".start.conf", "Unit", ["ConditionPathExists=!" + self._path(".alive").replace("%", "%%")])
         if not os.path.lexists(self._path(".alive")):
             os.symlink("/proc/{0}".format(self._companion.pid), self._path(".alive"))
 
@@ -78,10 +78,20 @@ class UnitHold(object):
         """Undo block_starts() of any process."""
         self._remove([PREFIX + "-*.alive", PREFIX + ".conf"])  # a killed swap of 0.2.0 leaves the second
 
+    def add_stop_settings(self, settings):
+        # type: (List[str]) -> None
+        """Load settings of [Service] for the next stop."""
+        self._add(".signal.conf", "Service", settings)
+
+    def remove_stop_settings(self):
+        # type: () -> None
+        """Undo add_stop_settings(). A reload would be downtime now, so it is left to block_stops() or release()."""
+        files.remove_file(self._path(".signal.conf"))
+
     def block_stops(self):
         # type: () -> None
         """Refuse stop and restart commands. A shutdown still stops the unit."""
-        self._add(".stop.conf", "RefuseManualStop=yes")
+        self._add(".stop.conf", "Unit", ["RefuseManualStop=yes"])
 
     def allow_stops(self):
         # type: () -> None
@@ -102,16 +112,16 @@ class UnitHold(object):
         _kill(self._companion)
         self._companion = None
 
-    def _add(self, suffix, setting):
-        # type: (str, str) -> None
-        """Start the companion, and add and load a drop-in with one setting of [Unit]. Neither happens twice."""
+    def _add(self, suffix, section, settings):
+        # type: (str, str, List[str]) -> None
+        """Start the companion, and add and load a drop-in. Neither happens twice."""
         if not self._companion:
             self._companion = _spawn(["sh", "-c", CLEAN_UP, PREFIX, str(os.getpid()), self._path("")])
         if os.path.exists(self._path(suffix)):
             return
         links.make_dirs(self._directory, 0o755)
         with links.create(self._path(suffix), 0o644) as drop_in:
-            drop_in.write("[Unit]\n{0}\n".format(setting).encode("ascii"))
+            drop_in.write("[{0}]\n{1}\n".format(section, "\n".join(settings)).encode("ascii"))
         self._reload()
 
     def _remove(self, patterns):

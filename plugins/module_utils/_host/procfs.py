@@ -231,6 +231,16 @@ def alive(known):
     return status is not None and status.is_alive and status.ticks == known.ticks
 
 
+def catches(pid, signal_number):
+    # type: (int, int) -> bool
+    """Return whether a process has a handler for a signal."""
+    caught = re.search(r"SigCgt:\s*(\w+)", read_text("/proc/{0}/status".format(pid)))
+    if not caught:
+        return False
+    bit = 1 << (signal_number - 1)
+    return bool(int(caught.group(1), 16) & bit)
+
+
 def listeners(pid="self"):
     # type: (Any) -> Dict[str, int]
     """Return the port of each listening TCP socket in a process's network, by the socket's name in /proc/PID/fd."""

@@ -6,7 +6,8 @@
 
 Systemd and Sysv offer a swap the same operations, and manager() picks the class that fits the node. stop() waits,
 and raises FleetError if it fails. start() only launches the start command and returns its process, the job: the caller
-watches state(), and failure() tells it when to give up.
+watches state(), and failure() tells it when to give up. prepare_clean_stop() returns a function that stops the server
+with SIGINT instead (see clean_stop.py); the preparation itself is no downtime.
 
 hold() keeps others from starting the service, and protect() from stopping it (see hold.py). Neither covers an upstart
 job, or someone who runs or kills the binary directly. Whether the server responds is not checked here.
@@ -19,6 +20,7 @@ __metaclass__ = type
 import collections
 import os
 import re
+import signal
 
 from ansible.module_utils.common.text.converters import to_native
 
@@ -31,6 +33,7 @@ from .hold import ScriptHold, UnitHold
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 
+    from .clean_stop import CleanStop  # noqa: F401 (read by type comments)
     from .command import Result  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
@@ -68,6 +71,17 @@ NEW_TIMEOUT_FACTOR = 10
 
 BLOCKING = ("forking", "notify", "notify-reload")
 """Unit types whose start lasts until the service reports readiness."""
+
+EXPECTED_EXIT = [
+    "SuccessExitStatus=1",  # InfluxDB 2 exits with 1 if it had to cut a request short
+    "RestartPreventExitStatus=0 1 2 130 143 SIGINT SIGTERM",
+]
+"""Settings under which the exit after SIGINT is no failure and causes no restart.
+
+Unlike Restart=no, these lists add up, so an operator's drop-in does not override them.
+"""
+STOPS_SERVER = re.compile(r"argv\[\]=[^;]*(kill|\bstop\b)")
+"""Recognizes an ExecStop= that would send its own signal."""
 
 TIME_SPAN_PART = re.compile(r"([\d.]+)(ms|min|s|h|d)\b")
 SECONDS = {"ms": 0.001, "s": 1, "min": 60, "h": 3600, "d": 86400}
@@ -304,11 +318,49 @@ class Systemd(object):
     def stop(self):
         # type: () -> None
         """Stop the unit. A killed unit stays "failed" until the next start; resetting that would add downtime."""
-        argv = ["systemctl", "stop", self.name]
+        self._run_stop([])
+
+    def _run_stop(self, options):
+        # type: (List[str]) -> None
+        argv = ["systemctl", "stop", self.name] + options
         if self._is_held:
             # Someone else's start command would otherwise cancel the stop.
             argv.append("--job-mode=replace-irreversibly")
         _require_stopped(self.name, self.run_unblocked(argv, STOP_LIMIT))
+
+    def prepare_clean_stop(self, clean_stop):
+        # type: (CleanStop) -> Callable[[], None]
+        """Return the function that stops the held unit's server with SIGINT.
+
+        Where it can, systemd sends the signal, because it stops the dependent units and runs ExecStop= first.
+        """
+        is_sent_by_systemd = self._leaves_signal_to_systemd(clean_stop.process.pid)
+        self._unit.allow_stops()
+        if is_sent_by_systemd:
+            self._unit.add_stop_settings(EXPECTED_EXIT + ["KillSignal=SIGINT"])
+            # An operator's drop-in can override ours.
+            is_sent_by_systemd = self._property("KillSignal") == str(int(signal.SIGINT))
+        else:
+            self._unit.add_stop_settings(EXPECTED_EXIT)
+
+        def stop():
+            # type: () -> None
+            if is_sent_by_systemd:
+                self._run_stop(["--no-block"])
+            else:
+                clean_stop.interrupt()
+            clean_stop.await_exit()
+            self.stop()
+
+        return stop
+
+    def _leaves_signal_to_systemd(self, pid):
+        # type: (int) -> bool
+        """Return whether KillSignal= would be the first signal for a process, and would reach no other process."""
+        if STOPS_SERVER.search(self._property("ExecStop")) or self._property("KillMode") == "none":
+            return False
+        # Another process may ignore SIGINT, and hold up the stop.
+        return self.state().pid == pid and self.pids(since=0) == [pid]
 
     def stop_by_script(self):
         # type: () -> None
@@ -324,6 +376,7 @@ class Systemd(object):
         self._is_held = False
         self._script.release()
         self._unit.allow_starts()
+        self._unit.remove_stop_settings()
         return self._launch(["systemctl", "start", self.name])
 
     def last_lines(self, since):
@@ -496,6 +549,18 @@ class Sysv(object):
         if code is not None and not self.state().running:
             return
         _require_stopped(self.name, code)
+
+    def prepare_clean_stop(self, clean_stop):
+        # type: (CleanStop) -> Callable[[], None]
+        """Return the function that stops the server with SIGINT, and then lets the script clean up."""
+
+        def stop():
+            # type: () -> None
+            clean_stop.interrupt()
+            clean_stop.await_exit()
+            self.stop()
+
+        return stop
 
     def stop_by_script(self):
         # type: () -> None

@@ -21,6 +21,7 @@ import os
 
 from .._errors import FleetError
 from .._host import files
+from .._host.clean_stop import CleanStop
 from .._host.paths import move_matches_aside, os_path
 from .._packages.package_manager import Installed
 from .conffiles import ConffileGuard
@@ -60,6 +61,8 @@ class Context(object):
         self.snapshots = snapshots
         self.is_resumed = False  # an earlier run of this swap left the node between the two versions
         self.is_stopped = False  # by this process, which holds the service until it starts it
+        self.clean_stops = []  # type: List[CleanStop]
+        self._has_snapshot = False  # of the last stop
         # By a package's path, the copy that is installed in its place.
         self.uncompressed_packages = {}  # type: Dict[str, str]
 
@@ -267,6 +270,13 @@ class Context(object):
         self.snapshots.prepare()
         return True
 
+    def take_snapshot(self):
+        # type: () -> None
+        """Complete the snapshot of the stopped service, once per stop. Call this before editing the server's files."""
+        if not self._has_snapshot:
+            self.snapshots.take()
+            self._has_snapshot = True
+
     # The service
 
     def server_process(self, service):
@@ -285,10 +295,12 @@ class Context(object):
         service = self.node.service
         service.hold()
         self.is_stopped = True
-        before_stop()
+        self._has_snapshot = False
         process = self.server_process(service.state())
+        stop_service = self._prepare_stop(process)
+        before_stop()
         try:
-            service.stop()
+            stop_service()
         except FleetError:
             # If nothing runs, the stop has failed only because the unit or script has gone with a package.
             state = service.state()
@@ -305,15 +317,25 @@ class Context(object):
                 "stop the process manually, because this service did not start it, and run again",
             )
 
-    def start(self, note):
-        # type: (Callable[[str], None]) -> Starting
+    def _prepare_stop(self, process):
+        # type: (Optional[Process]) -> Callable[[], None]
+        """Return the function that stops the service: with SIGINT, if the server needs and handles that."""
+        if process and self.hooks.needs_sigint:
+            clean_stop = CleanStop(process)
+            if clean_stop.is_possible():
+                self.clean_stops.append(clean_stop)
+                return self.node.service.prepare_clean_stop(clean_stop)
+        return self.node.service.stop
+
+    def start(self):
+        # type: () -> Starting
         """Take the snapshot and start the service, without waiting for it."""
         if any(os.path.exists(path) for path in SELINUX):
             # Files that came from the state directory need the labels of their new place.
             placed = [spec.dest for spec in self.request.files + self.request.rollback_files]
             self.node.run_command(["restorecon", "-R"] + placed + self.request.keep + self.request.preserve)
-        self.hooks.before_start(note)
-        self.snapshots.take()
+        self.take_snapshot()
+        self._has_snapshot = False
         self.is_stopped = False
         return Starting(self.node, self.node.service.start())
 

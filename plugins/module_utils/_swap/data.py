@@ -24,6 +24,8 @@ class DataChange(object):
     """The step's name; a rollback prefixes it with undo_."""
     is_reversible = False
     """Whether the new version still reads the data after undo()."""
+    edits_in_place = False
+    """Whether undo() edits the current files, and so must follow the snapshot. Other changes put earlier files back."""
     renames_package = False
     """Whether the new package has another name than the old one."""
 
@@ -91,7 +93,7 @@ class Snapshots(object):
 
     def take(self):
         # type: () -> None
-        """Complete the snapshot. The service is stopped and about to start."""
+        """Complete the snapshot. The service is stopped."""
 
     def begin_rollback(self, note):
         # type: (Callable[[str], None]) -> None

@@ -337,7 +337,7 @@ class Forward(object):
         # type: () -> bool
         if not self.needs_restart:
             return False
-        self.starting = self.context.start(self.journal.note)
+        self.starting = self.context.start()
         return True
 
     def wait_ready(self):

@@ -20,6 +20,9 @@ class Hooks(object):
     Every hook is idempotent and returns whether it changed the node. note() adds a line to the report.
     """
 
+    needs_sigint = False
+    """Whether the server shuts down cleanly only on SIGINT."""
+
     def configure_service(self, note):
         # type: (Callable[[str], None]) -> bool
         """Prepare the service definition for the new version. Runs before and after the installation."""
@@ -33,11 +36,6 @@ class Hooks(object):
     def downgrade_data(self, note):
         # type: (Callable[[str], None]) -> bool
         """Make data that the new version has opened readable for the old one. The service is stopped."""
-        return False
-
-    def before_start(self, note):
-        # type: (Callable[[str], None]) -> bool
-        """Repair what the stop has left, before either version starts. A failure must not keep it from starting."""
         return False
 
     def turn_clients_away(self, journal):

@@ -223,6 +223,8 @@ class Rollback(object):
         if not self.needs_restart:
             change.discard_preparations()
             return False
+        if change.edits_in_place:
+            self.context.take_snapshot()
         had_undone_data = self._has_undone_data
         self._has_undone_data = True  # stays set if the undo fails halfway
         was_undone = change.undo(self.journal.note)
@@ -308,7 +310,7 @@ class Rollback(object):
         self._new_files.restore_files()
         self.reload()
         if not self.node.service.state().running:
-            starting = self.context.start(self.journal.note)
+            starting = self.context.start()
             starting.wait(self.node.probe, self.journal.came_up, self.journal.advanced)
             self.context.hooks.admit_clients(self.journal, is_upgrade=False)
             starting.stay()
@@ -353,6 +355,7 @@ class Rollback(object):
             return False
         if any(change.replaced_data() for change in self.context.data_changes):
             return False
+        self.context.take_snapshot()
         moved = self.context.move_new_files_aside()
         if moved:
             named = ", ".join(moved[:NAMED_PATHS])
@@ -366,7 +369,7 @@ class Rollback(object):
         # type: () -> bool
         if not self.needs_restart:
             return False
-        self.starting = self.context.start(self.journal.note)
+        self.starting = self.context.start()
         return True
 
     def wait_ready(self):

@@ -23,6 +23,7 @@ import os
 import traceback
 
 from .._errors import FleetError, problem_of
+from .._host import clean_stop
 from .._host.error_output import error_line
 from .._host.paths import list_dir
 from .._host.urls import mask_urls
@@ -197,6 +198,9 @@ class Swap(object):
         record = self.journal.record
         if node.service.was_killed:
             self.journal.note("the server did not stop in time, and was killed; raise the container's stop timeout")
+        if any(stop.has_timed_out for stop in self.context.clean_stops):
+            message = "the server had not exited {0:.0f} seconds after SIGINT, and was stopped with SIGTERM"
+            self.journal.note(message.format(clean_stop.LIMIT))
         self.journal.attempt(node.service.release)
         node.packages.lock.release()
         self.journal.attempt(self.context.snapshots.seal)

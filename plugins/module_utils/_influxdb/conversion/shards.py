@@ -24,7 +24,7 @@ from ..formats import tombstones, tsm_file, wal
 from ..formats.series_file import SERIES
 from ..snapshot import mirror
 from ..snapshot.snapshot import file_path, is_same_file
-from ..storage import reindex
+from ..storage import field_index, reindex
 
 try:
     from typing import Any, Dict, Set  # noqa: F401 (read by type comments)
@@ -152,7 +152,7 @@ def _reset_indexes(data_dir, shard, wants_tsi1):
     shard_dir = os.path.join(data_dir, shard)
     if os.path.isdir(os.path.join(shard_dir, reindex.INDEX)) or wants_tsi1:
         reindex.empty_index(shard_dir, data_dir)
-    reindex.remove_field_index(shard_dir, data_dir)
+    field_index.remove(shard_dir, data_dir)
 
 
 def _move_file_aside(dirs, shard, name):

@@ -142,26 +142,15 @@ def type_conflicts(shard, suspects):
         key_by_type = first_keys.get((keys.measurement_of(series), field))
         if key_by_type is None:
             continue
-        for part in parts:
-            # A part without values does not count, because a dropped field may be written again with another type.
-            if column.first_point([part]):
-                key_by_type.setdefault(_type_of(part), key)
+        # Deleted values do not count, because a dropped field may be written again with another type.
+        for value_type in column.value_types(parts):
+            key_by_type.setdefault(value_type, key)
 
     conflicts = []
     for _suspect, key_by_type in sorted(first_keys.items()):
         if len(key_by_type) > 1:
             conflicts.append(_describe_conflict(key_by_type))
     return conflicts
-
-
-def _type_of(part):
-    # type: (Any) -> int
-    """Return the type of the values in a part of a column, in the numbering of TSM files."""
-    source, data, _tombstones = part
-    if source is None:
-        return wal.last_type(data) - 1
-    first_block = column.blocks([part])[0]
-    return first_block.content()[0]
 
 
 def _describe_conflict(key_by_type):

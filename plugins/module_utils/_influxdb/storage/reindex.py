@@ -74,9 +74,9 @@ class Reindex(object):
         has_compacted_series = COMPACTS_SERIES_FILES.applies_to(self.new) and is_compacted(database)
         has_newer_format = bool(tsi1_shards) and tsi_format_changes(self.old, self.new)
 
-        had_field_logs = self._apply_field_logs(shards)
+        had_field_logs = self._remove_unmerged_field_indexes(shards)
         if not has_compacted_series and not has_newer_format:
-            return "field index converted" if had_field_logs else ""
+            return "field index rebuilt after an unclean stop" if had_field_logs else ""
 
         if not tsi1_shards:
             outcome = self._to_inmem(shards)
@@ -90,15 +90,14 @@ class Reindex(object):
         move_aside(os.path.join(database, SERIES), self.data)
         return "compacted series file replaced, " + outcome
 
-    def _apply_field_logs(self, shards):
+    def _remove_unmerged_field_indexes(self, shards):
         # type: (List[str]) -> bool
-        """Apply the change logs of the field indexes if only the new version reads them. Return whether any existed."""
+        """Move aside the field indexes with a log that only the new version reads. Return whether there were any."""
         if not FIELD_INDEX_LOG.is_crossed(self.old, self.new):
             return False
-        dirs = {"data": self.data, "wal": self.wal}
         had_log = False
         for shard in shards:
-            if field_index.apply_log(dirs, os.path.relpath(shard, self.data)):
+            if field_index.remove_if_unmerged(shard, self.data):
                 had_log = True
         return had_log
 
@@ -146,19 +145,11 @@ def remove_index(shard, data_dir):
         move_aside(os.path.join(shard, INDEX), data_dir)
 
 
-def remove_field_index(shard, data_dir):
-    # type: (str, str) -> None
-    """Move aside fields.idx, and the files whose names begin like it, such as its change log."""
-    for name in list_dir(shard):
-        if name.startswith(field_index.INDEX):
-            move_aside(os.path.join(shard, name), data_dir)
-
-
 def empty_index(shard, data_dir):
     # type: (str, str) -> None
     """Give a shard an empty tsi1 index, which the server fills. The directory stays, because it sets the type."""
     # The field index goes first: next to it, an empty index would hide the shard's data.
-    remove_field_index(shard, data_dir)
+    field_index.remove(shard, data_dir)
     index = os.path.join(shard, INDEX)
     for name in list_dir(index):
         move_aside(os.path.join(index, name), data_dir)

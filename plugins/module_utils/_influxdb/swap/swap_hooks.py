@@ -4,7 +4,7 @@
 
 """The hooks of node_swap that protect InfluxDB's series files and indexes across a version change.
 
-Before any start of 1.x or 2.x, deleted fields are kept from returning (field_index.py). The rest needs the option storage.
+InfluxDB 2 needs only a clean stop. The rest is for 1.x, and needs the option storage.
 
 From 1.11, the packaged start scripts compact the series files, which can corrupt a tsi1 index. The compaction
 guard prevents that. A version needs it if the configuration or any shard has a tsi1 index, unless compaction_guard is
@@ -20,19 +20,18 @@ __metaclass__ = type
 
 import os
 
-from ..._errors import FleetError, name_list
-from ..._host.paths import os_path, path_text
+from ..._errors import FleetError
+from ..._host.paths import os_path
 from ..._release import FORM
 from ..._swap.backup import Backup
 from ..._swap.hooks import Hooks
 from ..._version_rules.influxdb import COMPACTS_SERIES_FILES
 from ..formats import shard
-from ..storage import field_index
 from ..storage.compaction_guard import CompactionGuard
 from ..storage.reindex import Reindex
 
 try:
-    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -42,8 +41,10 @@ def swap_hooks(parameters, copies_dir, run_command):
     """Return the hooks for the parameters of node_swap."""
     if parameters.get("storage"):
         return StorageHooks(parameters["storage"], CompactionGuard(parameters["service"]), copies_dir, run_command)
-    # In a conversion, each version has a data directory of its own.
-    return FieldIndexHooks([parameters[name] for name in ("snapshot", "conversion") if parameters.get(name)])
+    snapshot = parameters.get("snapshot") or {}
+    if snapshot.get("bolt_path"):
+        return Version2Hooks()
+    return Hooks()
 
 
 def reindex_for(params, run_command):
@@ -52,36 +53,21 @@ def reindex_for(params, run_command):
     return Reindex(params, _version(params, "from_version"), _version(params, "to_version"), run_command)
 
 
-class FieldIndexHooks(Hooks):
-    """Keeps deleted fields from returning. options: those of node_swap that have a data_dir and a wal_dir."""
+class Version2Hooks(Hooks):
+    """The hooks of a change to, from or within 2.x. To 1.x, SIGINT and SIGTERM are the same.
 
-    def __init__(self, options):
-        # type: (List[Dict[str, Any]]) -> None
-        self._options = options
+    2.x dies of SIGTERM without saving its field indexes. Their change log lacks the names of deleted measurements
+    (marshalFieldChanges in tsdb/shard.go), so the next start would bring back their fields, which hide newer ones.
+    """
 
-    def before_start(self, note):
-        # type: (Callable[[str], None]) -> bool
-
-        def note_error(path, error):
-            # type: (str, Exception) -> None
-            note("deleted fields may return in {0}: {1}".format(path_text(path), error))
-
-        merged = []  # type: List[str]
-        for option in self._options:
-            dirs = {"data": os_path(option["data_dir"]), "wal": os_path(option["wal_dir"])}
-            merged += field_index.remove_deleted_fields(dirs, note_error)
-        if merged:
-            names = name_list([path_text(path) for path in merged], 5)
-            note("fields.idxl merged, because it logs a deleted measurement: {0}".format(names))
-        return bool(merged)
+    needs_sigint = True
 
 
-class StorageHooks(FieldIndexHooks):
+class StorageHooks(Hooks):
     """params: the option storage. copies_dir: where the swap saves the files from before the change."""
 
     def __init__(self, params, guard, copies_dir, run_command):
         # type: (Dict[str, Any], CompactionGuard, str, Callable[..., Any]) -> None
-        super(StorageHooks, self).__init__([params])
         self.guard = guard
         self.copies_dir = copies_dir
         self._params = params

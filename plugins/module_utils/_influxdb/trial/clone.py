@@ -18,7 +18,7 @@ from ..snapshot import snapshot
 from ..snapshot.mirror import Mirror
 from ..swap.swap_hooks import reindex_for
 from ..v2 import store
-from ..v2.downgrade import apply_field_logs, earlier_store, revert
+from ..v2.downgrade import earlier_store, revert
 
 try:
     from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
@@ -81,8 +81,6 @@ def downgrade(source, target, params, programs):
     for leftover in params["left_by_new"]:
         source_dir = os_path(leftover["folder"]).rstrip(os.sep)
         move_matches_aside(clone_by_source[source_dir], leftover["pattern"])
-    if params["earlier_bolt"]:
-        apply_field_logs(target, os.path.dirname(os_path(params["earlier_bolt"])))
 
     def run_old_program(argv):
         # type: (List[str]) -> Any

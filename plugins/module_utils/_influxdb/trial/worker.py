@@ -34,12 +34,11 @@ from ..._text import plural
 from ..conversion.conversion import Conversion
 from ..server.rehearsal import Exited
 from ..snapshot import snapshot
-from ..storage import field_index
 from ..v2.api2 import connect
 from ..verify import job, start
 from ..verify.check import Check
 from ..verify.verify import Verification
-from . import clone, logins, queries, service_limits
+from . import clone, field_log, logins, queries, service_limits
 from .continuous import ContinuousQueries
 from .limit_watch import UNKNOWN_SHARD, attainable
 from .outcome import Outcome
@@ -244,7 +243,7 @@ class Worker(object):
 
     def _clone(self, server, binary, unneeded, caches):
         # type: (Any, str, Set[str], Caches) -> Clone
-        """Give the server the data of the live one, converted, downgraded or repaired as the real change would do."""
+        """Give the server the data of the live one, converted or downgraded as the real change would do."""
         self._report(phase="snapshot")
         dirs = server.v1_dirs if self._params["conversion"] else server.dirs
         clone.clone(self._dirs, dirs, unneeded, caches.measured())
@@ -253,9 +252,8 @@ class Worker(object):
         if self._params["conversion"]:
             names = self._convert(server, binary)
             return Clone(dirs, converted=(server.dirs, names))
+        field_log.merge_logs(dirs)
         clone.downgrade(self._dirs, dirs, self._params, os.path.dirname(binary))
-        # A shard that fails keeps its log, as it would in the swap, and the comparison shows what that costs.
-        field_index.remove_deleted_fields(dirs, on_error=lambda _path, _error: None)
         return Clone(dirs, converted=None)
 
     def _convert(self, server, binary):

@@ -24,7 +24,7 @@ from ansible.module_utils.common.text.converters import to_bytes
 from ..._errors import FleetError, name_list
 from ..._host import files
 from ..._host.paths import matches, path_text, status
-from ..._host.store import make_dir
+from ..._host.store import make_dir, read_json, write_json
 from ..._swap.data import DataChange
 from ..formats import bolt, shard
 from ..storage import field_index
@@ -35,6 +35,8 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+DIRECTORY = "metadata"
+LOSSES = "lost.json"
 TOKEN_INDEX = b"authorizationindexv1"
 HASH_INDEX = b"authorizationhashedindexv1"
 """Only a version that reads hashed tokens has this bucket."""
@@ -91,13 +93,10 @@ def _restore_plain_tokens(current, saved, tokens_by_hash):
     return lost
 
 
-def apply_field_logs(dirs, saved_dir):
-    # type: (Dict[str, str], str) -> None
-    """Merge each shard's change log into its field index, unless the version saved in saved_dir reads such logs."""
-    if _sqlite_migrations(os.path.join(saved_dir, "influxd.sqlite")) >= FIELD_LOG_MIGRATIONS:
-        return
-    for path in shard.find(dirs["data"]):
-        field_index.apply_log(dirs, path)
+def recorded_losses(backup_dir):
+    # type: (str) -> List[str]
+    """Return the names of the objects that the rollback of a change has removed or reverted on purpose."""
+    return list(read_json(os.path.join(backup_dir, DIRECTORY, LOSSES)).get("lost", ()))
 
 
 class Downgrade(DataChange):
@@ -109,12 +108,14 @@ class Downgrade(DataChange):
 
     step = "metadata"
     is_reversible = True
+    edits_in_place = True
 
     def __init__(self, dirs, backup_dir, token):
         # type: (Dict[str, str], str, str) -> None
         self._dirs = dirs
         self._token = token
-        self._directory = os.path.join(backup_dir, "metadata")
+        self._backup_dir = backup_dir
+        self._directory = os.path.join(backup_dir, DIRECTORY)
         self._saved = {part: os.path.join(self._directory, "influxd." + part) for part in ("bolt", "sqlite")}
         # The result of _file_states() just before before_stop() saved the files. None if it has not.
         self._states_when_saved = None  # type: Optional[Dict[str, Tuple[int, float]]]
@@ -205,11 +206,15 @@ class Downgrade(DataChange):
     def undo(self, note):
         # type: (Callable[[str], None]) -> bool
         if os.path.exists(self._saved["bolt"]):
-            apply_field_logs(self._dirs, self._directory)
+            self._remove_unmerged_field_indexes(note)
         if not self.needs_undo():
             return False
 
         lost = self.losses()
+        if lost:
+            # The snapshot still has these objects, and the verification must not take them for lost by accident.
+            all_lost = sorted(set(lost + recorded_losses(self._backup_dir)))
+            write_json(os.path.join(self._directory, LOSSES), {"lost": all_lost}, durable=True)
         migrated = self._migrated()
         if migrated.sqlite:
             self._restore_sqlite(note)
@@ -220,6 +225,19 @@ class Downgrade(DataChange):
         message = "the metadata has its earlier schema again{0}; the replaced files are in {1}"
         note(message.format(lost_text, path_text(self._directory)))
         return True
+
+    def _remove_unmerged_field_indexes(self, note):
+        # type: (Callable[[str], None]) -> None
+        """Move aside the field indexes with a log that the earlier version would ignore."""
+        if _sqlite_migrations(self._saved["sqlite"]) >= FIELD_LOG_MIGRATIONS:
+            return
+        data_dir = self._dirs["data"]
+        rebuilt = []
+        for path in shard.find(data_dir):
+            if field_index.remove_if_unmerged(os.path.join(data_dir, path), data_dir):
+                rebuilt.append(path_text(path))
+        if rebuilt:
+            note("field index rebuilt after an unclean stop: " + name_list(rebuilt, 5))
 
     def _restore_sqlite(self, note):
         # type: (Callable[[str], None]) -> None

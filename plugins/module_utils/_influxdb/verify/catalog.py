@@ -23,7 +23,9 @@ from ..._host.store import native
 from ..._version_rules.influxdb import V2
 from ..api.metadata import INTERNAL, read_metadata, read_shards
 from ..formats import meta_file as metastore
+from ..snapshot.snapshot import ROLLBACK
 from ..v2 import store
+from ..v2.downgrade import recorded_losses
 from ..v2.metastore import BOUNDS, POLICY, portable_v1, portable_v2
 
 try:
@@ -267,6 +269,9 @@ def compare(snapshots, dirs):
         at_stop = Catalog(snapshot.dirs)
         at_start = _first_capture(snapshots[position:]) or live
         changes = at_stop.changes(live, snapshot)
+        if snapshot.manifest["purpose"] == ROLLBACK:
+            for name in recorded_losses(snapshot.backup_dir):
+                changes.pop(name, None)
         changed.update(changes.values())
 
         has_changed_since_start = live.cluster_id == at_start.cluster_id and live.index > at_start.index

@@ -64,8 +64,15 @@ def _print_config(version: str, words: Sequence[str]) -> None:
 def _run(version: str, settings: dict[str, Any], fails: bool) -> None:
     _log(f'msg="Welcome to InfluxDB" version=v{version}')
     stopping = threading.Event()
+    interrupted = threading.Event()
+
+    def stop(number: int, _frame: object) -> None:
+        if number == signal.SIGINT:
+            interrupted.set()
+        stopping.set()
+
     for number in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(number, lambda *_: stopping.set())
+        signal.signal(number, stop)
     store = Store(settings["bolt-path"], version, settings.get("use-hashed-tokens", False))
     if fails and store.all("users"):
         raise Failure(f"Error: open {settings['engine-path']}: permission denied")
@@ -80,6 +87,8 @@ def _run(version: str, settings: dict[str, Any], fails: bool) -> None:
         _log(f"msg=Listening service=tcp-listener transport={server.transport} {address}")
         while not stopping.wait(0.2) and engine.process.poll() is None:
             engine.save()  # retention and precreation change shard groups without a request
+        if interrupted.is_set():
+            _log('msg="Stopping subsystem" subsystem=engine')
         engine.process.terminate()
         status = engine.process.wait()
         engine.save()

@@ -144,6 +144,43 @@ def test_a_unit_stops_without_those_that_require_it(tmpdir, commands, monkeypatc
     assert commands == ["compare", stop, "ENGINE stop -t 600 db", "replace", "systemd starts"]
 
 
+@pytest.mark.parametrize(
+    "kind,stop_signal,expected",
+    [
+        (service.EngineService, "", ["compare", "kill --signal CONT db", "SIGINT", "exited"]),
+        (service.UnitService, "", ["no restart", "compare", "kill --signal CONT db", "SIGINT", "exited"]),
+        (service.EngineService, "SIGINT", ["compare"]),
+    ],
+)
+def test_a_clean_stop_precedes_the_usual_one_and_causes_no_restart(tmpdir, commands, kind, stop_signal, expected):
+    container = SimulatedContainer(tmpdir)
+    container.process = None
+    container.inspect = lambda: description(StopSignal=stop_signal)
+    container.engine.attempt = lambda arguments: commands.append(" ".join(arguments))
+    server = service_of(kind, container, commands)
+    server._unit = Fake(allow_stops=lambda: None, add_stop_settings=lambda _settings: commands.append("no restart"))
+    clean_stop = Fake(process=Fake(pid=NO_PID), interrupt=lambda: commands.append("SIGINT"))
+    clean_stop.await_exit = lambda: commands.append("exited")
+    server.prepare_clean_stop(clean_stop)()
+    assert commands[:-1] == expected
+    assert "stop" in commands[-1]
+
+
+def test_a_server_that_starts_during_the_stop_gets_the_signal(tmpdir, commands, monkeypatch):
+    signals = []
+    container = SimulatedContainer(tmpdir)
+    container.process = None
+
+    def finish(_job, _seconds):
+        container.process = SERVER
+        return 0 if signals else None
+
+    monkeypatch.setattr(service, "finish", finish)
+    monkeypatch.setattr(service, "send_signal", lambda *arguments: signals.append(arguments))
+    service_of(service.EngineService, container, commands).stop()
+    assert signals == [(SERVER, signal.SIGTERM)]
+
+
 @pytest.mark.parametrize("code", [1, None])
 def test_a_killed_server_and_a_failed_stop_are_reported(tmpdir, commands, monkeypatch, code):
     def finish(job, _seconds):
@@ -170,10 +207,11 @@ def test_a_server_behind_a_shell_gets_the_signal(
     tmpdir, commands, monkeypatch, first, caught, server_pid, is_signalled
 ):
     signals = []
+    codes = [None]
     monkeypatch.setattr(procfs, "read_text", lambda path: first + "\n" if "comm" in path else "SigCgt:\t" + caught)
     monkeypatch.setattr(procfs, "alive", lambda _process: True)
     monkeypatch.setattr(os, "kill", lambda *arguments: signals.append(arguments))
-    monkeypatch.setattr(service, "finish", lambda _job, seconds: None if seconds == 3 else 0)
+    monkeypatch.setattr(service, "finish", lambda _job, _seconds: codes.pop() if codes else 0)
     container = SimulatedContainer(tmpdir)
     container.process = SERVER._replace(pid=server_pid)
     service_of(service.EngineService, container, commands).stop()

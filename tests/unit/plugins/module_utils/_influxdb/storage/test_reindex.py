@@ -7,13 +7,12 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import os
-import struct
 
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.series_file import is_compacted
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import reindex
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import field_index, reindex
 
 TSI1, INMEM, EMPTIED = ["1.tsm", "fields.idx", "index", "index/0"], ["1.tsm", "fields.idx"], ["1.tsm", "index"]
 FULL = 4 << 20
@@ -77,6 +76,7 @@ def test_an_interruption_never_hides_data_or_loses_the_type(tmpdir, monkeypatch,
     db = database(tmpdir, [TSI1, TSI1], 4096)
     allowed = [reindex.move_aside] * moves
     monkeypatch.setattr(reindex, "move_aside", lambda *args: allowed.pop()(*args))  # pylint: disable=unnecessary-lambda
+    monkeypatch.setattr(field_index, "move_aside", reindex.move_aside)
     with pytest.raises(IndexError):
         run(tmpdir, (1, 8), (1, 12))
     assert all("index/0" in shard for shard in contents(db) if "fields.idx" in shard)
@@ -98,41 +98,12 @@ def test_for_1_4_the_tool_builds_all_indexes_or_none(tmpdir, fails, after, words
     assert contents(db) == [after, after]
 
 
-def field_log(*changes):
-    return b"".join(struct.pack("<Q", len(one) + 2) + b"\x0a" + struct.pack("B", len(one)) + one for one in changes)
-
-
-V, W = b"\x12\x05\x0a\x01v\x10\x01", b"\x12\x05\x0a\x01w\x10\x02"
-INDEX_OF_V = b"\0\6\1\3\x0a\x0a\x0a\x01m" + V
-V_AS_INTEGER = V[:-1] + b"\x02"
-
-
-@pytest.mark.parametrize(
-    "index,log,expected",
-    [
-        (INDEX_OF_V, field_log(b"\x0a\x01m" + W), b"\0\6\1\3\x0a\x11\x0a\x01m" + V + W),
-        (INDEX_OF_V, field_log(b"\x0a\x01m" + W)[:-1], INDEX_OF_V),
-        (INDEX_OF_V, field_log(b"\x0a\x01m\x12\x00\x18\x01", b"\x0a\x01m" + W), INDEX_OF_V.replace(V, W)),
-        (None, field_log(b"\x0a\x01m" + V), INDEX_OF_V),
-        (INDEX_OF_V, field_log(b"\x0a\x01m" + V_AS_INTEGER), INDEX_OF_V.replace(V, V_AS_INTEGER)),
-        (b"oops", field_log(b"\x0a\x01m" + V), None),
-    ],
-    ids=["added", "incomplete", "dropped", "new", "retyped", "unreadable"],
-)
-def test_the_field_log_is_applied_for_versions_that_ignore_it(tmpdir, index, log, expected):
+def test_a_field_index_is_moved_aside_only_with_a_log_that_the_old_version_ignores(tmpdir):
     shard = database(tmpdir, [EMPTIED]).join("rp/0")
-    shard.join("fields.idxl").write_binary(log)
-    if index:
-        shard.join("fields.idx").write_binary(index)
+    shard.join("fields.idx").write("index")
+    assert run(tmpdir, (1, 8), (1, 12)) == ""
+    shard.join("fields.idxl").write("log")
     assert run(tmpdir, (1, 11), (1, 12)) == ""
-    assert "field index converted" in run(tmpdir, (1, 8), (1, 12))
-    assert [path.read_binary() for path in shard.listdir("fields*")] == ([expected] if expected else [])
-
-
-def test_a_field_index_with_lengths_of_two_bytes_is_kept(tmpdir):
-    index = b"\0\6\1\3\x0a\xd2\x01\x0a\xc8\x01" + b"m" * 200 + V
-    shard = database(tmpdir, [EMPTIED]).join("rp/0")
-    shard.join("fields.idx").write_binary(index)
-    shard.ensure("fields.idxl")
-    run(tmpdir, (1, 8), (1, 12))
-    assert shard.join("fields.idx").read_binary() == index
+    assert "field index rebuilt" in run(tmpdir, (1, 8), (1, 12))
+    assert shard.listdir("fields*") == []
+    assert sorted(path.read() for path in tmpdir.visit("fields*")) == ["index", "log"]

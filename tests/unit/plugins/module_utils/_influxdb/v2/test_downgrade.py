@@ -191,9 +191,11 @@ def test_a_file_that_changes_just_before_the_stop_is_saved_again(tmpdir):
     assert contents(tmpdir / "backup")["metadata/influxd.sqlite"] == contents(tmpdir / "süd")["sqlite"]
 
 
-@pytest.mark.parametrize("sqlite_migrations,is_applied", [(7, True), (8, False)])
-def test_the_field_log_is_applied_only_for_a_version_that_ignores_it(tmpdir, sqlite_migrations, is_applied):
+@pytest.mark.parametrize("sqlite_migrations,stays", [(7, False), (8, True)])
+def test_a_field_index_is_moved_aside_only_for_a_version_that_ignores_its_log(tmpdir, sqlite_migrations, stays):
     server = Server(tmpdir, sqlite_migrations)
-    log = tmpdir.ensure("süd/data/bucket/autogen/1/fields.idxl")
+    paths = [
+        tmpdir.ensure("süd/data/bucket/autogen", name) for name in ("1/fields.idx", "1/fields.idxl", "2/fields.idx")
+    ]
     server.undo()
-    assert (log.exists(), log.dirpath("fields.idx").exists()) == (not is_applied, is_applied)
+    assert [path.exists() for path in paths] == [stays, stays, True]

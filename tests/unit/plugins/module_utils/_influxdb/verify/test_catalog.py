@@ -18,7 +18,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influx
     message,
 )
 
-Snapshot = collections.namedtuple("Snapshot", ["dirs", "activity"])
+Snapshot = collections.namedtuple("Snapshot", ["dirs", "activity", "manifest"])
 GONE = ['Database "b" is gone']
 
 
@@ -45,5 +45,5 @@ def test_a_change_is_a_loss_unless_it_followed_the_start(tmpdir, captured, live,
     tmpdir.join("live/meta.db").write_binary(live, ensure=True)
     if captured:
         tmpdir.join("activity/meta.db").write_binary(captured, ensure=True)
-    snapshot = Snapshot({"meta": str(tmpdir / "snapshot")}, str(tmpdir / "activity"))
+    snapshot = Snapshot({"meta": str(tmpdir / "snapshot")}, str(tmpdir / "activity"), {"purpose": "upgrade"})
     assert catalog.compare([snapshot], {"meta": str(tmpdir / "live")}) == (lost, changed)

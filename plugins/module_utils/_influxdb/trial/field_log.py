@@ -1,0 +1,188 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Gives a clone the field indexes that a clean stop of the live server would write. It never touches the live files.
+
+A clone of a running server has the change logs that a crash would leave. Earlier versions ignore such a log. Later ones
+misread it, because a deletion is an empty entry without the measurement's name. Either would fail a trial that the real
+restart passes. A rebuild by the trial server is no way out: it would also repair a damaged tsi1 index, and hide that.
+
+A measurement that has gained a field after a deletion keeps only the fields that have values.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import io
+import os
+import struct
+
+from ..._errors import FleetError
+from ..._host import files
+from ..formats import column, encoding, keys
+from ..formats import shard as shards
+from ..formats.errors import parsing
+from ..formats.meta_file import content_of, fields
+from ..storage.field_index import INDEX, LOG
+
+try:
+    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+
+    Fields = Dict[bytes, List[bytes]]  # the encoded fields by measurement, oldest first. A name can recur.
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+MAGIC = b"\0\6\1\3"
+ENTRY_LENGTH = struct.Struct("<Q")
+
+# The protobuf field numbers (tsdb/internal/fieldsindex.proto)
+MEASUREMENTS = 1  # of the index
+NAME = 1  # of a measurement and of a field. In a change, that of the measurement.
+FIELD = 2  # of a measurement and of a change
+TYPE = 2  # of a field
+CHANGE_TYPE = 3
+
+DELETE_MEASUREMENT = 1
+"""A type of change. The other one adds a field."""
+LENGTH_DELIMITED = 2
+"""The protobuf wire type of bytes and messages."""
+
+VALUE_TYPES = {1: encoding.FLOAT, 2: encoding.INTEGER, 3: encoding.STRING, 4: encoding.BOOLEAN, 9: encoding.UNSIGNED}
+"""The type of the stored values, by the number that the index has for it (influxql.DataType)."""
+
+
+def merge_logs(dirs):
+    # type: (Dict[str, str]) -> None
+    """Merge each shard's log into its index. dirs: the clone's "data" and "wal"."""
+    for path in shards.find(dirs["data"]):
+        index_path = os.path.join(dirs["data"], path, INDEX)
+        log_path = os.path.join(dirs["data"], path, LOG)
+        if not os.path.exists(log_path):
+            continue
+        try:
+            measurements = _read_index(index_path)
+            possibly_deleted = _replay(content_of(log_path), measurements)
+            if possibly_deleted:
+                _remove_empty_fields(measurements, possibly_deleted, dirs, path)
+            _write_index(index_path, measurements, files.ownership(log_path))
+        except (ValueError, LookupError, TypeError):
+            # The live server will replace the damaged files from its memory. The trial server has to rebuild them.
+            files.remove_file(index_path)
+        files.remove_file(log_path)
+
+
+def _replay(log, measurements):
+    # type: (bytes, Fields) -> Set[bytes]
+    """Apply a log to the fields of an index. Return the measurements that gain a field after an unnamed deletion."""
+    possibly_deleted = set()
+    has_deletion = False
+    for entry in _entries(log):
+        if not entry:
+            has_deletion = True
+        for _number, _kind, encoded_change in fields(entry):
+            change = _decoded(encoded_change)
+            if change.get(CHANGE_TYPE) == DELETE_MEASUREMENT:
+                measurements.pop(change[NAME], None)
+                continue
+            measurements.setdefault(change[NAME], []).append(change[FIELD])
+            if has_deletion:
+                possibly_deleted.add(change[NAME])
+    return possibly_deleted.intersection(measurements)
+
+
+def _remove_empty_fields(measurements, names, dirs, path):
+    # type: (Fields, Set[bytes], Dict[str, str], str) -> None
+    """Leave some measurements only the fields of which the shard stores values of the defined type."""
+    try:
+        stored = _stored_types(names, dirs, path)
+    except (FleetError, EnvironmentError):  # all fields stay, and the trial's comparison shows what that costs
+        return
+    for name in names:
+        kept = {}  # type: Dict[bytes, bytes]
+        for encoded_field in measurements[name]:
+            field = _decoded(encoded_field)
+            if VALUE_TYPES[field[TYPE]] in stored[_without_escapes(name), field[NAME]]:
+                # If both types have values, the live server has misread this log at its start, and uses the first.
+                kept.setdefault(field[NAME], encoded_field)
+        measurements[name] = list(kept.values())
+
+
+def _stored_types(names, dirs, path):
+    # type: (Set[bytes], Dict[str, str], str) -> Dict[Tuple[bytes, bytes], Set[int]]
+    """Return the types of the values that some measurements have in a shard, by measurement and field."""
+    wanted = {_without_escapes(name) for name in names}
+    types = collections.defaultdict(set)  # type: Dict[Tuple[bytes, bytes], Set[int]]
+    with parsing(path), shards.Shard(dirs, path) as shard:
+        for key, parts in shard.columns():
+            series, _separator, field = key.partition(keys.SEPARATOR)
+            measurement = _without_escapes(keys.measurement_of(series))
+            if measurement in wanted:
+                types[measurement, field].update(column.value_types(parts))
+    return types
+
+
+def _without_escapes(measurement):
+    # type: (bytes) -> bytes
+    """Return a name that is the same in a key and in the index. If two measurements share it, both have its values."""
+    return measurement.replace(b"\\", b"")
+
+
+def _decoded(message):
+    # type: (bytes) -> Dict[int, Any]
+    """Return the last value of each protobuf field, by number."""
+    return {number: value for number, _kind, value in fields(message)}
+
+
+def _read_index(path):
+    # type: (str) -> Fields
+    """Return the encoded fields by measurement. A missing index has none."""
+    if not os.path.exists(path):
+        return {}
+    content = content_of(path)
+    if not content.startswith(MAGIC):
+        raise ValueError("it is not a field index")
+    measurements = {}
+    for _number, _kind, measurement in fields(content[len(MAGIC) :]):
+        encoded_fields = [value for number, _wire_type, value in fields(measurement) if number == FIELD]
+        measurements[_decoded(measurement)[NAME]] = encoded_fields
+    return measurements
+
+
+def _entries(content):
+    # type: (bytes) -> Iterator[bytes]
+    """Yield the entries of a log without the length that precedes each. An entry is an encoded list of changes."""
+    position = 0
+    while position + ENTRY_LENGTH.size <= len(content):
+        (length,) = ENTRY_LENGTH.unpack_from(content, position)
+        start = position + ENTRY_LENGTH.size
+        end = start + length
+        if end > len(content):  # like the server, ignore an incomplete last entry
+            return
+        yield content[start:end]
+        position = end
+
+
+def _write_index(path, measurements, owner):
+    # type: (str, Fields, Dict[str, Any]) -> None
+    parts = [MAGIC]
+    for name, known_fields in sorted(measurements.items()):
+        latest = {_decoded(field)[NAME]: field for field in known_fields}
+        encoded_fields = [_encoded(FIELD, latest[field_name]) for field_name in sorted(latest)]
+        parts.append(_encoded(MEASUREMENTS, _encoded(NAME, name) + b"".join(encoded_fields)))
+    files.write_file(io.BytesIO(b"".join(parts)), path, (owner["uid"], owner["gid"], owner["mode"]))
+
+
+def _encoded(number, value):
+    # type: (int, bytes) -> bytes
+    """Encode a protobuf field that holds bytes. Raises TypeError for a number, which a damaged file can have there."""
+    header = bytearray([number << 3 | LENGTH_DELIMITED])
+    # The length is a varint: seven bits a byte, the lowest first. The eighth bit says that more follow.
+    length = len(value)
+    while length > 127:
+        header.append(length & 127 | 128)
+        length >>= 7
+    header.append(length)
+    return bytes(header) + value

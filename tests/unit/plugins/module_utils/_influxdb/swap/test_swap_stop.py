@@ -1,0 +1,69 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""How a swap stops InfluxDB, and what it does before the snapshot."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap.swap_hooks import swap_hooks
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange, Snapshots
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.hooks import Hooks
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._swap import test_forward as swaps
+
+V1 = {"snapshot": {"meta_dir": "/meta", "bolt_path": None}}
+V2 = {"snapshot": {"bolt_path": "/influxd.bolt"}}
+
+
+class Host(swaps.Host):
+    hangs = False
+
+    def prepare_clean_stop(self, clean_stop):
+        def stop():
+            self.effect("SIGINT")
+            clean_stop.has_timed_out = self.hangs
+            self.stop()
+
+        return stop
+
+
+@pytest.fixture
+def host(tmpdir, monkeypatch):
+    monkeypatch.setattr(procfs, "catches", lambda _pid, _signal: True)
+    return swaps.watched(Host(str(tmpdir)), monkeypatch)
+
+
+@pytest.mark.parametrize("options,signals", [(V1, 0), (V2, 2)])
+def test_version_2_gets_sigint_in_both_directions(host, options, signals):
+    for state in ("swapped", "restored"):
+        result = swaps.swap(host, hooks=swap_hooks(options, "", None), state=state)
+        assert (result["outcome"], result["notes"]) == (state, [])
+    assert host.calls.count("SIGINT") == signals
+
+
+def test_a_stop_that_was_not_clean_is_reported(host):
+    host.hangs = True
+    result = swaps.swap(host, hooks=swap_hooks(V2, "", None))
+    assert result["outcome"] == "swapped"
+    assert "was stopped with SIGTERM" in result["notes"][0]
+
+
+@pytest.mark.parametrize(
+    "edits_in_place,expected", [(True, ["snapshot", "undo", "indexes"]), (False, ["undo", "snapshot", "indexes"])]
+)
+def test_a_rollback_takes_one_snapshot_before_its_edits(host, monkeypatch, edits_in_place, expected):
+    swaps.swap(host)
+    events = []
+    monkeypatch.setattr(Snapshots, "take", lambda _self: events.append("snapshot"))
+    change = DataChange()
+    change.edits_in_place = edits_in_place
+    change.undo = lambda _note: events.append("undo")
+    hooks = Hooks()
+    hooks.downgrade_data = lambda _note: events.append("indexes")
+    assert swaps.swap(host, [change], hooks, state="restored")["outcome"] == "restored"
+    assert events == expected
