@@ -70,7 +70,7 @@ def test_units_keep_their_definition_and_their_order(fleet):
     units = [one.sh(node, UNIT) for node in one.hosts]
     change_and_return(one)
     assert [one.sh(node, UNIT) for node in one.hosts] == units
-    one.sh(NODE, "test -e /run/flushed")
+    one.sh(NODE, "test -e /run/flushed && systemctl is-active collector")
     assert "Scheduled restart job" not in one.sh("influx2", "journalctl -u influxdb")
 
 

@@ -27,6 +27,7 @@ from ansible.module_utils.common.text.converters import to_native
 from .._errors import FleetError
 from . import activity, links, procfs, service_info, unit_start
 from .command import run_command
+from .dependents import Dependents
 from .error_output import excerpt
 from .hold import ScriptHold, UnitHold
 
@@ -61,6 +62,7 @@ LOG_FILE = re.compile(r"""^\s*(?:STDERR|LOG|LOG_?FILE)=["']?(/[^\s"'$]+)""", re.
 DROP_INS = "{0}/systemd/system/{1}.d"
 """Drop-ins below /run disappear at the next boot."""
 TIMEOUT_DROP_IN = "dbfleet-start.conf"
+DEPENDENTS = "dbfleet-dependents"
 
 START_LIMIT = "[Service]\nTimeoutStartSec={0:.0f}\n"
 NO_TIMEOUT = 0
@@ -123,6 +125,7 @@ class Systemd(object):
         self._persistent_drop_ins = DROP_INS.format(root + "/etc", _unit_name(name))
         self._unit = UnitHold(self._runtime_drop_ins, lambda: run(["systemctl", "daemon-reload"]))
         self._script = ScriptHold(root + "/etc/init.d/" + re.sub(r"\.service$", "", name))
+        self._dependents = Dependents(_unit_name(name), os.path.join(self._runtime_drop_ins, DEPENDENTS), run)
         self._is_held = False
 
     def files(self):
@@ -268,6 +271,8 @@ class Systemd(object):
     def hold(self):
         # type: () -> None
         """Keep others from starting the service until start(), release() or the end of this process."""
+        if not self._is_held:
+            self._dependents.remember()
         self._is_held = True
         self._unit.block_starts()
         self._script.block()
@@ -291,9 +296,11 @@ class Systemd(object):
 
     def release(self):
         # type: () -> None
+        """End the hold. If the service runs, start the units that have stopped with it."""
         self._is_held = False
         self._script.release()
         self._unit.release()
+        self._dependents.start()
 
     def run_unblocked(self, argv, limit):
         # type: (List[str], float) -> Optional[int]
