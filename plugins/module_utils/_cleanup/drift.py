@@ -19,8 +19,9 @@ import collections
 import os
 
 from .._host import run_state
-from .._host.paths import matches, os_path
+from .._host.paths import os_path
 from .._host.store import read_json
+from .._influxdb.formats import shard
 from .._influxdb.formats.integrity import is_internal
 from .._influxdb.snapshot import snapshot
 from .._node_state import FINDINGS, Evidence, state_of
@@ -103,7 +104,7 @@ def _is_only_copy(manifest):
     if all(is_internal(name) for name in manifest.get("shards", ())):
         return False
     data_dir = os_path(manifest["dirs"]["data"])
-    live_shards = matches(data_dir, "*/*/[0-9]*")
+    live_shards = shard.present(data_dir)
     return all(is_internal(os.path.relpath(path, data_dir)) for path in live_shards)
 
 

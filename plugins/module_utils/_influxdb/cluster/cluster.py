@@ -163,7 +163,14 @@ def _read_shards(leader, members, sleep):
     """Return the shards, and the replicas that running data nodes lack."""
     running = {member["address"] for member in members if member["version"]}
     shards = leader.shards()
-    lost = {replica for replica in lost_replicas(shards) if replica.address in running}
+    lost = lost_replicas(shards)
+    # While the owner of its only intact replica is slow, a shard looks like one that was never written.
+    for _read in range(REREADS):
+        if not any(_may_hide_loss(shard, running) for shard in shards):
+            break
+        shards = leader.shards()
+        lost |= lost_replicas(shards)
+    lost = {replica for replica in lost if replica.address in running}
     # A replica is also "not found" while its owner is slow to respond, or before the first write has reached it.
     for _read in range(REREADS):
         if not lost:
@@ -173,6 +180,13 @@ def _read_shards(leader, members, sleep):
         # Only its own owner can clear a replica. The others may be the slow ones this time.
         lost &= unreadable_replicas(shards)
     return shards, lost
+
+
+def _may_hide_loss(shard, running):
+    # type: (Shard, Set[str]) -> bool
+    """Return whether a shard has several running owners, none of which reports its replica."""
+    owners = [owner for owner in shard["owners"] if owner["address"] in running]
+    return len(owners) > 1 and all(owner.get("error") for owner in owners)
 
 
 def _check_membership(roster, listed, shards, lost, sleep):

@@ -16,9 +16,10 @@ import os
 import re
 
 from ..._errors import FleetError
-from ..._host.paths import list_dir, matches, os_path, path_text
+from ..._host.paths import list_dir, os_path, path_text
 from ..._host.procfs import read_text
 from ..._version_rules.influxdb import V1_PREFIX, V2_PREFIX
+from ..formats import shard
 from ..server.settings import tables
 from ..v2 import store
 from . import guard
@@ -68,7 +69,7 @@ def _data_of_1x(root):
         return None
     if os.path.isdir(os.path.join(meta_dir, guard.NAME)):
         return None
-    if not matches(data_dir, os.path.join("*", "*", "*")):  # DATABASE/POLICY/SHARD
+    if not shard.present(data_dir):
         return None
     return ["1.x", path_text(data_dir)]
 

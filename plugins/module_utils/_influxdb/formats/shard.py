@@ -18,9 +18,10 @@ __metaclass__ = type
 import contextlib
 import errno
 import os
+import re
 
 from ..._errors import FleetError
-from ..._host.paths import list_dir, path_text, status
+from ..._host.paths import list_dir, matches, path_text, status
 from . import tombstones, tsm_file, wal
 from .errors import Damaged
 from .sorting import Cursor, Sorter, merged
@@ -49,6 +50,22 @@ def find(data_dir):
                 if name.isdigit():
                     paths.append(os.path.join(database, policy, name))
     return paths
+
+
+def present(data_dir):
+    # type: (str) -> List[str]
+    """Return the full paths of the shards of any format, as evidence that a directory holds data.
+
+    Unlike find(), this leaves out what cannot be read, and the snapshots of a file system.
+    """
+    paths = matches(data_dir, "*/*/[0-9]*")
+    # A database or a policy may begin with a dot. So do .snapshot and .zfs, which have no shard's files at this depth.
+    for pattern in (".*/*/[0-9]*", "*/.*/[0-9]*", ".*/.*/[0-9]*"):
+        for path in matches(data_dir, pattern):
+            if matches(path, "*" + tsm_file.SUFFIX) or matches(path, "fields.idx*"):
+                paths.append(path)
+    # The partitions of _series are numbered too.
+    return [path for path in paths if re.search(r"(?<!/_series)/\d+$", path)]
 
 
 def _directories(parent):

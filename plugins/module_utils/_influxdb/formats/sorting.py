@@ -14,6 +14,8 @@ import operator
 import struct
 import tempfile
 
+from ..._errors import FleetError
+
 try:
     from typing import IO, Any, Dict, Iterable, Iterator, List, Sequence, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
@@ -113,7 +115,7 @@ class Sorter(object):
     def _spill(self):
         # type: () -> None
         """Move the items from memory to a new run. If there are too many runs, the new one replaces them all."""
-        run = tempfile.TemporaryFile(dir=SPILL_DIRECTORY)  # noqa: SIM115 (open until close)
+        run = _new_run()
         if len(self._runs) >= MAX_RUNS:
             _write_run(run, self.items())
             self.close()
@@ -122,6 +124,20 @@ class Sorter(object):
         self._runs.append(run)
         self._items = {}
         self._memory_used = 0
+
+
+def _new_run():
+    # type: () -> IO[bytes]
+    """Open an anonymous file in SPILL_DIRECTORY, or else in Python's temporary directory."""
+    causes = []
+    for directory in (SPILL_DIRECTORY, None):
+        try:
+            return tempfile.TemporaryFile(dir=directory)
+        except EnvironmentError as error:
+            causes.append(str(error))
+    # Callers would take ENOENT for a file that the server has removed, and go on without the rest of it.
+    problem = "No temporary file can be created: " + "; ".join(causes)
+    raise FleetError(problem, remedy="create {0} with mode 1777".format(SPILL_DIRECTORY))
 
 
 def _write_run(run, items):

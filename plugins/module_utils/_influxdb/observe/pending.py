@@ -17,7 +17,6 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import glob
 import os
 import re
 
@@ -28,6 +27,7 @@ from ..._runtime.current import runtime
 from ..._service import rule
 from ..._service.observer import concealed
 from ..._version_rules.influxdb import REPORTS_SETTINGS
+from ..formats.shard import present
 from ..server import settings
 from ..v2 import settings as v2_settings
 from .cluster_observer import MixedClusterApi
@@ -118,9 +118,7 @@ def _is_in_doubt(name, configured, defaults):
 def _newest_shard(data_dir):
     # type: (str) -> str
     """Return the directory of the shard with the highest id, or "" if there is none."""
-    paths = glob.glob(os.path.join(data_dir, "*", "*", "*"))
-    # The partitions of _series are numbered too.
-    shards = [path for path in paths if re.search(r"(?<!/_series)/\d+$", path)]
+    shards = present(data_dir)
     if not shards:
         return ""
     shards.sort(key=lambda path: int(os.path.basename(path)))

@@ -62,12 +62,13 @@ class Statistics(object):
         # type: (Any) -> None
         self.api = api
         self.were_missing = False
+        self._closed_bytes_by_shard = {}  # type: Dict[str, int]
 
     def open_shards(self):
         # type: () -> Optional[Dict[str, int]]
         """Return the path of each open shard, with the bytes of closed WAL segments that the server has seen.
 
-        Return None if the server reports no shard.
+        Return None if the server reports no shard. A shard that only this response omits keeps its earlier number.
         """
         closed_bytes_by_shard = {}
         for row in self._rows():
@@ -77,7 +78,8 @@ class Statistics(object):
         if not closed_bytes_by_shard:
             self.were_missing = True
             return None
-        return closed_bytes_by_shard
+        self._closed_bytes_by_shard.update(closed_bytes_by_shard)
+        return dict(self._closed_bytes_by_shard)
 
     def _rows(self):
         # type: () -> Any
@@ -94,11 +96,12 @@ def problems(statistics, dirs, shards):
     """Return the problems of those shards that are open. A change in progress can show up too, so callers repeat it."""
     # The statistics are read before and after the segments, because the server may close or remove one meanwhile.
     before = statistics.open_shards()
-    if before is not None:
-        shards = [shard for shard in shards if shard in before]
     wal_dirs = {shard: os.path.join(dirs["wal"], os_path(shard)) for shard in shards}
     segments = {shard: _segments(wal_dirs[shard]) for shard in shards}
     after = statistics.open_shards()
+    reported = after or before
+    if reported:
+        shards = [shard for shard in shards if shard in reported]
 
     all_problems = []
     for shard in shards:
@@ -106,7 +109,7 @@ def problems(statistics, dirs, shards):
             all_problems.append(Problem(shard, SKIPPED_LINK.format(path_text(link))))
     if before and after:
         for shard in shards:
-            closed_bytes = min(before[shard], after.get(shard, 0))
+            closed_bytes = min(before.get(shard, after[shard]), after[shard])
             for number in _missing_segments(statistics.api, segments[shard], closed_bytes):
                 all_problems.append(Problem(shard, MISSING_SEGMENT.format(number, path_text(wal_dirs[shard]), FLUSH)))
     return all_problems + _short_logs(dirs["data"], shards)

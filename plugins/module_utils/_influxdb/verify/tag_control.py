@@ -23,11 +23,12 @@ from ..._host.paths import os_path
 from ..api.query import QueryFailed, literal, quote
 from ..formats.errors import Damaged
 from ..formats.outline import Outline
+from ..formats.shard import wal_bytes
 from .probes import Probe, Probes  # noqa: F401 (read by type comments)
 from .serving import ANOTHER_VALUE, MEASUREMENT_NAME, ShardQueries
 
 try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -43,10 +44,13 @@ def series_query(policy, tag_key, comparison):
     return u'SHOW SERIES FROM {0}."" WHERE {1}::tag{2}'.format(quote(policy), quote(tag_key), comparison)
 
 
-def in_shard(api, database, policy, dirs, shard):
-    # type: (Any, str, str, Dict[str, str], str) -> Dict[str, str]
-    """Return the tags of a shard's control, or {} if it has none. Raises QueryFailed and NothingSelected."""
-    probe = _first_tagged_probe(dirs, os_path(shard))
+def in_shard(api, database, policy, dirs, shard, pace):
+    # type: (Any, str, str, Dict[str, str], str, Callable[[int], None]) -> Dict[str, str]
+    """Return the tags of a shard's control, or {} if it has none. Raises QueryFailed and NothingSelected.
+
+    pace receives the number of bytes that were read, and may wait.
+    """
+    probe = _first_tagged_probe(dirs, os_path(shard), pace)
     if not probe:
         return {}
     tags = _usable_tags(probe)
@@ -61,14 +65,17 @@ def in_shard(api, database, policy, dirs, shard):
     return {}
 
 
-def _first_tagged_probe(dirs, path):
-    # type: (Dict[str, str], str) -> Optional[Probe]
+def _first_tagged_probe(dirs, path, pace):
+    # type: (Dict[str, str], str, Callable[[int], None]) -> Optional[Probe]
     try:
         for reads_wal in (False, True):  # a WAL is slow to read, so the TSM files are tried alone first
             with Outline(dirs, path, reads_wal=reads_wal) as outline:
+                if reads_wal:
+                    pace(wal_bytes(dirs, path))
                 for probe in Probes(outline).since(b""):
                     if _usable_tags(probe):
                         return probe
+                pace(sum(source.index_bytes() for source in outline.files))
     except Damaged:  # the shard's own task reports that
         return None
     return None

@@ -90,7 +90,7 @@ def _find_control(api, task, database, policy, dirs, shards):
     for shard in shards:
         if shard in tried:
             continue
-        control = tag_control.in_shard(api, database, policy, dirs, shard)
+        control = tag_control.in_shard(api, database, policy, dirs, shard, task.pace)
         if control:
             return control
         tried[shard] = True

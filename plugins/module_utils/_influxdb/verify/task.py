@@ -50,6 +50,11 @@ class Task(object):
         elif now > self._deadline:
             raise Paused()
 
+    def pace(self, size):
+        # type: (int) -> None
+        """Keep to the bandwidth for bytes that are no part of the task's progress. This never pauses."""
+        self._throttle.add(size)
+
     def examine(self, source, whole):
         # type: (Any, bool) -> Dict[str, Any]
         """Check a TSM file and return its manifest entry. Raises Damaged."""

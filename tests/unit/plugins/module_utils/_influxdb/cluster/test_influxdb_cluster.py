@@ -19,6 +19,7 @@ import time
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster.cluster import _read_shards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster.cluster import read_cluster
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster.meta import MetaNode, token
@@ -350,6 +351,19 @@ def test_a_slow_owner_does_not_clear_the_lost_replica_of_another(cluster):
         shard["owners"][1]["err"] = errors.pop() if errors else ""
 
     assert "shard-copy-lost" in ids(cluster.read(sleep=be_slow_once))
+
+
+def test_an_owner_that_is_slow_at_first_does_not_hide_the_lost_replica_of_another():
+    errors = ["not found"]
+
+    class Leader(object):
+        def shards(self):
+            slow = {"address": "a", "size": 1, "error": errors.pop() if errors else None}
+            return [{"id": 1, "database": "db", "owners": [slow, {"address": "b", "size": 0, "error": "not found"}]}]
+
+    members = [{"address": address, "version": "1.8.10"} for address in "ab"]
+    _shards, lost = _read_shards(Leader(), members, lambda _seconds: None)
+    assert lost == {(1, "b")}
 
 
 def test_a_shard_that_was_never_written_is_not_lost(cluster):

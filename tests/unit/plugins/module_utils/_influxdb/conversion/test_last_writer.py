@@ -19,7 +19,7 @@ def test_the_data_of_1_x_is_found_through_its_configuration_unless_it_was_conver
     meta = tmpdir.ensure("var/lib/influxdb/meta/meta.db").dirpath()
     assert last_writer(*arguments) is None
     assert last_writer({"version": "1.8.10"}, *arguments[1:]) == ["1.x", "its directories"]
-    tmpdir.ensure("ssd/db/autogen/1/1.tsm")
+    tmpdir.ensure("ssd/.db/autogen/1/1.tsm")
     assert last_writer(*arguments) == ["1.x", str(tmpdir / "ssd")]
     meta.join("node.json").write("{}")
     guard.place(str(meta))

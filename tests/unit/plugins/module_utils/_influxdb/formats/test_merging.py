@@ -12,9 +12,11 @@ import contextlib
 import os
 import struct
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import column, sorting, wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.index import ENTRY
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.tombstones import RANGE
@@ -51,6 +53,16 @@ def test_many_spills_need_few_open_files():
             sorter.add(b"key", struct.pack("B", number))
         assert len(os.listdir("/proc/self/fd")) - before <= 64
         assert list(sorter.items()) == [(b"key", bytes(bytearray(range(250))))]
+
+
+def test_a_missing_spill_directory_never_looks_like_a_removed_file(tmpdir, monkeypatch):
+    monkeypatch.setattr(sorting, "SPILL_DIRECTORY", str(tmpdir / "missing"))
+    with contextlib.closing(sorting.Sorter(0)) as sorter:
+        sorter.add(b"key", b"data")
+        assert list(sorter.items()) == [(b"key", b"data")]
+        monkeypatch.setattr(sorting.tempfile, "tempdir", str(tmpdir / "missing"))
+        with pytest.raises(FleetError, match="No temporary file"):
+            sorter.add(b"key", b"more")
 
 
 def deltas(numbers):

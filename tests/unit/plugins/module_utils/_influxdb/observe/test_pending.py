@@ -57,3 +57,8 @@ def test_an_empty_meta_directory_is_not_the_one_in_use(monkeypatch, tmpdir):
     assert changes(monkeypatch, {"[meta] dir": str(tmpdir)})
     tmpdir.join("meta.db").write("x")
     assert not changes(monkeypatch, {"[meta] dir": str(tmpdir)})
+
+
+def test_the_newest_shard_may_be_in_a_database_that_begins_with_a_dot(monkeypatch, tmpdir):
+    tmpdir.ensure(".db/rp/1/fields.idx")
+    assert changes(monkeypatch, {"[data] dir": str(tmpdir), INDEX: "tsi1"})

@@ -52,3 +52,17 @@ def test_a_segment_is_missing_only_if_this_process_wrote_it(
     dirs = {part: str(tmpdir / part) for part in ("data", "wal")}
     problems = memory.problems(memory.Statistics(Server(closed_bytes)), dirs, [SHARD])
     assert [sentence.split()[3] for _shard, sentence in problems] == missing
+
+
+@pytest.mark.parametrize("incomplete_response", range(4))
+def test_one_response_without_a_shard_does_not_hide_its_loss(tmpdir, monkeypatch, incomplete_response):
+    monkeypatch.setattr(memory, "runtime", NoProcesses)
+    tmpdir.join("wal", SHARD, "_00005.wal").ensure()
+    dirs = {part: str(tmpdir / part) for part in ("data", "wal")}
+    server = Server(memory.SEGMENT_SIZE + 1)
+    responses = [server.query("SHOW STATS")] * 4
+    responses[incomplete_response] = [{"_tags": {"path": "/wal/db/rp/2"}}]
+    server.query = lambda _text: responses.pop(0)
+    statistics = memory.Statistics(server)
+    for _round in range(2):
+        assert memory.problems(statistics, dirs, [SHARD])

@@ -38,15 +38,26 @@ class ImpatientTask(object):
     def __init__(self):
         self.memo = {}
 
+    def pace(self, size):
+        pass
+
     def step(self):
         raise Paused()
 
 
 def test_the_search_for_a_control_pauses_and_reads_each_shard_once(monkeypatch):
     controls = {"db/rp/1": {}, "db/rp/2": {}, "db/rp/3": {"host": "a"}}
-    monkeypatch.setattr(tag_control, "in_shard", lambda _api, _database, _policy, _dirs, shard: controls.pop(shard))
+    monkeypatch.setattr(tag_control, "in_shard", lambda _api, _database, _policy, _dirs, shard, _pace: controls.pop(shard))
     arguments = (None, ImpatientTask(), "db", "rp", {}, sorted(controls))
     for _shard in range(2):
         with pytest.raises(Paused):
             tag_index._find_control(*arguments)
     assert tag_index._find_control(*arguments) == {"host": "a"}
+
+
+def test_the_search_for_a_control_counts_towards_the_bandwidth(tmpdir):
+    tmpdir.join("wal/db/rp/1/_00001.wal").write_binary(b"\1\0\0", ensure=True)
+    dirs = {part: str(tmpdir / part) for part in ("data", "wal")}
+    sizes = []
+    assert tag_control.in_shard(None, "db", "rp", dirs, "db/rp/1", sizes.append) == {}
+    assert sum(sizes) == 3
