@@ -64,7 +64,9 @@ options:
     elements: dict
     default: []
   data_dir:
-    description: The server's data directory. If set, precreated shards that have no directory yet may be absent from the backup.
+    description:
+      - The server's data directory. If set, shards and databases without a directory may be absent from the backup, because they are
+        precreated or were dropped. A backup that fails while a shard is removed is then begun again, at most twice.
     type: path
   timeout:
     description: Timeout in seconds for each run of influxd. By default a run is ended only after an hour without transferring data.

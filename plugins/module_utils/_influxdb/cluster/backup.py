@@ -27,6 +27,7 @@ from ..._host.paths import free_space, list_dir, os_path, path_text
 from ..api.metadata import INTERNAL
 from ..storage.backup import (
     broken,
+    despite_removals,
     digest,
     make_empty,
     read_manifest,
@@ -72,7 +73,10 @@ def backup(params, meta, run_command, clock, check_mode):
     _refuse_full_disk(dest, written)
     if check_mode:
         return _result(True, dest, None)
-    marker = _take_backup(dest, program, meta, written, int(clock()))
+    marker = despite_removals(
+        take=lambda: _take_backup(dest, program, meta, written, int(clock())),
+        list_shards=lambda: {shard["id"] for shard in meta.shards()},
+    )
     write_marker(dest, marker)
     return _result(True, dest, marker)
 

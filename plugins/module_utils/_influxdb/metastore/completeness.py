@@ -215,6 +215,6 @@ def unknown_on_disk(on_disk, metastore):
 
 def unknown_to_backup(expected, metastore):
     # type: (Set[Shard], Dict[str, Any]) -> List[str]
-    """List the server's shards that the metastore lacks."""
-    missing = expected - shards_of(metastore)
+    """List the server's shards that the metastore lacks. One that it marks as deleted has expired since."""
+    missing = expected - shards_of(metastore, deleted=True)
     return ["shard {0[2]} of \"{0[0]}\".\"{0[1]}\" is missing".format(shard) for shard in sorted(missing)]

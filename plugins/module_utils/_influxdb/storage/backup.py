@@ -7,6 +7,7 @@
 The exit code is not enough: 0.10 writes empty files for b1 and bz1 shards, and a portable restore skips a missing
 archive. Both report success (observed). So every archive is read to its end. The metadata must list each expected
 database and shard, and unless only metadata is backed up, each such shard that is on disk must have an archive.
+What has expired or was dropped in the meantime is not expected, and a backup that fails over it is taken again.
 
 A marker with the digests of all files is written last. A later run keeps a marked backup, and fails if it has changed.
 Only a directory that is empty, or marked as unfinished, is ever cleared. The TSM files in an archive are not decoded.
@@ -32,6 +33,7 @@ from ..._host.error_output import failure_text
 from ..._host.files import digest_of
 from ..._host.paths import os_path, path_text
 from ..._host.store import native, replace, write_json
+from ..formats.shard import present
 from ..formats.meta_file import BYTES, content_of, encode, fields, load, only_database, parse_metastore, shards_of
 from . import tar_archive
 
@@ -48,6 +50,8 @@ MARKER = "verified.json"
 UNFINISHED = "unfinished"
 """Marks a backup in progress."""
 OWN_FILES = (MARKER, MARKER + ".new", UNFINISHED)
+ATTEMPTS = 3
+"""How often a backup is begun while shards vanish under it."""
 READ_SIZE = 1024 * 1024
 SHARD_FILE = re.compile(r"^(.+)\.(\d{5,})\.(\d\d)$")
 """The archive of a shard in a legacy backup: DATABASE.POLICY.ID.NN."""
@@ -93,14 +97,56 @@ def backup(params, run_command, clock, check_mode):
     if check_mode:
         return _result(params, marker=None, changed=True, seconds=clock() - started)
 
-    make_empty(dest)
-    for argv in commands(params):
-        execute(argv, params["timeout"], run_command)
-    if params.get("only_database"):
-        _reduce_metadata(dest, params["only_database"])
-    marker = dict(verify(params, clock()), kind=kind, taken_at=int(started))
+    verified = despite_removals(lambda: _take(params, run_command, clock), lambda: _live_shards(params["data_dir"]))
+    marker = dict(verified, kind=kind, taken_at=int(started))
     write_marker(dest, marker)
     return _result(params, marker, changed=True, seconds=clock() - started)
+
+
+def despite_removals(take, list_shards):
+    # type: (Callable[[], Dict[str, Any]], Callable[[], Set[Any]]) -> Dict[str, Any]
+    """Return take(). Repeat it if it fails while a shard expires or is dropped.
+
+    The vendor's tools list the shards first, and fail on one that is gone when its turn comes.
+    """
+    for _attempt in range(ATTEMPTS - 1):
+        shards_before = list_shards()
+        try:
+            return take()
+        except FleetError:
+            if shards_before.issubset(list_shards()):
+                raise
+    return take()
+
+
+def _live_shards(data_dir):
+    # type: (Optional[str]) -> Set[str]
+    return set(present(data_dir)) if data_dir else set()
+
+
+def _take(params, run_command, clock):
+    # type: (Dict[str, Any], Callable[[List[str]], Any], Callable[[], float]) -> Dict[str, Any]
+    """Take a backup of the requested kind, and return the result of verify()."""
+    dest = params["dest"]
+
+    def run_influxd(*options):
+        # type: (str) -> None
+        argv = [params["program"], "backup"] + list(options) + ["-host", params["host"], dest]
+        execute(argv, params["timeout"], run_command)
+
+    make_empty(dest)
+    if params.get("only_database"):
+        run_influxd("-portable", "-db", os_path(params["only_database"]))
+        _reduce_metadata(dest, params["only_database"])
+    elif params["kind"] == "portable":
+        run_influxd("-portable")
+    else:
+        run_influxd()  # without -database or -portable, only the metastore
+    if params["kind"] == "legacy":
+        metastore = read_legacy(dest, sorted(_listed(dest)), with_shards=False).metastore
+        for database in _remaining_databases(params, metastore):
+            run_influxd("-database", os_path(database))
+    return verify(params, clock())
 
 
 def _result(params, marker, changed, seconds):
@@ -120,25 +166,6 @@ def _result(params, marker, changed, seconds):
         "verified": marker is not None,
         "seconds": round(seconds, 3),
     }
-
-
-def commands(params):
-    # type: (Dict[str, Any]) -> List[List[str]]
-    """Return the commands that take a backup of the requested kind."""
-    command = [params["program"], "backup"]
-    host_and_dest = ["-host", params["host"], params["dest"]]
-    if params["kind"] == "portable":
-        options = ["-portable"]
-        if params.get("only_database"):
-            options += ["-db", os_path(params["only_database"])]
-        return [command + options + host_and_dest]
-
-    # Without -database or -portable, influxd backs up only the metastore.
-    argvs = [command + host_and_dest]
-    if params["kind"] == "legacy":
-        for database in params["databases"]:
-            argvs.append(command + ["-database", os_path(database)] + host_and_dest)
-    return argvs
 
 
 def _reduce_metadata(dest, database):
@@ -277,7 +304,8 @@ def verify(params, now):
         contents = read_legacy(dest, names, with_shards=kind == "legacy")
 
     expected = expected_shards(params["shards"], now)
-    check_known(dest, contents.metastore, expected, params["databases"])
+    expected -= _removed_shards(params, contents.metastore, expected)
+    check_known(dest, contents.metastore, expected, _remaining_databases(params, contents.metastore))
     absent_ids = []  # type: List[int]
     if kind != "metadata":
         absent_ids = check_complete(dest, set(contents.file_counts), expected, params["data_dir"])
@@ -306,6 +334,37 @@ def expected_shards(shards, now):
     except KeyError as error:
         raise FleetError("A shard has no {0}".format(error), "database, policy and id of each", "correct shards")
     return expected
+
+
+def _removed_shards(params, metastore, expected):
+    # type: (Dict[str, Any], Dict[str, Any], Set[Shard]) -> Set[Shard]
+    """Return the expected shards that had expired or were dropped when the backup's metastore was read."""
+    unlisted = expected - shards_of(metastore)
+    # Retention marks a group as deleted before it removes the files. DROP removes the files first, and leaves no mark.
+    removed = unlisted & shards_of(metastore, deleted=True)
+    for database, policy, shard_id in unlisted:
+        was_known = shard_id <= metastore["max_shard_id"]
+        if was_known and _is_gone(params, os.path.join(database, policy, str(shard_id))):
+            removed.add((database, policy, shard_id))
+    return removed
+
+
+def _remaining_databases(params, metastore):
+    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
+    """Return the expected databases, except those that neither a new backup nor the data directory has any more."""
+    if params["verify_only"]:  # an earlier backup may predate a database that has no points yet
+        return list(params["databases"])
+    listed = {database["name"] for database in metastore["databases"]}
+    return [name for name in params["databases"] if name in listed or not _is_gone(params, name)]
+
+
+def _is_gone(params, path):
+    # type: (Dict[str, Any], str) -> bool
+    """Return whether the server's data directory is known, and lacks a path."""
+    data_dir = params["data_dir"]
+    if not data_dir or not os.path.isdir(data_dir):
+        return False
+    return not os.path.lexists(os.path.join(data_dir, os_path(path)))
 
 
 def _listed(dest):
