@@ -7,7 +7,7 @@ anonymous-clients:
   action: Create users with grants and give all clients their credentials first, or give them tokens after the upgrade.
 bucket-unqueried:
   severity: warning
-  meaning: No DBRP mapping in the token's organization reaches these buckets, so they are verified in their files only.
+  meaning: No DBRP mapping in the token's organization reaches these buckets, so they are verified in their files, and queried only by a sample in Flux.
   action: For a bucket of that organization, create a mapping.
 clients-partial:
   severity: [warning, blocker]

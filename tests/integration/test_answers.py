@@ -10,6 +10,7 @@ The tests of clusters and of other versions need the vendors' binaries in DBFLEE
 import json
 import os
 import shutil
+import signal
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
@@ -22,6 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe.
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import answers, baseline
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import Observer
 from ansible_collections.dbfleet.upgrade.plugins.modules import node_service
+from dbfleet_lab.clients import influxdb2_api
 from dbfleet_lab.clients.production_clients import Clients
 from dbfleet_lab.datasets import influxdb2_fixture, production
 from dbfleet_lab.loopback import processes
@@ -30,6 +32,7 @@ from dbfleet_lab.loopback.influxd2 import VARIABLE, Influxd2
 from dbfleet_lab.loopback.influxdb_cluster import LoopbackCluster
 from dbfleet_lab.shell import run, wait_until
 
+SETUP = {"username": "admin", "password": "long enough", "org": "own", "bucket": "first"}
 WEEK = 7 * 86400 * 10**9
 POINTS = [f'cpu,host=h{host} v={host},note="confidential" {week * WEEK + 1}' for host in range(6) for week in range(3)]
 
@@ -82,7 +85,8 @@ def test_the_sample_has_the_oldest_and_the_newest_points_but_not_their_values(re
     databases, *series = reads.record()
     assert sorted(databases["answer"]) == ["db", "unused"]
     assert {read["request"]["first"] for read in series} == {1, 2 * WEEK + 1}
-    assert len(series) == 12
+    assert len(series) == 13
+    assert series[-1]["request"]["start"] < 1
     assert "confidential" not in (reads.directory / "service.json").read_text()
     reads.server.restart()
     assert reads.compare() == set()
@@ -221,6 +225,71 @@ def test_influxdb_2_answers_alike_and_names_a_lost_shard(tmp_path):
             shutil.rmtree(directory)
         server.start()
         assert reads.compare() == {"unexpected"}
+
+
+class ForeignBucket:
+    """A bucket of another organization, which InfluxQL does not reach with the operator's token."""
+
+    def __init__(self, server):
+        self.server = server
+        influxdb2_api.call(server.client(), "POST", "setup", {**SETUP, "token": server.token})
+        self.org = self.call("POST", "orgs", {"name": "other"})["id"]
+        self.id = influxdb2_api.create_bucket(server.client(), self.org, "foreign")
+
+    def call(self, *arguments, **parameters):
+        return influxdb2_api.call(self.server.client(), *arguments, **parameters)
+
+    def write(self, *lines):
+        place = {"orgID": self.org, "bucket": self.id}
+        assert self.server.client().request("POST", "/api/v2/write", place, "\n".join(lines).encode()).status == 204
+
+    def delete(self, measurement):
+        times = {"start": "1970-01-01T00:00:00Z", "stop": "2200-01-01T00:00:00Z"}
+        self.call("POST", "delete", {**times, "predicate": f'_measurement="{measurement}"'}, orgID=self.org, bucketID=self.id)
+
+
+def test_flux_reads_a_bucket_without_a_mapping(tmp_path):
+    with Influxd2(tmp_path / "server", "2.7.12") as server:
+        bucket = ForeignBucket(server)
+        bucket.write(*POINTS, 'z\\ ${ü},k"\\ ${a}=${b}\\x"\\,ü f${c}="two\nlines" 1')
+        reads = Reads(server, tmp_path, Influxdb2Observer, token=server.token)
+        assert [len(read["answer"]) for read in reads.record() if "bucket" in read["request"]] == [2, 2]
+        assert "confidential" not in (tmp_path / "service.json").read_text()
+        server.restart("2.9.1")
+        bucket.write(*(f'cpu,host=h{host} note="later" {2 * WEEK + late}' for host in range(6) for late in (0, 2)))
+        assert (reads.compare(), reads.result["not_checked"]) == (set(), [])
+
+        bucket.delete("cpu")
+        assert "unexpected" not in reads.compare()
+        server.stop()
+        for directory in server.engine_dir.glob(f"*/{bucket.id}/autogen"):
+            shutil.rmtree(directory)
+        server.start()
+        assert reads.compare() == {"unexpected"}
+        bucket.call("DELETE", f"buckets/{bucket.id}")
+        assert reads.compare() == {"edited"}
+
+
+@pytest.mark.parametrize(("stop", "statuses"), [(signal.SIGTERM, {"unexpected"}), (signal.SIGINT, set())])
+@pytest.mark.parametrize(("deleted", "written"), [([0, 8], [8]), ([0], [8]), ([4], [0, 8]), ([8], [0])])
+@pytest.mark.parametrize(("old", "new"), [("2.7.12", "2.9.1"), ("2.7.12", "2.7.12")])
+def test_a_deleted_type_that_returns_and_hides_points_is_named(tmp_path, old, new, deleted, written, stop, statuses):
+    """deleted and written: the weeks in which the field has its old and its new type."""
+    vendor_binaries(old)
+    vendor_binaries(new)
+    with Influxd2(tmp_path / "server", old) as server:
+        bucket = ForeignBucket(server)
+        bucket.write(*(f"{name}{number} v=1 {week * WEEK}" for name in "az" for number in range(150) for week in range(9)))
+        bucket.write(*(f"door state=1i {week * WEEK}" for week in deleted))
+        bucket.delete("door")
+        bucket.write(*(f"door state=2.5 {week * WEEK}" for week in written))
+        reads = Reads(server, tmp_path, Influxdb2Observer, token=server.token)
+        reads.record()
+        server.process.send_signal(stop)
+        server.process.wait()
+        server.restart(new)
+        assert reads.compare() == statuses
+        assert ('"state" of door' in reads.result["objection"]) == bool(statuses)
 
 
 def test_a_data_node_without_its_cluster_gives_other_answers(tmp_path):

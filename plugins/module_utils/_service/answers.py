@@ -38,7 +38,7 @@ KIND = "answers"
 DATABASES = "database list"
 """The name of the read that every Source begins with. Messages sort the names, and this one comes first."""
 SECONDS = 3.0
-"""No further read is chosen after this time, once one has returned stored data."""
+"""No further read of a sample is chosen after this time, once one has returned stored data."""
 
 # The causes for which an answer differs.
 BY_CLIENT = "by a client"
@@ -51,6 +51,9 @@ UNKNOWN = (NO_TRACE, MIXED_VERSIONS)
 Read = collections.namedtuple("Read", ["name", "noun", "request"])
 """name and noun describe the read and one of its items in messages. request is the Source's own, stored as JSON."""
 
+Sample = collections.namedtuple("Sample", ["reads", "seconds"])
+"""An iterator of reads with its own limit of time. seconds is None if the iterator keeps a limit itself."""
+
 Loss = collections.namedtuple("Loss", ["missing", "changed", "answer", "error"])
 """The items of an earlier answer that a later one lacks, and those with another text. After an error, it lacks all."""
 
@@ -62,6 +65,11 @@ class Source(object):
         # type: () -> Iterator[Read]
         """Yield a few bounded reads, the most important first."""
         raise NotImplementedError
+
+    def samples(self):
+        # type: () -> List[Sample]
+        """Return the samples to record. One that is slow or fails does not displace the others."""
+        return [Sample(self.choose(), SECONDS)]
 
     def ask(self, request):
         # type: (Request) -> Answer
@@ -95,11 +103,22 @@ def spread(items, count):
 def record(source, clock=time.time):
     # type: (Source, Callable[[], float]) -> Dict[str, Any]
     """Return the reads with their answers, and the errors of those that got none. An empty answer is left out."""
-    deadline = clock() + SECONDS
+    reads_by_name = collections.OrderedDict()  # type: Dict[str, Dict[str, Any]]
+    errors = []  # type: List[str]
+    for sample in source.samples():
+        reads, sample_errors = _record_sample(source, sample, clock)
+        reads_by_name.update((read["name"], read) for read in reads)
+        errors += sample_errors
+    return {"reads": native(list(reads_by_name.values())), "errors": errors}
+
+
+def _record_sample(source, sample, clock):
+    # type: (Source, Sample, Callable[[], float]) -> Tuple[List[Dict[str, Any]], List[str]]
+    begun = clock()
     reads = []
     errors = []
     try:
-        for read in source.choose():
+        for read in sample.reads:
             try:
                 mark = source.mark(read.request)
                 answer = source.ask(read.request)
@@ -108,11 +127,12 @@ def record(source, clock=time.time):
             else:
                 if answer:
                     reads.append(dict(read._asdict(), mark=mark, answer=answer))
-            if clock() > deadline and has_data(reads):
+            is_late = sample.seconds is not None and clock() > begun + sample.seconds
+            if is_late and has_data(reads):
                 break
     except FleetError as error:
         errors.append(problem_of(error))
-    return {"reads": native(reads), "errors": errors}
+    return reads, errors
 
 
 def has_data(reads):

@@ -163,4 +163,5 @@ STRICTER_HARDENING = V2_9.begins("With hardening-enabled, Flux refuses more addr
 # Limits that belong to no series.
 OLDEST_LIBRARY = (5, 3)  # Of the Python library influxdb, not of the server.
 MAINTAINED_OLD_MAJOR = 1  # It still gets new minor versions, like the last major version.
+FIRST_READ_ACROSS_SHARDS = (1, 6)  # Earlier versions were not tested to answer such a read as later ones do.
 FIRST_WITHOUT_TRIAL = (3,)  # A trial can start only 1.x and 2.x.

@@ -115,12 +115,14 @@ class Api(QueryReader):
             return self._request("GET", "/query?" + to_native(form), None)
         return self._request("POST", "/query", form)
 
-    def _request(self, method, path, body=None):
-        # type: (str, str, Optional[bytes]) -> Iterator[bytes]
+    def _request(self, method, path, body=None, content_type=FORM["Content-Type"]):
+        # type: (str, str, Optional[bytes], str) -> Iterator[bytes]
         """Send a request over a new connection, and yield the body in pieces."""
+        headers = dict(self._headers)
+        headers["Content-Type"] = content_type
         try:
             with contextlib.closing(self._probe.connection(self._timeout)) as connection:
-                connection.request(method, path, body, self._headers)
+                connection.request(method, path, body, headers)
                 for piece in body_of(connection.getresponse(), self._url):
                     yield piece
         except socket.timeout:

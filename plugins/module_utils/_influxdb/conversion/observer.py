@@ -23,7 +23,7 @@ from ..._service.observer import CONFIGURED, Observer, digest
 from ..._version_rules.influxdb import STRICTER_HARDENING
 from ..api.metadata import version_tuple
 from ..clients.reader_v2 import V2Reader
-from ..observe import reads
+from ..observe import flux_reads
 from ..observe.observer import REQUESTS
 from ..schedule import forecast, hardening
 from ..schedule.health import FAILS, TaskHealth
@@ -76,7 +76,7 @@ class Influxdb2Observer(Observer):
 
     def answer_source(self, observation):
         # type: (Dict[str, Any]) -> Any
-        return reads.of_version_2(self.params, observation.get("settings", {}), is_converted=self._was_v1())
+        return flux_reads.of_server(self.params, observation.get("settings", {}), is_converted=self._was_v1())
 
     def same(self, one, other):
         # type: (str, str) -> bool

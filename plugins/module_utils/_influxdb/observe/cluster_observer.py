@@ -37,6 +37,7 @@ class DataNodeObserver(InfluxdbObserver):
 
     api_class = MixedClusterApi  # type: Any
     explains = False
+    reads_across_shards = False
     has_traffic = False
 
     def _index(self):

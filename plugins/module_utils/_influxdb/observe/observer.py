@@ -65,6 +65,8 @@ class InfluxdbObserver(Observer):
     """The client for queries, or None for a server that takes none."""
     explains = True
     """Whether the server plans each continuous query, besides parsing it."""
+    reads_across_shards = True
+    """False if such a read would depend on other nodes."""
     has_traffic = True
     """False if a load balancer may keep clients away while the node is verified."""
 
@@ -94,7 +96,7 @@ class InfluxdbObserver(Observer):
         if "[data] dir" in observed and "[data] wal-dir" in observed:
             directories = [runtime().layout.host_path(observed[name]) for name in ("[data] dir", "[data] wal-dir")]
         is_mixed = bool(self.params.get("mixed_versions"))
-        return InfluxdbReads(self._api, directories, self._has_advanced_by_now, is_mixed)
+        return InfluxdbReads(self._api, directories, self._has_advanced_by_now, is_mixed, self.reads_across_shards)
 
     def _has_advanced_by_now(self):
         # type: () -> bool

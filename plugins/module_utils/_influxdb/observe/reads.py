@@ -8,6 +8,8 @@ The series come from the oldest and the newest shard group of several retention 
 one field and a closed range of time, so it costs the server almost nothing, and its answer does not depend on later
 writes. _service/answers.py compares the answers. Values are stored only as digests.
 
+A request with a "start" asks for its last point in a range that begins there, and so spans shards.
+
 explain() excuses a difference only with evidence: the shard group has expired or was dropped, or the shard's files show
 a delete, or they show a write and no point is missing. That evidence is by shard, so a delete of other points in the
 same shard excuses a loss too. The request of the list of databases is empty.
@@ -18,20 +20,17 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
-import os
 import time
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ..._errors import FleetError
-from ..._runtime.current import runtime
 from ..._service import answers
 from ..._service.observer import digest
-from ..._version_rules.influxdb import RESTART_HIDES_NAMES
+from ..._version_rules.influxdb import FIRST_READ_ACROSS_SHARDS, RESTART_HIDES_NAMES
 from ..api.metadata import INTERNAL
 from ..api.query import UNQUOTABLE, QueryFailed, literal, quote
 from ..api.timestamps import BILLION, format_time, parse_time
-from ..v2.api2 import Api2
 from .shard_activity import ShardFiles
 
 try:
@@ -63,10 +62,12 @@ class InfluxdbReads(answers.Source):
     directories: the data and the WAL directory, or None if they are unknown.
     has_advanced returns whether the server has the earlier metadata with later changes by clients.
     is_mixed: whether the server is a data node whose peers run another version.
+    spans_shards: whether reads over several shard groups are chosen too.
     """
 
-    def __init__(self, api, directories, has_advanced, is_mixed=False):
-        # type: (Any, Optional[Sequence[str]], Callable[[], bool], bool) -> None
+    def __init__(self, api, directories, has_advanced, is_mixed=False, spans_shards=True):
+        # type: (Any, Optional[Sequence[str]], Callable[[], bool], bool, bool) -> None
+        self._spans_shards = spans_shards
         self._is_mixed = is_mixed
         self._api = api
         self._directories = directories
@@ -86,10 +87,20 @@ class InfluxdbReads(answers.Source):
             except QueryFailed as error:  # as with max-select-series; other groups may still be read
                 failure = error
                 continue
-            for request in requests:
+            for request in requests + self._across_shards(requests[:1], group, list(shards)):
                 yield answers.Read(_name(request), "point", dict(request, shards=shards[group], expiry=group.expiry))
         if failure:
             raise failure
+
+    def _across_shards(self, requests, group, groups):
+        # type: (List[Request], Group, List[Group]) -> List[Request]
+        """Return a group's requests with a range from the first group of its policy on, or [] for that group itself."""
+        if not self._spans_shards or tuple(self._api.version) < FIRST_READ_ACROSS_SHARDS:
+            return []
+        start = min(other.start for other in groups if (other.database, other.policy) == (group.database, group.policy))
+        if start == group.start:
+            return []
+        return [dict(request, start=start) for request in requests]
 
     def _shards_by_group(self):
         # type: () -> Dict[Group, List[str]]
@@ -146,11 +157,13 @@ class InfluxdbReads(answers.Source):
             names = [row["name"] for row in self._api.query(u"SHOW DATABASES")]
             return {name: "listed" for name in names if name not in OWN_DATABASES}
         tags = {to_text(key): to_text(value) for key, value in request["tags"].items()}
-        conditions = [_time_range(request["first"], request["last"])]
+        conditions = [_time_range(request.get("start", request["first"]), request["last"])]
         conditions += [u"{0} = {1}".format(quote(key), literal(value)) for key, value in sorted(tags.items())]
         text = u'SELECT {0} AS "value" FROM {1} WHERE {2} GROUP BY *'.format(
             quote(request["field"]), quote(request["policy"], request["measurement"]), u" AND ".join(conditions)
         )
+        if "start" in request:
+            text += u" ORDER BY time DESC LIMIT 1"
         try:
             rows = self._api.query(text, request["database"])
         except QueryFailed as failure:  # the read's name says what was asked
@@ -158,8 +171,8 @@ class InfluxdbReads(answers.Source):
         points = {}
         for row in rows:
             # A series with a further tag matches the conditions too.
-            if _nonempty(row["_tags"]) == _nonempty(tags):
-                points[format_time(row["time"])] = _value_digest(row["value"])
+            if _nonempty(row["_tags"]) == _nonempty(tags) and row["time"] >= request["first"]:
+                points[format_time(row["time"])] = value_digest(row["value"])
         return points
 
     def mark(self, request):
@@ -192,6 +205,8 @@ class InfluxdbReads(answers.Source):
             return answers.MIXED_VERSIONS
         if loss.error or not self._directories:
             return answers.UNEXPLAINED
+        if self._is_hidden_by_range(request, loss):
+            return answers.UNEXPLAINED
 
         files = ShardFiles(*self._directories)
         activities = [files.activity(shard, sizes) for shard, sizes in recorded["mark"].items()]
@@ -204,6 +219,16 @@ class InfluxdbReads(answers.Source):
         if was_all_local and any(activity.was_rewritten for activity in activities):
             return answers.NO_TRACE
         return answers.UNEXPLAINED
+
+    def _is_hidden_by_range(self, request, loss):
+        # type: (Request, answers.Loss) -> bool
+        """Return whether the server has what a read over several shards misses, so that no delete explains it."""
+        if "start" not in request or not loss.missing:
+            return False
+        narrow = {key: value for key, value in request.items() if key not in ("start", "stop")}
+        served = set(loss.missing).intersection(self.ask(narrow))
+        # A client may have written a deleted point again in the meantime.
+        return bool(served) and not served.issubset(self.ask(request))
 
     def _was_dropped(self, request):
         # type: (Request) -> bool
@@ -226,26 +251,6 @@ class InfluxdbReads(answers.Source):
         if request:
             return ("trial-loss", "data-damaged")
         return ("trial-loss",)
-
-
-def of_version_2(params, observed, is_converted):
-    # type: (Dict[str, Any], Dict[str, str], bool) -> Optional[InfluxdbReads]
-    """Return the reads of InfluxDB 2, or None without a token or the server's settings.
-
-    params: the options of node_service. observed: the settings. is_converted: whether the baseline is that of 1.x.
-    """
-    if not params.get("token") or "bolt-path" not in observed:
-        return None
-    host_path = runtime().layout.host_path
-    api = Api2(dict(params, bolt_path=host_path(observed["bolt-path"])))
-    directories = [host_path(os.path.join(observed["engine-path"], name)) for name in ("data", "wal")]
-
-    def has_advanced():
-        # type: () -> bool
-        # Within 2.x, the verification of the data compares the metadata at the stop with that at the start.
-        return not is_converted and not api.is_empty()
-
-    return InfluxdbReads(api, directories, has_advanced)
 
 
 def _oldest_and_newest(groups):
@@ -307,11 +312,17 @@ def _request(group, measurement, rows):
 def _name(request):
     # type: (Request) -> str
     """Return the name of a read in messages."""
-    tags = [u"{0}={1}".format(key, value) for key, value in sorted(_nonempty(request["tags"]).items())]
-    series = u",".join([request["measurement"]] + tags)
     policy = quote(request["database"], request["policy"])
-    field = quote(request["field"])
-    return to_native(u"field {0} of {1} in {2} from {3}".format(field, series, policy, format_time(request["first"])))
+    period = format_time(request["first"])
+    if "start" in request:
+        period = "{0} to {1}".format(format_time(request["start"]), format_time(request["last"]))
+    return to_native(u"field {0} of {1} in {2} from {3}".format(quote(request["field"]), series_name(request), policy, period))
+
+
+def series_name(request):
+    # type: (Request) -> str
+    tags = [u"{0}={1}".format(key, value) for key, value in sorted(_nonempty(request["tags"]).items())]
+    return u",".join([request["measurement"]] + tags)
 
 
 def _nonempty(tags):
@@ -327,7 +338,7 @@ def _time_range(first, last):
     return u"time >= '{0}' AND time <= '{1}'".format(format_time(first), format_time(last))
 
 
-def _value_digest(value):
+def value_digest(value):
     # type: (Any) -> str
     """Return a digest of a field's value, so that users' values stay out of the state directory."""
     if isinstance(value, (bool, type(u""))):

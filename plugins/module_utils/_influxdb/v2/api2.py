@@ -4,7 +4,7 @@
 
 """Queries InfluxDB 2 from its own node.
 
-InfluxQL reaches a bucket only through a DBRP mapping in the organization of the token.
+InfluxQL reaches a bucket only through a DBRP mapping in the organization of the token. Flux reaches all.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -17,7 +17,7 @@ import collections
 import json
 import re
 
-from ansible.module_utils.common.text.converters import to_native, to_text
+from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
 from ..._errors import FleetError
 from ..._host.paths import os_path
@@ -25,7 +25,7 @@ from ..._host.store import native
 from ..api.node_client import Api
 from ..api.query import QueryFailed
 from ..api.timestamps import format_time
-from . import listing, store
+from . import flux, listing, store
 
 try:
     from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
@@ -108,6 +108,18 @@ class Api2(Api):
         if key and key not in response:
             raise QueryFailed("the response has no list " + key, request)
         return response
+
+    def flux_rows(self, organization_id, script):
+        # type: (str, str) -> Iterator[Dict[str, str]]
+        """Stream the rows of a Flux query. Discarding the iterator closes the connection, which ends the query."""
+        body = to_bytes(json.dumps({"query": script, "dialect": {"annotations": []}}))
+        path = "/api/v2/query?orgID=" + to_native(organization_id)
+        return flux.rows_of(self._request("POST", path, body, "application/json"))
+
+    def stored_buckets(self):
+        # type: () -> Dict[str, Dict[str, Any]]
+        """Return the records of all organizations' buckets, by id."""
+        return store.Store(self._bolt_path, only=[store.BUCKETS]).records(store.BUCKETS)
 
     def is_empty(self):
         # type: () -> bool

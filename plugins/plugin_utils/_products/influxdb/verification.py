@@ -96,8 +96,8 @@ def problem_findings(check: Facts) -> list[Finding]:
 
     if buckets := check.get("unqueried"):
         message = (
-            "No DBRP mapping in the organization of influxdb_token reaches these buckets, so only their files can be"
-            f" verified: {first_few(buckets)}"
+            "No DBRP mapping in the organization of influxdb_token reaches these buckets, so they are verified in their"
+            f" files, and queried only by sample: {first_few(buckets)}"
         )
         remedy = "for a bucket of that organization, create a mapping (POST /api/v2/dbrps)"
         findings.append(finding("bucket-unqueried", "warning", message, remedy))

@@ -19,7 +19,7 @@ from http.server import BaseHTTPRequestHandler
 from typing import Any
 from urllib.parse import parse_qsl
 
-from influxdb2_sim import config, schema
+from influxdb2_sim import config, flux, schema
 from influxdb2_sim.engine import Engine
 from influxdb2_sim.influxql import Step, Translator
 from influxdb2_sim.resources import PATHS, Resources
@@ -139,6 +139,11 @@ class Handler(BaseHTTPRequestHandler):
         resources = Resources(store, engine, token)
         if self.route in ("/api/v2/write", "/api/v2/delete"):
             return self._change_points(token, resources.org(self.query))
+        if self.route == "/api/v2/query" and self.body.startswith(b"{"):
+            query = flux.LAST_POINT.fullmatch(json.loads(self.body).get("query", ""))
+            if query and allows(token, "read", "buckets", query["bucket"], self.query["orgID"]):
+                store.one("buckets", id=query["bucket"], orgID=self.query["orgID"])
+                return self._send(200, flux.last_points(engine, query), "text/csv; charset=utf-8")
         if self.route == "/api/v2/config" and allows(token, "read", "orgs"):
             return self._send(200, {"config": config.as_json(self.server.settings)})
         if self.route.startswith("/api/v2/backup/shards/") and allows(token, "read", "buckets"):

@@ -1,0 +1,116 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Chooses the fields that are worth reading, from the field indexes of a bucket's shards.
+
+A shard lists its fields in fields.idx, and later changes in fields.idxl. The deletion of a measurement is logged as an
+empty entry, without the name (marshalFieldChanges in tsdb/shard.go). Unless the server stops cleanly, those fields
+therefore return at its next start. If one has another type by then, Flux ends its result at that shard, and the shard
+ignores the rest of its log.
+
+The files only guide the choice. A deletion that shares its entry with another client's new field is not seen.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import io
+import os
+import struct
+
+from ..._errors import FleetError
+from ..._host.paths import path_text
+from ..formats.meta_file import fields
+from ..formats.shard import unless_removed
+
+try:
+    from typing import Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+INDEX = "fields.idx"
+LOG = "fields.idxl"
+MAGIC_LENGTH = 4
+ENTRY_LENGTH = struct.Struct("<Q")
+
+# The protobuf field numbers (tsdb/internal/fieldsindex.proto). A change has the layout of a measurement with one field.
+NAME = 1
+FIELD = 2
+TYPE = 2
+
+Field = collections.namedtuple("Field", ["measurement", "name"])
+
+
+def has_deletion(shard_dir):
+    # type: (str) -> bool
+    """Return whether a shard's log has the deletion of a measurement."""
+    return b"" in _log_entries(shard_dir)
+
+
+def types_by_field(shard_dirs):
+    # type: (List[str]) -> Dict[Field, Set[int]]
+    """Return every field that the indexes and logs of some shards name, with all types that they give it."""
+    types = collections.defaultdict(set)
+    seen = set()  # type: Set[bytes]
+    for directory in shard_dirs:
+        index = _content(os.path.join(directory, INDEX))[MAGIC_LENGTH:]
+        for field, value_type in _definitions([index] + _log_entries(directory), directory, seen):
+            types[field].add(value_type)
+    return types
+
+
+def added_after_deletion(shard_dir):
+    # type: (str) -> List[Field]
+    """Return the fields that a shard's log adds after its first deletion, in that order."""
+    entries = _log_entries(shard_dir)
+    if b"" not in entries:
+        return []
+    later_entries = entries[entries.index(b"") :]
+    return [field for field, _type in _definitions(later_entries, shard_dir, set())]
+
+
+def _definitions(messages, directory, seen):
+    # type: (List[bytes], str, Set[bytes]) -> Iterator[Tuple[Field, int]]
+    """Yield each field and its type from an index or log entries. seen collects the measurements that were decoded."""
+    try:
+        for _number, _kind, measurement in fields(b"".join(messages)):
+            if measurement in seen:  # most shards of a bucket have the same
+                continue
+            seen.add(measurement)
+            measurement_name = u""
+            for number, _wire_type, value in fields(measurement):
+                if number == NAME:
+                    measurement_name = value.decode("utf-8", "replace")
+                elif number == FIELD:
+                    parts = {key: part for key, _part_type, part in fields(value)}
+                    yield Field(measurement_name, parts[NAME].decode("utf-8", "replace")), parts[TYPE]
+    except (ValueError, LookupError, TypeError, AttributeError):
+        raise FleetError("the field index in {0} is damaged".format(path_text(directory)))
+
+
+def _log_entries(shard_dir):
+    # type: (str) -> List[bytes]
+    """Return the complete entries of a shard's log. Each is preceded by its length."""
+    log = io.BytesIO(_content(os.path.join(shard_dir, LOG)))
+    size = len(log.getvalue())
+    entries = []
+    while log.tell() + ENTRY_LENGTH.size <= size:
+        (length,) = ENTRY_LENGTH.unpack(log.read(ENTRY_LENGTH.size))
+        if log.tell() + length > size:
+            break
+        entries.append(log.read(length))
+    return entries
+
+
+def _content(path):
+    # type: (str) -> bytes
+    """Return the bytes of a file, or none if it does not exist."""
+    try:
+        with unless_removed(), io.open(path, "rb") as stream:
+            return stream.read()
+    except EnvironmentError as error:
+        raise FleetError("{0} cannot be read: {1}".format(path_text(path), error.strerror))
+    return b""
