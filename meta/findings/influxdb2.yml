@@ -57,6 +57,12 @@ passwords-unchecked:
   severity: blocker
   meaning: Authentication is off in 1.x, so the passwords that clients send were never tested. 2.x tests them.
   action: Turn authentication on first, or check the passwords and accept the finding.
+replication-expires:
+  severity: [warning, blocker]
+  meaning: >-
+    The other version discards a replication's unsent writes sooner. From 2.9, a `maxAgeSeconds` of 0 means a week, and the most is 60 days.
+    A blocker if the queue has already waited for half of the new limit.
+  action: Let the remote receive the queue, or set `maxAgeSeconds` as the finding says.
 server-empty:
   severity: error
   meaning: The server runs without its data, and lets anyone set it up.

@@ -151,6 +151,7 @@ V2_5 = TABLE.row((2, 5), new_tsi1_format=False, misread_files=())
 TASKS_NEED_ORG = V2_5.begins("A start looks up each task's runs in a bucket of its organization, and fails without it.")
 
 V2_6 = TABLE.row((2, 6), new_tsi1_format=False, misread_files=())
+QUEUE_AGE_IN_SECONDS = V2_6.begins("A replication's maxAgeSeconds counts seconds, no longer nanoseconds.")
 
 V2_7 = TABLE.row((2, 7), new_tsi1_format=False, misread_files=())
 LOGIN_CHECKS_LENGTH = V2_7.begins("A password of under 8 characters fails, also for a converted user.", at=(2, 7, 6))
@@ -158,6 +159,7 @@ LOGIN_CHECKS_LENGTH = V2_7.begins("A password of under 8 characters fails, also 
 V2_8 = TABLE.row((2, 8), new_tsi1_format=False, misread_files=())
 
 V2_9 = TABLE.row((2, 9), new_tsi1_format=False, misread_files=())
+BOUNDED_QUEUE_AGE = V2_9.begins("A replication's maxAgeSeconds is at most 60 days, and 0 means a week, not forever.")
 STRICTER_HARDENING = V2_9.begins("With hardening-enabled, Flux refuses more address ranges as destinations.")
 
 # Limits that belong to no series.

@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import os
 import re
+import time
 
 from ..._errors import FleetError, problem_of
 from ..._host import procfs, restart, unit_environment
@@ -30,7 +31,7 @@ from ..observe import pending
 from ..observe.observer import InfluxdbObserver
 from ..schedule import health
 from ..snapshot import snapshot
-from ..v2 import metastore, settings, startup, store
+from ..v2 import metastore, queues, settings, startup, store
 from ..v2.api2 import Api2
 from ..v2.downgrade import Downgrade
 from ..verify.catalog import Catalog
@@ -104,6 +105,10 @@ def describe_server(params, service):
     if serves_2x and not has_other_bolt:
         engine_path = os_path(os.path.dirname(summary["data_dir"]))
         server.update(_in_metadata(bolt_path, engine_path, params["state_dir"]))
+        try:
+            server["replications"] = queues.backlogs(os_path(summary["sqlite_path"]), engine_path, time.time())
+        except (FleetError, EnvironmentError) as error:
+            server["replications_error"] = problem_of(error)
 
     return {
         "settings": dict(summary, config_files=config_candidates),

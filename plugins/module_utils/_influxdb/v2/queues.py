@@ -12,22 +12,27 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import io
 import os
 import re
+import struct
 
 from ..._errors import name_list
 from ..._host import files, links
 from ..._host.paths import list_dir, move_aside
+from ..formats.shard import unless_removed
 from . import store
 
 try:
-    from typing import Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 PART = "replicationq"
 """The directory of all queues, and its key among a server's parts."""
 REPLICATION_ID = re.compile(r"[0-9a-f]{16}$")
+FOOTER = struct.Struct(">Q")
+"""Ends each segment of a queue: the position of its first unsent write (pkg/durablequeue/queue.go)."""
 
 
 def with_queues(dirs):
@@ -40,6 +45,36 @@ def with_queues(dirs):
     parts = {PART: os.path.join(engine_dir, PART)}
     parts.update(dirs)
     return parts
+
+
+def backlogs(sqlite_path, engine_dir, now):
+    # type: (str, str, float) -> List[Dict[str, Any]]
+    """Return each replication's name, its max_age as stored, and the age in seconds of its unsent writes, or None."""
+    replications = []
+    for row in store.tables(sqlite_path).get("replications", []):
+        modified = _unsent_segment_times(os.path.join(engine_dir, PART, row["id"]))
+        age = max(0, int(now - min(modified))) if modified else None
+        name = store.name_of("Replication", row["id"], row)
+        replications.append({"name": name, "max_age": row.get("max_age_seconds") or 0, "age": age})
+    return replications
+
+
+def _unsent_segment_times(queue_dir):
+    # type: (str) -> List[float]
+    """Return when each segment with unsent writes was modified. The server expires whole segments by that time."""
+    times = []
+    for name in list_dir(queue_dir):
+        if not name.isdigit():
+            continue
+        with unless_removed(), io.open(os.path.join(queue_dir, name), "rb") as segment:
+            status = os.fstat(segment.fileno())
+            end = status.st_size - FOOTER.size
+            if end <= 0:
+                continue
+            segment.seek(end)
+            if segment.read(FOOTER.size) != FOOTER.pack(end):
+                times.append(status.st_mtime)
+    return times
 
 
 def align(dirs, sqlite_path, note):

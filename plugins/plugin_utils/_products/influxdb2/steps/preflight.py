@@ -32,7 +32,7 @@ from ...influxdb.steps.service import compare_unverified_change
 from ...influxdb.steps.trial import note_missing_trial, plan_trial
 from ...influxdb.summaries import config_summary
 from ...influxdb.verification import paths_of
-from .. import checks, conversion
+from .. import checks, conversion, replications
 from ..scope import PACKAGE, InfluxDB2
 from .data import check_data, make_error
 from .rollback_preflight import check_rollback
@@ -135,6 +135,7 @@ def _check_node(db: InfluxDB2) -> None:
     ]
     if db.is_v2:
         fleet.findings += checks.config_findings(node)
+        fleet.findings += replications.queue_findings(node["server"], node["version"], fleet.target_version)
 
 
 def _check_access(db: InfluxDB2, change_info: Facts) -> None:

@@ -30,7 +30,7 @@ from ...influxdb.steps.data import inspect_snapshots
 from ...influxdb.steps.service import service_options
 from ...influxdb.steps.trial import plan_trial
 from ...influxdb.verification import restore_findings
-from .. import checks, conversion, estimates
+from .. import checks, conversion, estimates, replications
 from ..scope import InfluxDB2
 from .data import check_data
 
@@ -115,6 +115,7 @@ def _check_finished_change(db: InfluxDB2, change: Change, edited_files: list[str
         _note_series_limits(db)
     elif not db.restores:
         fleet.findings += checks.metadata_findings(node, old_version)
+        fleet.findings += replications.queue_findings(node["server"], node["version"], old_version)
 
     if not node["server"]:
         fleet.findings += [not_checked("the data and the metadata before the rollback", "the server does not respond")]

@@ -112,3 +112,15 @@ def test_a_conversion_and_its_rollback_move_all_queues_aside(tmpdir, discards):
         b"left by an earlier 2.x",
         b"queued",
     ]
+
+
+@pytest.mark.parametrize(("positions", "age"), [([0, 0], 100), ([5, 0], 99), ([5, 5], None), ([], None)])
+def test_the_age_of_a_queue_is_that_of_its_oldest_unsent_segment(tmpdir, monkeypatch, positions, age):
+    rows = [{"id": KEPT, "name": "edge", "max_age_seconds": 60}]
+    monkeypatch.setattr(queues.store, "tables", lambda _path: {"replications": rows})
+    for number, position in enumerate(positions):
+        segment = tmpdir.ensure(queues.PART, KEPT, str(number))
+        segment.write_binary(b"write" + queues.FOOTER.pack(position))
+        segment.setmtime(number)
+    [replication] = queues.backlogs("", str(tmpdir), now=100)
+    assert replication == {"name": 'Replication "edge" ({0})'.format(KEPT), "max_age": 60, "age": age}
