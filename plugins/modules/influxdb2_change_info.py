@@ -44,6 +44,11 @@ options:
   token:
     description: The operator token, which a rollback keeps even if only its hash is stored.
     type: str
+  period:
+    description: With O(source), a measurement counts as still written if it has a point from these last seconds.
+    type: int
+    default: 604800
+    version_added: 0.5.0
   read_back:
     description: The running server of 2.x.
     type: dict
@@ -169,6 +174,11 @@ without_policy:
   type: list
   elements: str
   returned: with O(source)
+reserved_tags:
+  description: The tags that 2.x refuses, with their measurements. Lists those still C(written), those only C(stored), and C(errors).
+  type: dict
+  returned: with O(source)
+  version_added: 0.5.0
 runtime:
   description: The variables for the Go runtime in the service's environment files, such as C(GOMAXPROCS).
   type: dict
@@ -219,6 +229,7 @@ ARGUMENTS = dict(
     backup_dir={"type": "path"},
     restore={"type": "bool", "default": False},
     token={"type": "str", "no_log": True},
+    period={"type": "int", "default": 604800},
     read_back={"type": "dict", "options": CONNECTION},
     source={"type": "dict", "options": SOURCE},
 )

@@ -25,6 +25,7 @@ from ..._service import baseline
 from ..._service.observer import digest
 from ..._swap.backup import Backup
 from ..._version_rules.influxdb import V2, V2_PREFIX
+from ..api.node_client import Api
 from ..formats import meta_file
 from ..formats.shards import survey
 from ..observe import pending
@@ -35,7 +36,7 @@ from ..v2 import metastore, queues, settings, startup, store
 from ..v2.api2 import Api2
 from ..v2.downgrade import Downgrade
 from ..verify.catalog import Catalog
-from . import conversion, losses, metadata_conversion
+from . import conversion, losses, metadata_conversion, reserved_tags
 from .last_writer import last_writer
 
 try:
@@ -239,6 +240,7 @@ def before_conversion(params):
         "buckets": metadata_conversion.buckets_by_name(stored),
         "grants": metastore.grants(stored),
         "without_policy": _databases_without_policy(stored),
+        "reserved_tags": reserved_tags.find(Api(params["source"]), stored["databases"], params["period"]),
         "runtime": _go_variables(observer.service),
         "overrides": _overrides(observer.service),
         "obstacle": obstacle,

@@ -24,6 +24,7 @@ from typing import NamedTuple
 from ansible.module_utils.common.text.formatters import bytes_to_human
 
 from ....module_utils._errors import name_list
+from ....module_utils._evidence import unknown
 from ....module_utils._influxdb.server.settings import PING, QUERY
 from ....module_utils._influxdb.v2 import settings as v2_settings
 from ....module_utils._influxdb.v2.translation import dropped, translate, unused
@@ -202,6 +203,26 @@ def service_findings(change_info: Facts) -> list[Finding]:
         message = f"Only the primary user can manage 2.x. These users change: {name_list(user_changes, NAMES_SHOWN)}"
         findings.append(finding("users-limited", "warning", message, "give clients that create databases an API token"))
     return findings
+
+
+def reserved_tag_findings(uses: Facts) -> Iterator[Finding]:
+    """Yield the findings for the measurements whose tag keys 2.x refuses."""
+    effect = "2.x drops every batch that has a point with a reserved tag key"
+    if uses["written"]:
+        message = f"{effect}, and clients still write these: {name_list(uses['written'], NAMES_SHOWN)}"
+        remedy = (
+            "rename the tag in those clients, and set fleet_clients_period=60 a minute later; or add clients-behavior to"
+            " fleet_accept"
+        )
+        yield finding("clients-behavior", "blocker", message, remedy)
+    if uses["stored"]:
+        message = f"{effect}. These are stored, but have no recent points: {name_list(uses['stored'], NAMES_SHOWN)}"
+        remedy = "rename the tag in any client that writes them rarely, or with old timestamps"
+        yield finding("clients-behavior", "warning", message, remedy)
+    if uses["errors"]:
+        question = "whether clients write a tag named _field or _measurement, which 2.x refuses"
+        remedy = "look for them with SHOW TAG KEYS, then add clients-unchecked to fleet_accept"
+        yield unknown("clients-unchecked", question, name_list(uses["errors"], 3), remedy)
 
 
 def _blocker(finding_id: str, message: str, remedy: str) -> Finding:

@@ -167,6 +167,7 @@ def _check_conversion(db: InfluxDB2) -> Facts:
         return {}
     fleet.findings += conversion.service_findings(change_info)
     fleet.findings += conversion.setting_findings(change_info)
+    fleet.findings += conversion.reserved_tag_findings(change_info["reserved_tags"])
     _check_replaced_config(db)
     return change_info
 
@@ -206,6 +207,7 @@ def plan_conversion(db: InfluxDB2) -> Facts:
         sqlite_path=paths["sqlite-path"],
         data_dir=posixpath.join(paths["engine-path"], "data"),
         wal_dir=posixpath.join(paths["engine-path"], "wal"),
+        period=fleet.clients_period,
         source={**db.directories, **db.local_options, **db.service_names},
     )
     new_server = conversion.new_server(paths, change_info["observation"])

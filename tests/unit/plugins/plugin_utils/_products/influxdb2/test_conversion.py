@@ -19,6 +19,7 @@ OBSERVATION = {
 }
 DISK = {"links": True, "needed": 1, "free": 2}
 FOUND = {
+    "reserved_tags": {"written": [], "stored": [], "errors": []},
     "observation": OBSERVATION,
     "grants": {},
     "without_policy": [],

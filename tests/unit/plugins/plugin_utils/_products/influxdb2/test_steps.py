@@ -438,3 +438,10 @@ def test_a_catch_up_that_fails_is_named_and_does_not_fail_the_node():
 def test_a_bad_bound_of_the_catch_up_is_refused_before_any_change():
     with pytest.raises(FleetError, match="influxdb_catch_up_limit is 0"):
         detected(inspected("2.7.12"), influxdb_catch_up_limit=0)
+
+
+@pytest.mark.parametrize(("kind", "severity"), [("written", "blocker"), ("stored", "warning"), ("errors", "blocker")])
+def test_a_conversion_names_the_measurements_with_reserved_tags(kind, severity):
+    change_info = {**FOUND, "reserved_tags": {**FOUND["reserved_tags"], kind: ["imported"]}}
+    db, _modules = checked(inspected("1.8.10"), {"influxdb2_change_info": change_info})
+    assert [entry["severity"] for entry in db.fleet.findings if "imported" in entry["message"]] == [severity]

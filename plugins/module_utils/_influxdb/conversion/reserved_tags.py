@@ -1,0 +1,60 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Asks 1.x for the measurements with a tag key that 2.x reserves. 2.x refuses every batch that has such a point.
+
+Only timestamps show whether a measurement is still written, so a client that backfills old points looks like none.
+The tag key "time" is reserved too, but 1.x does not store it: its clients show in the log, with HTTP 400.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from ansible.module_utils.common.text.converters import to_native
+
+from ..._errors import FleetError, problem_of
+from ..api.metadata import INTERNAL
+from ..api.query import quote
+
+try:
+    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+RESERVED = ("_field", "_measurement")
+"""From models/points.go, without the single bytes 0x00 and 0xff, which InfluxQL cannot name."""
+
+
+def find(api, databases, period):
+    # type: (Any, List[Dict[str, Any]], int) -> Dict[str, List[str]]
+    """Return the uses that are "written" within the last period seconds, those only "stored", and the "errors".
+
+    databases: those of the metastore.
+    """
+    found = {"written": [], "stored": [], "errors": []}  # type: Dict[str, List[str]]
+    for database in databases:
+        name = database["name"]
+        policies = [policy["name"] for policy in database["retention_policies"] if policy["shard_groups"]]
+        if name == INTERNAL or not policies:
+            continue
+        try:
+            for measurement, key in _uses(api, name):
+                sources = u", ".join(quote(policy, measurement) for policy in policies)
+                text = u"SELECT *::field FROM {0} WHERE {1}::tag != '' AND time > now() - {2}s LIMIT 1"
+                is_written = bool(api.query(text.format(sources, quote(key), period), name))
+                use = u"{0} in measurement {1} of {2}".format(key, quote(measurement), quote(name))
+                found["written" if is_written else "stored"].append(to_native(use))
+        except FleetError as error:
+            if "database not found" not in str(error):  # otherwise a client has just dropped it
+                found["errors"].append("{0}: {1}".format(name, problem_of(error)))
+    return found
+
+
+def _uses(api, database):
+    # type: (Any, str) -> Iterator[Tuple[str, str]]
+    """Yield each measurement that has a reserved tag key, with that key."""
+    for key in RESERVED:
+        for row in api.query(u"SHOW MEASUREMENTS WHERE {0} =~ /./".format(quote(key)), database):
+            yield row["name"], key
