@@ -245,7 +245,9 @@ class ForeignBucket:
 
     def delete(self, measurement):
         times = {"start": "1970-01-01T00:00:00Z", "stop": "2200-01-01T00:00:00Z"}
-        self.call("POST", "delete", {**times, "predicate": f'_measurement="{measurement}"'}, orgID=self.org, bucketID=self.id)
+        self.call(
+            "POST", "delete", {**times, "predicate": f'_measurement="{measurement}"'}, orgID=self.org, bucketID=self.id
+        )
 
 
 def test_flux_reads_a_bucket_without_a_mapping(tmp_path):
@@ -279,7 +281,9 @@ def test_a_deleted_type_that_returns_and_hides_points_is_named(tmp_path, old, ne
     vendor_binaries(new)
     with Influxd2(tmp_path / "server", old) as server:
         bucket = ForeignBucket(server)
-        bucket.write(*(f"{name}{number} v=1 {week * WEEK}" for name in "az" for number in range(150) for week in range(9)))
+        bucket.write(
+            *(f"{name}{number} v=1 {week * WEEK}" for name in "az" for number in range(150) for week in range(9))
+        )
         bucket.write(*(f"door state=1i {week * WEEK}" for week in deleted))
         bucket.delete("door")
         bucket.write(*(f"door state=2.5 {week * WEEK}" for week in written))

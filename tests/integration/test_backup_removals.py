@@ -31,7 +31,10 @@ def back_up(server, kind, run=run_command):
         "host": f"{server.host}:{server.rpc_port}",
         "data_dir": str(server.data_dir),
         "databases": ["kept", "gone"],
-        "shards": [{"database": "kept", "policy": "autogen", "id": 1}, {"database": "gone", "policy": "autogen", "id": 2}],
+        "shards": [
+            {"database": "kept", "policy": "autogen", "id": 1},
+            {"database": "gone", "policy": "autogen", "id": 2},
+        ],
         "timeout": 600,
         "verify_only": False,
     }

@@ -192,14 +192,16 @@ class Influxdb2Reads(InfluxdbReads):
         holders = [shard for shard in candidate.bucket.shards if shard.start <= last < shard.end]
         if not holders:  # a client has just begun another shard
             return None
-        return dict(request, tags=_tags(row), last=last, shards=[shard.id for shard in holders], expiry=holders[0].expiry)
+        return dict(
+            request, tags=_tags(row), last=last, shards=[shard.id for shard in holders], expiry=holders[0].expiry
+        )
 
     def ask(self, request):
         # type: (Request) -> Dict[str, str]
         if "bucket" not in request:
             return super(Influxdb2Reads, self).ask(request)
         answer = {}
-        last = request["last"]
+        last = int(request["last"])
         row = self._row(request, request.get("start", last), last + 1, FORWARDS)
         if row and _time(row) == last:
             answer[format_time(last)] = value_digest(row["_value"])

@@ -157,7 +157,8 @@ class InfluxdbReads(answers.Source):
             names = [row["name"] for row in self._api.query(u"SHOW DATABASES")]
             return {name: "listed" for name in names if name not in OWN_DATABASES}
         tags = {to_text(key): to_text(value) for key, value in request["tags"].items()}
-        conditions = [_time_range(request.get("start", request["first"]), request["last"])]
+        start = request.get("start", request["first"])
+        conditions = [_time_range(start, request["last"])]
         conditions += [u"{0} = {1}".format(quote(key), literal(value)) for key, value in sorted(tags.items())]
         text = u'SELECT {0} AS "value" FROM {1} WHERE {2} GROUP BY *'.format(
             quote(request["field"]), quote(request["policy"], request["measurement"]), u" AND ".join(conditions)
@@ -316,7 +317,9 @@ def _name(request):
     period = format_time(request["first"])
     if "start" in request:
         period = "{0} to {1}".format(format_time(request["start"]), format_time(request["last"]))
-    return to_native(u"field {0} of {1} in {2} from {3}".format(quote(request["field"]), series_name(request), policy, period))
+    return to_native(
+        u"field {0} of {1} in {2} from {3}".format(quote(request["field"]), series_name(request), policy, period)
+    )
 
 
 def series_name(request):

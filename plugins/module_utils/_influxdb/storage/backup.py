@@ -33,8 +33,8 @@ from ..._host.error_output import failure_text
 from ..._host.files import digest_of
 from ..._host.paths import os_path, path_text
 from ..._host.store import native, replace, write_json
-from ..formats.shard import present
 from ..formats.meta_file import BYTES, content_of, encode, fields, load, only_database, parse_metastore, shards_of
+from ..formats.shard import present
 from . import tar_archive
 
 try:

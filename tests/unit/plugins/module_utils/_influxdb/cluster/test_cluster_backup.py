@@ -172,7 +172,7 @@ def test_a_data_node_that_is_down_may_have_points(dest):
 def test_a_shard_that_is_dropped_meanwhile_is_not_missed(dest):
     cluster = Cluster()
     looks = [WRITTEN + [shard(10, "late", "autogen")], WRITTEN]
-    cluster.shards = lambda: looks.pop(0)
+    cluster.shards = lambda: looks[-1] if cluster.ran else looks[0]
     assert make(cluster, dest)["shards"] == 9
 
 
@@ -246,3 +246,18 @@ def test_without_reported_sizes_absent_shards_are_named_and_the_others_recorded_
     shards = [shard(one["id"], one["database"], one["retention_policy"], size=None) for one in WRITTEN]
     assert make(Cluster(shards + [shard(99, "metrics", "keep", size=None)]), dest)["unconfirmed"] == [99]
     assert len(backups.read_marker(dest, backups.KIND)["written"]) == len(WRITTEN)
+
+
+def test_a_backup_that_fails_over_an_expired_shard_is_taken_again(dest):
+    cluster = Cluster(WRITTEN)
+    expiring = [shard(99, "metrics", "keep")]
+    cluster.shards = lambda: WRITTEN + expiring
+
+    def run(argv, **options):
+        if expiring and dest in argv:
+            expiring.pop()
+            return Result(1, "", "shard not found")
+        return cluster(argv, **options)
+
+    assert backup(dict(PARAMS, dest=dest, verify_only=False), cluster, run, lambda: 0, False)["shards"] == 9
+    assert not expiring

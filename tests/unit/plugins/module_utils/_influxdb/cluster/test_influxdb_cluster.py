@@ -19,9 +19,11 @@ import time
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster.cluster import _read_shards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster.cluster import read_cluster
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster.cluster import (
+    _read_shards,
+    read_cluster,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster.meta import MetaNode, token
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.cluster.fake_data_nodes import Nodes
 

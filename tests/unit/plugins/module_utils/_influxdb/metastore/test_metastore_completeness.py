@@ -216,14 +216,14 @@ def test_files_and_wal_directories_are_shards_too(tmp_path):
     assert proof.named_on_disk(folders) == {"d": ["p"]}
 
 
-def test_shards_of_deleted_groups_may_lie_on_disk_and_are_not_listed(found):
+def test_shards_of_deleted_groups_may_lie_on_disk_and_may_have_been_listed(found):
     changed = copy.deepcopy(found)
     group = database(changed, "metrics")["retention_policies"][2]["shard_groups"][0]
     group["deleted_ns"] = 5
     shard = ("metrics", "one_week", group["shards"][0])
     assert proof.unknown_on_disk({shard}, changed) == []
     assert proof.unknown_to_backup({shard}, found) == []
-    assert proof.unknown_to_backup({shard}, changed) == ['shard 7 of "metrics"."one_week" is missing']
+    assert proof.unknown_to_backup({shard}, changed) == []
 
 
 def test_a_shard_under_another_policy_is_another_shard(found):

@@ -47,7 +47,9 @@ class ImpatientTask(object):
 
 def test_the_search_for_a_control_pauses_and_reads_each_shard_once(monkeypatch):
     controls = {"db/rp/1": {}, "db/rp/2": {}, "db/rp/3": {"host": "a"}}
-    monkeypatch.setattr(tag_control, "in_shard", lambda _api, _database, _policy, _dirs, shard, _pace: controls.pop(shard))
+    monkeypatch.setattr(
+        tag_control, "in_shard", lambda _api, _database, _policy, _dirs, shard, _pace: controls.pop(shard)
+    )
     arguments = (None, ImpatientTask(), "db", "rp", {}, sorted(controls))
     for _shard in range(2):
         with pytest.raises(Paused):

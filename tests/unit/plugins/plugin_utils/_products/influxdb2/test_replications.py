@@ -4,8 +4,15 @@
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb2.replications import DAY, queue_findings
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._products.influxdb2.test_steps import UPGRADE, checked, inspected
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb2.replications import (
+    DAY,
+    queue_findings,
+)
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._products.influxdb2.test_steps import (
+    UPGRADE,
+    checked,
+    inspected,
+)
 
 UP = ("2.7.12", "2.9.1")
 
@@ -45,7 +52,9 @@ def test_unreadable_queues_are_no_pass(target, finding_id):
     assert entry["id"] == finding_id
 
 
-@pytest.mark.parametrize(("version", "changes", "direction"), [("2.7.12", [], "upgrade"), ("2.9.1", [UPGRADE], "rollback")])
+@pytest.mark.parametrize(
+    ("version", "changes", "direction"), [("2.7.12", [], "upgrade"), ("2.9.1", [UPGRADE], "rollback")]
+)
 def test_preflight_checks_the_queues(version, changes, direction):
     node = inspected(version, changes, server={"version": version, **server(DAY, 2 * DAY)})
     db, _modules = checked(node, direction=direction)
