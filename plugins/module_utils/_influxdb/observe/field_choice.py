@@ -25,14 +25,13 @@ from ..._errors import FleetError
 from ..._host.paths import path_text
 from ..formats.meta_file import fields
 from ..formats.shard import unless_removed
+from ..storage.field_index import INDEX, LOG
 
 try:
     from typing import Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-INDEX = "fields.idx"
-LOG = "fields.idxl"
 MAGIC_LENGTH = 4
 ENTRY_LENGTH = struct.Struct("<Q")
 

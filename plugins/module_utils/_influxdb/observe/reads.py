@@ -157,7 +157,7 @@ class InfluxdbReads(answers.Source):
             names = [row["name"] for row in self._api.query(u"SHOW DATABASES")]
             return {name: "listed" for name in names if name not in OWN_DATABASES}
         tags = {to_text(key): to_text(value) for key, value in request["tags"].items()}
-        start = request.get("start", request["first"])
+        start = request.get("start", request["first"])  # type: Any
         conditions = [_time_range(start, request["last"])]
         conditions += [u"{0} = {1}".format(quote(key), literal(value)) for key, value in sorted(tags.items())]
         text = u'SELECT {0} AS "value" FROM {1} WHERE {2} GROUP BY *'.format(
