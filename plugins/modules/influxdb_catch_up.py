@@ -9,12 +9,14 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_catch_up
-short_description: (internal) Make up the task runs and continuous queries that a swap has skipped
+short_description: (internal) Backfill the task runs and continuous queries that a swap has skipped
 version_added: 0.4.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Makes up the scheduled work that fell into a stop by M(dbfleet.upgrade.node_swap), or that ran before writers had resent.
+  - Backfills the scheduled work that fell into a stop by M(dbfleet.upgrade.node_swap), or that ran before writers had resent.
+  - Only adds the missing values of plain downsampling whose source is complete, and lists other runs. No stored value is replaced.
+  - Also starts the task runs again that the stop has canceled, as the server does after a plain restart.
   - Waits only if such work exists. Each stop is dealt with once, also if a call is interrupted. Needs root.
 options:
   state_dir:
@@ -37,14 +39,14 @@ options:
     type: str
     aliases: [login_password]
   timeout:
-    description: Seconds to wait for a response of InfluxDB 2. A continuous query gets 600 seconds.
+    description: Seconds to wait for a response. Because a run can take long, at least 600 are granted.
     type: int
     default: 30
   data_dir:
-    description: The directory of the shards. With O(wal_dir), it shows whether clients have deleted points that a run would read.
+    description: The directory of the shards. With O(wal_dir), it shows whether clients have deleted points in the time range of a run.
     type: path
   wal_dir:
-    description: The directory of the write-ahead logs.
+    description: The directory of the write-ahead logs. Without it and O(data_dir), runs are only listed.
     type: path
   bolt_path:
     description: The bolt file of InfluxDB 2. Without it, the server is taken for 1.x.
@@ -71,7 +73,7 @@ options:
 attributes:
   check_mode:
     support: partial
-    description: Makes up nothing.
+    description: Backfills nothing.
     details: Reports a change if a stop is not dealt with yet, without finding out whether work was due.
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes
@@ -80,7 +82,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Make up the tasks of InfluxDB 2
+- name: Backfill the tasks of InfluxDB 2
   dbfleet.upgrade.influxdb_catch_up:
     data_dir: /var/lib/influxdb/engine/data
     wal_dir: /var/lib/influxdb/engine/wal
@@ -91,13 +93,13 @@ EXAMPLES = r"""
 
 RETURN = r"""
 made_up:
-  description: One sentence for each task or continuous query of which runs were made up.
+  description: One sentence for each task or continuous query of which runs were backfilled.
   type: list
   elements: str
   returned: success
   sample: ['task "downsample" (0f3a9c1d2b4e6000): 4 runs for 2026-11-21T06:00:00Z to 2026-11-21T06:00:30Z']
 missed:
-  description: One sentence for each of which runs were not made up, with the reasons.
+  description: One sentence for each of which runs were not backfilled, with the reasons.
   type: list
   elements: str
   returned: success

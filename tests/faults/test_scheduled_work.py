@@ -1,16 +1,14 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Tasks and continuous queries across upgrades and rollbacks of real servers, under a writer that resends."""
+"""Tasks and continuous queries across upgrades and rollbacks of real servers."""
 
 from __future__ import annotations
 
 import json
-import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager, suppress
-from http.client import HTTPException
+from contextlib import contextmanager
 from typing import Any
 
 import pytest
@@ -20,7 +18,7 @@ from influxdb2_fleet import ACCEPTED, NODE, SETUP, V1, Fleet2, findings, needs_r
 
 from dbfleet_lab.clients import influxdb2_api as api
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
-from dbfleet_lab.shell import LabError, wait_until
+from dbfleet_lab.shell import wait_until
 
 pytestmark = [pytest.mark.vendor, needs_real_servers]
 
@@ -35,28 +33,12 @@ BROKEN = 'option task = {name: "old", every: 2s}\nfrom(bucket: "raw") |> range(s
 
 
 @contextmanager
-def resending_writer(one: Fleet2) -> Iterator[list[int]]:
-    """Write a point for each second, a little ahead, and resend after a pause. Yield the first second, and later the last."""
-    period, done = [int(time.time()) + 1], threading.Event()
-
-    def write() -> None:
-        following = period[0]
-        while not done.wait(0.5):
-            seconds = range(following, int(time.time()) + 3)
-            with suppress(OSError, HTTPException, LabError), closing(one.client()) as client:
-                client.write("raw", "", [f"m v=1 {second}000000000" for second in seconds])
-                following = seconds.stop
-                continue
-            done.wait(2 * STEP)
-
-    thread = threading.Thread(target=write)
-    thread.start()
-    try:
-        yield period
-    finally:
-        period.append(int(time.time()))
-        done.set()
-        thread.join()
+def source_points(one: Fleet2) -> Iterator[list[int]]:
+    """Write a point for each second in advance. Yield the first second of the block, and later the last."""
+    period = [int(time.time()) + 1]
+    one.client().write("raw", "", [f"m v=1 {second}000000000" for second in range(period[0], period[0] + 1800)])
+    yield period
+    period.append(int(time.time()))
 
 
 def wrong_windows(one: Fleet2, period: list[int]) -> dict[int, Any]:
@@ -77,27 +59,20 @@ def with_task(fleet: Callable[..., Any], flux: str) -> tuple[Fleet2, str]:
     return one, "tasks/" + api.call(client, "POST", "tasks", {"orgID": org, "flux": flux})["id"]
 
 
-def test_task_runs_are_made_up_once_across_a_killed_run_and_in_a_rollback(fleet: Callable[..., Fleet]) -> None:
-    one, task = with_task(fleet, SUM)
-
-    def manual_runs() -> list[str]:
-        runs = api.call(one.client(), "GET", f"{task}/runs", limit="500")["runs"]
-        return [run["scheduledFor"] for run in runs if run.get("requestedAt")]
-
-    with resending_writer(one) as period:
+def test_task_runs_are_backfilled_across_a_killed_run_and_in_a_rollback(fleet: Callable[..., Fleet]) -> None:
+    one, _task = with_task(fleet, SUM)
+    with source_points(one) as period:
         killed = one.start()
         wait_until(
             "the catch-up",
-            lambda: one.is_at(task_title("influxdb2", "Make up the task runs that the restart has skipped")),
+            lambda: one.is_at(task_title("influxdb2", "Backfill the task runs that the restart has skipped")),
             200,
         )
         killed.kill()
         resumed = one.run()
         assert resumed.code == 0, resumed.text
-        back = verified(one.roll_back())
+        verified(one.roll_back())
     assert wrong_windows(one, period) == {}
-    assert 0 < len(manual_runs()) == len(set(manual_runs()))
-    assert 'task \\"sum\\"' in json.dumps(back.nodes[NODE]), back.text
 
 
 def test_a_task_that_the_target_breaks_is_a_decision_and_shows_in_the_status(fleet: Callable[..., Fleet]) -> None:
@@ -120,7 +95,7 @@ def with_query(fleet: Callable[..., Any], **variables: Any) -> Fleet2:
     return one
 
 
-def test_continuous_queries_are_made_up_also_in_an_automatic_rollback(fleet: Callable[..., Fleet]) -> None:
+def test_continuous_queries_are_backfilled_also_in_an_automatic_rollback(fleet: Callable[..., Fleet]) -> None:
     one = with_query(fleet)
     hook = one.folder / "fail.yml"
     hook.write_text("- ansible.builtin.fail: {msg: The operator's check fails}\n", encoding="utf-8")
@@ -128,17 +103,17 @@ def test_continuous_queries_are_made_up_also_in_an_automatic_rollback(fleet: Cal
         "fleet_target_version": "1.12.4",
         "fleet_package": {"file": str(packages() / "influxdb_1.12.4_amd64.deb")},
     }
-    with resending_writer(one) as period:
+    with source_points(one) as period:
         run = one.run(**target, fleet_hook_after_node=str(hook))
     assert run.statuses() == {NODE: "rolled_back"}, run.text
     assert wrong_windows(one, period) == {}
     assert 'continuous query \\"sums\\"' in json.dumps(run.nodes[NODE]), run.text
 
 
-def test_the_rollback_of_a_conversion_makes_up_the_time_under_2x(fleet: Callable[..., Fleet]) -> None:
+def test_the_rollback_of_a_conversion_backfills_the_time_under_2x(fleet: Callable[..., Fleet]) -> None:
     one = with_query(fleet, **SETUP)
     one.client().query("ALTER RETENTION POLICY autogen ON raw DURATION 150m SHARD DURATION 2h")
-    with resending_writer(one) as period:
+    with source_points(one) as period:
         verified(one.run(fleet_accept=CONVERSION_BLOCKERS))
         verified(one.roll_back(fleet_accept=CONVERSION_BLOCKERS))
     assert wrong_windows(one, period) == {}

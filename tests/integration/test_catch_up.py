@@ -7,17 +7,15 @@
 import getpass
 import json
 import os
+import signal
 import threading
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.timestamps import (
-    BILLION,
-    format_time,
-    parse_time,
-)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.timestamps import BILLION
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule import catch_up, forecast, health
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.tasks import TaskServer
 from dbfleet_lab.clients import influxdb2_api as api
@@ -31,10 +29,6 @@ needs_flux = pytest.mark.skipif(not os.environ.get(VARIABLE), reason="the simula
 
 STEP = 2
 DELAY = 5
-COUNT = """option task = {{name: "{name}", {schedule}}}
-from(bucket: "{source}") |> range(start: -{seconds}s) |> filter(fn: (r) => r._measurement == "m")
-    |> aggregateWindow(every: {seconds}s, fn: sum, createEmpty: false, timeSrc: "_start") |> to(bucket: "{target}")
-"""
 WEBHOOK = """import "http"
 import "array"
 option task = {{name: "webhook", {schedule}}}
@@ -49,6 +43,7 @@ def sink():
     class Handler(BaseHTTPRequestHandler):
         def do_POST(self):
             listener.received.append((self.path, self.rfile.read(int(self.headers["Content-Length"])).decode()))
+            listener.is_open.wait()
             self.send_response(204)
             self.end_headers()
 
@@ -57,6 +52,8 @@ def sink():
 
     with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as listener:
         listener.received, listener.url = [], f"http://127.0.0.1:{listener.server_port}"
+        listener.is_open = threading.Event()
+        listener.is_open.set()
         threading.Thread(target=listener.serve_forever, daemon=True).start()
         yield listener
         listener.shutdown()
@@ -82,115 +79,65 @@ def options(server, tmp_path, **own):
     return {**defaults, "url": server.url, "state_dir": str(tmp_path), "delay": DELAY, **own}
 
 
-def restart_under_a_writer(server, tmp_path, write, *version):
-    """Stop a server for two steps. A writer has one point for each second, and resends those of the outage a step after the start.
-
-    Return the stop and the start.
-    """
-    first = int(time.time())
-    write(range(first, first + 3 * STEP))
-    time.sleep(first + 2 * STEP + 0.7 - time.time())
-    stopped = time.time()
-    server.stop()
-    time.sleep(2 * STEP)
-    server.start(*version)
-    up = time.time()
+def record_outage(tmp_path, stopped, up):
     (tmp_path / "swap.json").write_text(json.dumps({"outages": [{"stopped": stopped, "up": up}]}))
-    time.sleep(STEP + 0.5)
-    write(range(first + 3 * STEP, first + 120))
-    return stopped, up
 
 
-def sums(server, database, measurement, stopped, up, step=STEP):
-    """Return the value of each window around an outage, or None."""
-    series = server.client().query(f"SELECT * FROM {measurement}", db=database)
-    stored = {parse_time(row[0]) // BILLION: row[1] for table in series for row in table["values"]}
-    return [stored.get(start) for start in range(int(stopped) // step * step, int(up) + STEP, step)]
+def odd_points(seconds):
+    """Return points with several types, an optional tag, and names that need escaping."""
+    series = ("m", "m,host=a", 'ü\\ "${x},t\\,=ö')
+    return [f'{key} v=0.1,n=2i,s="a,\\"b",b=true {second * BILLION}' for key in series for second in seconds]
 
 
-@pytest.mark.parametrize("enabled", [True, False])
-def test_continuous_queries_lose_intervals_unless_they_are_made_up(server, tmp_path, enabled):
-    server.query("CREATE DATABASE db")
-    # The coarse query comes first, and reads what the fine one writes.
-    for name, select in (
-        ("coarse", "SELECT sum(v) AS v INTO coarse FROM fine GROUP BY time(4s) TZ('Europe/Berlin')"),
-        ("fine", "SELECT sum(v) AS v INTO fine FROM m WHERE time > now() - 1h AND a !~ /'/ GROUP BY time(2s)"),
-    ):
-        server.query(f"CREATE CONTINUOUS QUERY {name} ON db BEGIN {select} END")
-
-    def write(seconds):
-        server.write("db", [f"m,a=b v=1 {second * BILLION}" for second in seconds])
-
-    outage = restart_under_a_writer(server, tmp_path, write)
-    result = catch_up.catch_up(options(server, tmp_path, enabled=enabled), False)
-    if enabled:
-        assert (len(result["made_up"]), result["missed"], result["findings"]) == (2, [], [])
-        assert set(sums(server, "db", "fine", *outage)) == {2}
-        assert set(sums(server, "db", "coarse", *outage, step=4)[:-1]) == {4}
-    else:
-        assert (result["made_up"], len(result["missed"]), result["changed"]) == ([], 2, False)
-        assert None in sums(server, "db", "fine", *outage)[:2]
-    assert not catch_up.catch_up(options(server, tmp_path), False)["changed"]
+def backfill_twice(server, tmp_path, count):
+    """Require that so many jobs are backfilled, and that a call which was killed just before its end is not repeated."""
+    first = catch_up.catch_up(options(server, tmp_path, delay=0), False)
+    assert (len(first["made_up"]), first["missed"], first["findings"]) == (count, [], [])
+    (tmp_path / "catch_up.json").unlink()
+    second = catch_up.catch_up(options(server, tmp_path, delay=0), False)
+    assert (second["changed"], second["missed"]) == (False, [])
 
 
-def purge_after_early_runs(server, tmp_path, database, delete):
-    """Restart a server under a writer. Once it has summed a window after the start, delete(end) purges half of that window.
-
-    Return the result of the catch-up, and the window's start.
-    """
-    first = int(time.time())
-    server.write(database, [f"{name} v=1 {second * BILLION}" for name in "mn" for second in range(first, first + 60)])
-    stopped = time.time()
-    server.stop()
-    server.start()
-    up = time.time()
-    (tmp_path / "swap.json").write_text(json.dumps({"outages": [{"stopped": stopped, "up": up}]}))
-    window = (int(up) // STEP + 1) * STEP
-    time.sleep(window + STEP + 1.2 - time.time())
-    delete((window + 1) * BILLION)
-    return catch_up.catch_up(options(server, tmp_path), False), window
-
-
-def test_a_continuous_query_keeps_its_result_after_a_purge(server, tmp_path):
-    server.query("CREATE DATABASE db")
-    for name in "mn":
-        select = f"SELECT sum(v) AS v INTO {name}_sum FROM {name} GROUP BY time(2s)"
-        server.query(f"CREATE CONTINUOUS QUERY {name} ON db BEGIN {select} END")
-
-    def delete(end):
-        server.client().query(f"DELETE FROM m WHERE time < {end}", db="db")
-
-    result, window = purge_after_early_runs(server, tmp_path, "db", delete)
-    assert sums(server, "db", "m_sum", window, window) == [2]
-    [purged] = [sentence for sentence in result["missed"] if "clients have deleted" in sentence]
-    assert purged.startswith('continuous query "m"') and result["findings"] == []
+def test_the_usual_forms_of_continuous_queries_are_backfilled(server, tmp_path):
+    server.query('CREATE DATABASE db WITH NAME ".raw"')
+    selects = (
+        "SELECT mean(*) INTO p0.:MEASUREMENT FROM /.*/ GROUP BY time(2s), *",
+        "SELECT last(s), last(b), max(n) * 2 INTO p1.o FROM m GROUP BY time(2s) TZ('Europe/Berlin')",
+        'SELECT count(v) AS host INTO p2."ü o" FROM m WHERE time > now() - 1h AND a !~ /\'/ GROUP BY time(1s), host',
+    )
+    stopped = int(time.time()) - 100
+    server.write("db", odd_points(range(stopped - 4, stopped + 20, 2)))
+    for number, select in enumerate(selects):
+        server.query(f"CREATE RETENTION POLICY p{number} ON db DURATION 1d REPLICATION 1")
+        server.query(f"CREATE CONTINUOUS QUERY q{number} ON db BEGIN {select} END")
+    record_outage(tmp_path, stopped, stopped + 4)
+    backfill_twice(server, tmp_path, len(selects))
 
 
 @needs_flux
 @pytest.mark.parametrize("version", [OLD, NEW])
-def test_a_task_keeps_its_result_after_a_purge(server2, tmp_path, version):
-    server2.restart(version)
-    for bucket in ("raw", "sums"):
-        create(server2, "buckets", name=bucket)
-    for name in "mn":
-        flux = COUNT.format(name=name, schedule="every: 2s", seconds=2, source="raw", target="sums")
-        create(server2, "tasks", flux=flux.replace('== "m"', f'== "{name}"'))
-
-    def delete(end):
-        request = {"start": format_time(0), "stop": format_time(end - 1), "predicate": '_measurement="m"'}
-        api.call(server2.client(), "POST", "delete", request, orgID=server2.org, bucket="raw")
-
-    result, window = purge_after_early_runs(server2, tmp_path, "raw", delete)
-    assert sums(server2, "sums", "m", window, window) == [2]
-    [missed] = result["missed"]
-    assert missed.startswith('task "m"') and "clients have deleted" in missed and result["findings"] == []
+def test_the_usual_forms_of_tasks_are_backfilled(server2, tmp_path, version):
+    create(server2, "buckets", name="raw")
+    now = int(time.time())
+    server2.write("raw", odd_points(range(now - 20, now + 900, 2)))
+    trees = json.loads((Path(__file__).parents[1] / "fixtures/influxdb2/flux-trees.json").read_text("utf-8"))
+    scripts = [tree["script"] for name, tree in trees.items() if name.startswith("allowed")]
+    for number, flux in enumerate(scripts):
+        create(server2, "buckets", name=f"out{number}")
+        create(server2, "tasks", flux=flux.replace('"out"', f'"out{number}"').replace('"org"', f'"{fixture.ORG}"'))
+    stopped = time.time()
+    server2.stop()
+    time.sleep(2 * STEP)
+    server2.start(version)
+    record_outage(tmp_path, stopped, time.time())
+    backfill_twice(server2, tmp_path, len(scripts))
 
 
 def test_continuous_queries_that_are_turned_off_stay_off(start_server, tmp_path):
     server = start_server({"continuous_queries": {"enabled": False}})
     server.query("CREATE DATABASE db")
     server.query("CREATE CONTINUOUS QUERY q ON db BEGIN SELECT sum(v) INTO o FROM m GROUP BY time(1s) END")
-    (tmp_path / "swap.json").write_text(json.dumps({"outages": [{"stopped": time.time() - 9, "up": time.time()}]}))
+    record_outage(tmp_path, time.time() - 9, time.time())
     result = catch_up.catch_up(options(server, tmp_path), False)
     assert (result["made_up"], result["missed"]) == ([], [])
 
@@ -206,44 +153,6 @@ def add_alert(server, url):
     endpoint = {"type": "http", "url": url, "method": "POST", "authMethod": "none", "status": "active"}
     rule = {"type": "http", "endpointID": create(server, "notificationEndpoints", name="sink", **endpoint)["id"]}
     create(server, "notificationRules", name="page", statusRules=[{"currentLevel": "CRIT"}], **rule, **common)
-
-
-@needs_flux
-@pytest.mark.parametrize("versions", [(OLD, NEW), (NEW, NEW)])
-def test_each_run_is_made_up_once_and_in_order(server2, sink, tmp_path, versions):
-    server2.restart(versions[0])
-    for bucket in ("raw", "fine", "coarse", "alarm"):
-        create(server2, "buckets", name=bucket)
-    coarse = {"name": "coarse", "schedule": 'cron: "*/4 * * * * *", offset: 1s', "seconds": 4}
-    create(server2, "tasks", flux=COUNT.format(source="fine", target="coarse", **coarse))
-    fine = {"name": "fine", "schedule": "every: 2s", "seconds": 2}
-    create(server2, "tasks", flux=COUNT.format(source="raw", target="fine", **fine))
-    add_alert(server2, sink.url + "/alert")
-    other = api.call(server2.client(), "POST", "orgs", {"name": "other"})["id"]
-    flux = WEBHOOK.format(schedule="every: 2s, offset: 3s", url=sink.url + "/hook")
-    create(server2, "tasks", orgID=other, flux=flux)
-    batches = []
-
-    def write(seconds):
-        server2.write("raw", [f"m v=1 {second * BILLION}" for second in seconds])
-        if batches:
-            server2.write("alarm", f"m v=9 {seconds[0] * BILLION}")
-        batches.append(seconds)
-
-    stopped, up = restart_under_a_writer(server2, tmp_path, write, versions[1])
-    result = catch_up.catch_up(options(server2, tmp_path), False)
-    assert set(sums(server2, "fine", "m", stopped, up)) == {2}
-    assert set(sums(server2, "coarse", "m", stopped, up, step=4)[:-1]) == {4}
-    kinds = [sentence.partition(" (")[0] for sentence in result["made_up"]]
-    assert kinds == ['check "high"', 'notification rule "page"', 'task "coarse"', 'task "fine"', 'task "webhook"']
-    assert result["missed"] == []
-
-    (tmp_path / "catch_up.json").unlink()  # as if the module had been killed just before its end
-    repeated = catch_up.catch_up(options(server2, tmp_path), False)
-    assert (repeated["changed"], repeated["made_up"]) == (False, result["made_up"])
-    hooks = sorted(parse_time(body) // BILLION for path, body in sink.received if path == "/hook")
-    assert hooks == list(range(hooks[0], hooks[-1] + 1, STEP)) and hooks[0] < stopped and hooks[-1] > up
-    assert [json.loads(body)["_level"] for path, body in sink.received if path == "/alert"] == ["crit"]
 
 
 SOURCE = 'from(bucket: "raw") |> range(start: -1d) |> limit(n: 1, offset: OFFSET)'
@@ -322,27 +231,50 @@ def test_a_destination_that_is_refused_after_the_start_is_a_difference(server2, 
     assert len(health.failing(str(server2.bolt_file), before)) == 1
 
 
-COUNTER = """option task = {name: "counter", every: 2s}
-new = from(bucket: "raw") |> range(start: -task.every) |> keep(columns: ["_value"])
-old = from(bucket: "total") |> range(start: 0) |> keep(columns: ["_value"])
-union(tables: [new, old]) |> group() |> sum()
-    |> map(fn: (r) => ({_time: time(v: 1), _measurement: "m", _field: "v", _value: r._value})) |> to(bucket: "total")
-"""
+@needs_flux
+def test_a_task_whose_points_are_refused_after_the_start_is_a_difference(server2):
+    create(server2, "buckets", name="out")
+    rows = 'array.from(rows: [{_measurement: "m", _field: "v", _value: 1.5, _time: time(v: 2)}])'
+    create(
+        server2, "tasks", flux=f'import "array"\noption task = {{name: "t", every: 1s}}\n{rows} |> to(bucket: "out")'
+    )
+    live = TaskServer(options(server2, server2.directory))
+    wait_until("a run", lambda: live.tasks()[0].latest_success)
+    before = health.TaskHealth(live, 0).before(with_dry_runs=True)
+    started = time.time()
+
+    def retype():
+        server2.query("DROP MEASUREMENT m", "out")
+        server2.write("out", "m v=1i 1")
+        return True
+
+    wait_until("another type", retype)
+    retyped = time.time()
+    wait_until("two failed runs", lambda: live.tasks()[0].latest_failure > retyped + 2)
+    [state] = health.TaskHealth(live, started).after(before)["jobs"].values()
+    assert state.startswith("fails: ")
 
 
 @needs_flux
-def test_a_counter_gets_no_run_twice(server2, tmp_path):
-    for bucket in ("raw", "total"):
-        create(server2, "buckets", name=bucket)
-    task = create(server2, "tasks", flux=COUNTER)
-
-    def write(seconds):
-        server2.write("raw", [f"m v=1i {second * BILLION}" for second in seconds])
-
-    restart_under_a_writer(server2, tmp_path, write, NEW)
-    result = catch_up.catch_up(options(server2, tmp_path), False)
-    runs = api.call(server2.client(), "GET", f"tasks/{task['id']}/runs")["runs"]
-    succeeded = [run["scheduledFor"] for run in runs if run["status"] == "success"]
-    assert len(succeeded) == len(set(succeeded))
-    assert len(result["made_up"]) == 1
-    assert "may read its own output" in result["missed"][0]
+@pytest.mark.parametrize("versions", [(OLD, NEW), (NEW, NEW)])
+def test_a_run_that_a_clean_stop_cancels_is_resumed_and_is_no_difference(server2, sink, tmp_path, versions):
+    server2.restart(versions[0])
+    task = create(server2, "tasks", flux=WEBHOOK.format(schedule='cron: "0 0 0 1 1 *"', url=sink.url))
+    live = TaskServer(options(server2, tmp_path))
+    api.call(server2.client(), "POST", f"tasks/{task['id']}/runs", {})
+    wait_until("a run", lambda: 0 < live.tasks()[0].latest_success < time.time() - 2)
+    before = health.TaskHealth(live, 0).before(with_dry_runs=True)
+    sink.is_open.clear()
+    api.call(server2.client(), "POST", f"tasks/{task['id']}/runs", {})
+    wait_until("a run under way", lambda: len(sink.received) == 2)
+    stopped = time.time()
+    server2.process.send_signal(signal.SIGINT)
+    server2.process.wait()
+    sink.is_open.set()
+    started = time.time()
+    server2.restart(versions[1])
+    record_outage(tmp_path, stopped, time.time())
+    assert health.TaskHealth(live, started).after(before)["jobs"] == before["jobs"]
+    catch_up.catch_up(options(server2, tmp_path), False)
+    wait_until("the resumed run", lambda: not live.unfinished())
+    assert sink.received[2:] == [sink.received[1]] and not live.tasks()[0].last_run_failed

@@ -15,7 +15,7 @@ TITLE = "Scheduled work around the restart"
 def entries(nodes: Sequence[NodeReport]) -> list[Facts]:
     """Return one line for each job of each node. Those that still need the operator come first."""
     lines: list[Facts] = []
-    for key, label in (("missed", "Not made up"), ("made_up", "Made up")):
+    for key, label in (("missed", "Not backfilled"), ("made_up", "Backfilled")):
         for node in nodes:
             if node["scheduled_work"]:
                 lines += [{"nodes": [node["name"]], "text": f"{label}: {text}"} for text in node["scheduled_work"][key]]

@@ -136,8 +136,9 @@ argument_specs:
         default: keep
       influxdb_catch_up:
         description:
-          - Make up the runs of tasks and continuous queries that the restart has skipped, or that came before writers had resent.
-          - If false, the report only names them.
+          - Backfill the runs of tasks and continuous queries that the restart has skipped, or that came before writers had resent.
+          - Only plain downsampling is backfilled, and no stored value is replaced. The report lists the other runs.
+          - If false, the report only lists the skipped runs.
         type: bool
         default: true
         version_added: 0.4.0
@@ -149,7 +150,7 @@ argument_specs:
         default: 30
         version_added: 0.4.0
       influxdb_catch_up_limit:
-        description: The most runs of one task or continuous query to make up. The latest ones run, and the report names the others.
+        description: The most runs of one task or continuous query to backfill. The latest ones run, and the report names the others.
         type: int
         default: 100
         version_added: 0.4.0

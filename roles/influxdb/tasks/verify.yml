@@ -9,5 +9,5 @@
   dbfleet.upgrade.fleet_step: {step: influxdb.require_verified}
   when: fleet_plan_node.state == 'upgrade'
 
-- name: Make up the intervals that continuous queries have missed
+- name: Backfill the intervals that continuous queries have missed
   dbfleet.upgrade.fleet_step: {step: influxdb.make_up_queries}

@@ -9,5 +9,5 @@
   dbfleet.upgrade.fleet_step: {step: influxdb2.require_verified}
   when: fleet_plan_node.state == 'upgrade'
 
-- name: Make up the task runs that the restart has skipped
+- name: Backfill the task runs that the restart has skipped
   dbfleet.upgrade.fleet_step: {step: influxdb2.make_up_tasks}

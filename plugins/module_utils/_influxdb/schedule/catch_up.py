@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""One call of influxdb_catch_up: makes up the scheduled work of the outages that swap.json records.
+"""One call of influxdb_catch_up: backfills the scheduled work of the outages that swap.json records.
 
-Related outages form a gap (outages.py). task_runs.py handles a gap of InfluxDB 2, and continuous.py one of 1.x. Only
-one catch-up works on a node at a time. A gap is closed once its work is made up or named as missed, so an interrupted
-call is continued, and a finished one is not repeated. Stops that no swap has recorded are not seen.
+Related outages form a gap (outages.py), to which backfill.py applies its rule. Only one call works on a node at a time.
+A gap is closed once its work is backfilled or listed, so an interrupted call is continued, and a finished one is not
+repeated. Stops that no swap has recorded are not seen.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -21,11 +21,11 @@ from ..._host.paths import os_path
 from ..._host.store import read_json
 from ..api import node_client
 from ..api.timestamps import BILLION, parse_time
-from .continuous import QueryCatchUp
-from .deletes import Deletes
+from .backfill import TIME_LIMIT, Backfill, Policy
+from .continuous import query_jobs
+from .losses import Losses
 from .outages import Account, Ledger
-from .policy import TIME_LIMIT, Policy
-from .task_runs import TaskCatchUp
+from .task_runs import task_jobs
 from .tasks import TaskServer
 
 try:
@@ -50,7 +50,7 @@ ARGUMENTS = dict(
 
 def catch_up(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    """Make up the scheduled work of all outages that are left, and return the module's result."""
+    """Backfill the scheduled work of all outages that are left, and return the module's result."""
     if params["delay"] < 0 or params["limit"] < 1:
         raise FleetError(
             "delay is {delay} and limit is {limit}".format(**params), "a delay of at least 0 and a limit of at least 1"
@@ -87,26 +87,25 @@ def _close_gaps_under_lock(params, state_dir, account):
 
 def _close_gaps(params, ledger, account):
     # type: (Dict[str, Any], Ledger, Account) -> None
-    """Make up the work of each open gap, oldest first, and record it as dealt with."""
+    """Backfill the work of each open gap, oldest first, and record it as dealt with."""
     policy = Policy(params["enabled"], params["limit"])
     is_v2 = bool(params["bolt_path"])
-    if is_v2:
-        server = TaskServer(params)  # type: Any
-    else:
-        server = node_client.Api(dict(params, timeout=TIME_LIMIT))  # a continuous query can take long
+    connection = dict(params, timeout=max(params["timeout"], TIME_LIMIT))  # a run can take long
+    server = TaskServer(connection) if is_v2 else node_client.Api(connection)  # type: Any
     gaps = ledger.gaps(params["delay"], _start_time(server, policy))
     if gaps and params["conversion"]:
         # After the rollback of a conversion, continuous queries have not run since 1.x was stopped for it.
         converted_at = read_json(params["conversion"]).get("time", policy.now())
         gaps[-1].extend_back(converted_at, ledger.recorded_outages())
     for gap in gaps:
-        deletes = Deletes(params, gap.outages[0])
         if is_v2:
-            TaskCatchUp(server, gap, policy, account, deletes).run()
+            jobs = task_jobs(server, gap, policy, account)
         else:
-            QueryCatchUp(server, gap, policy, account, deletes, ledger).run()
-        account.unchecked += deletes.findings()
+            jobs = query_jobs(server, account)
+        Backfill(jobs, gap, policy, Losses(server, params, gap.outages[0]), account).run()
         ledger.close(gap)
+    if is_v2:
+        account.has_failures = any(task.last_run_failed for task in server.tasks())
 
 
 def _start_time(server, policy):

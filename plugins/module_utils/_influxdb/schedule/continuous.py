@@ -2,17 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Repeats the executions of continuous queries that a stop of InfluxDB 1.x has skipped, or that lacked resent points.
+"""The continuous queries of InfluxDB 1.x, as jobs for the backfill.
 
 The server keeps the time of a query's last execution only in memory, so it never computes an interval that has ended
-while it was down. Each execution is repeated as SELECT INTO, for the time range that the server would have used. That
-overwrites its points. So:
-
-    a query that may read its own output       gets only the executions that were skipped
-    clients have deleted from the time range   only a skipped execution runs, and only if no other writes its interval
-
-The ledger records the progress, so that an interrupted catch-up continues. Executions that do not run are named as
-missed, and a query whose definition is not understood as not checked. deletes.py says which deletes cannot be seen.
+while it was down. A run is the SELECT INTO for the intervals that no later execution computes again. A query is on the
+allow-list if the result for an interval depends only on the points in that interval.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -20,9 +14,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import calendar
-import collections
 import contextlib
-import itertools
 import os
 import re
 import time
@@ -31,26 +23,15 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError, problem_of
 from ..._version_rules.influxdb import IDLE_CQ_STATISTICS
-from ..api.query import QueryFailed
+from ..api.query import quote
 from ..api.timestamps import BILLION
 from ..server.settings import query_name
-from .deletes import Deletes, Source  # noqa: F401 (read by type comments)
-from .outages import MAX_AGE, Account, Gap, Ledger  # noqa: F401 (read by type comments)
-from .policy import (  # noqa: F401 (Policy is read by type comments)
-    EARLY,
-    GIVEN_UP,
-    MAX_FAILURES,
-    MAY_COUNT_TWICE,
-    OUT_OF_TIME,
-    PARTIAL,
-    REPEATED,
-    SOURCE_DELETED,
-    Policy,
-)
+from .job import Job, Key, Place, TimeRange, collect
+from .outages import Account  # noqa: F401 (read by type comments)
 from .timetable import duration
 
 try:
-    from typing import Any, Iterator, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -61,17 +42,14 @@ QUOTED = re.compile(
 DEFINITION = re.compile(
     r"(?: RESAMPLE(?: EVERY (?P<every>\w+))?(?: FOR (?P<span>\w+))?)? BEGIN (?P<select>SELECT .*) END$", re.DOTALL
 )
-INTO = re.compile(r" INTO (?P<policy>(?:[^ .]*\.)*)(?P<measurement>[^ .]+) FROM ")
-SOURCE = re.compile(r"(?P<database>[^ .(),]+)\.[^ .(),]*\.(?P<measurement>[^ .(),]+)")
+PLACE = re.compile(r"(?P<database>[^ .(),]+)\.(?P<policy>[^ .(),]*)\.(?P<measurement>[^ .(),]+)")
+INTO = re.compile(" INTO " + PLACE.pattern + "(?= FROM )")
 INTERVAL = re.compile(r"\btime\((\w+)(?:, (-?\w+))?\)")
 ZONE = re.compile(r" TZ\('([^']+)'\)$", re.IGNORECASE)
 TIME_CONDITION = re.compile(r"(?<![\w.])time [<>=!]+ (?:now\(\)|[^ ()]+)(?: [+-] (?:now\(\)|[^ ()]+))*")
 ZONE_FILES = "/usr/share/zoneinfo"
-RUN_LAG = 2
-"""Seconds by which an execution may be late, so that the stop still cancels it."""
-
-TimeRange = collections.namedtuple("TimeRange", ["start", "end"])
-"""In seconds. The end is not included."""
+AGGREGATES = ("count", "first", "last", "max", "mean", "median", "min", "mode", "percentile", "spread", "stddev", "sum")
+ARITHMETIC = ("abs", "ceil", "exp", "floor", "ln", "log", "log2", "log10", "pow", "round", "sqrt")
 
 
 def _masked(text):
@@ -90,16 +68,17 @@ def _outer_keyword(masked, keyword):
     return None
 
 
-class ContinuousQuery(object):
+class ContinuousQuery(Job):
     """A continuous query: when the server executes it, and with which statement. Times are in seconds.
 
     text: the definition as SHOW CONTINUOUS QUERIES prints it. Raises FleetError if it is not understood.
     """
 
-    def __init__(self, name, database, text):
-        # type: (str, str, str) -> None
-        self.name = name
-        self.database = database
+    def __init__(self, api, name, database, text):
+        # type: (Any, str, str, str) -> None
+        super(ContinuousQuery, self).__init__(name)
+        self._api = api
+        self._database = database
         definition = DEFINITION.search(_masked(text))
         if not definition:
             raise FleetError("its definition is not understood")
@@ -113,7 +92,7 @@ class ContinuousQuery(object):
             raise FleetError("its interval is not understood")
         interval_text, offset_text = interval.groups()
         self.interval = duration(interval_text)
-        self._offset = duration(offset_text or "0s")
+        self._shift = duration(offset_text or "0s")
         # RESAMPLE EVERY is the time between two executions, and RESAMPLE FOR the time that each one reads.
         self._every = duration(definition.group("every") or interval_text)
         if definition.group("span"):
@@ -134,14 +113,19 @@ class ContinuousQuery(object):
             self._condition = u""
         self._tail = select[group_by:]
 
-        self.may_read_own_output = _may_read_own_output(select, masked)
-        self.sources = _sources(select, masked)
-        if not self.sources:
-            self.sources = [Source(database, measurements=())]
-        self.is_resampled = self._span > self._every
-        """Whether several executions write the same interval."""
+        into = INTO.search(masked)
+        if not into:
+            raise FleetError("its INTO clause is not understood")
+        self._head_without_into = self._head[: into.start()] + self._head[into.end() :]
+        self._has_fill = " fill(" in masked[group_by:]
+        self.sources = [_place(select, match) for match in PLACE.finditer(masked, into.end(), len(self._head))]
+        self._target = _place(select, into)
+        self.targets = [self._target]
+        if not self._target.measurements:  # each source is written under its own name
+            self.targets = [self._target._replace(measurements=source.measurements) for source in self.sources]
+        self.obstacle = _obstacle(masked, has_overlap=self._span > max(self._every, self.interval))
 
-    def executions(self, first, last):
+    def times(self, first, last):
         # type: (float, float) -> List[int]
         """Return the times in a period at which the server computes an interval for the last time."""
         times = []
@@ -159,19 +143,52 @@ class ContinuousQuery(object):
 
     def time_range(self, moment):
         # type: (int) -> TimeRange
-        """Return what the execution at a time reads."""
         with _local_time(self._zone):
-            return self._range(moment)
+            start, end = self._range(moment)
+            following = self._range(self._next_execution(moment))
+        return TimeRange(start, min(end, following.start))
 
-    def statement(self, moment):
-        # type: (int) -> str
-        """Return the SELECT of the execution at a time."""
+    def preview(self, moment):
+        # type: (int) -> Dict[Key, Any]
+        tail = self._tail
+        if not self._has_fill:
+            # INTO implies it (query/iterator.go). Otherwise count() would return 0 for an empty interval.
+            zone = ZONE.search(tail)
+            position = zone.start() if zone else len(tail)
+            tail = tail[:position] + u" fill(none)" + tail[position:]
+        return collect(self._values(self._head_without_into + self._where(moment, self._condition) + tail))
+
+    def stored(self, moment, keys):
+        # type: (int, Set[Key]) -> Dict[Key, Any]
+        fields = sorted({quote(key.field) for key in keys})
+        measurements = sorted({quote(self._target.database, self._target.policy, key.measurement) for key in keys})
+        select = u"SELECT {0} FROM {1}".format(u", ".join(fields), u", ".join(measurements))
+        return collect(self._values(select + self._where(moment) + u" GROUP BY *"))
+
+    def execute(self, moment):
+        # type: (int) -> None
+        self._api.query(self._head + self._where(moment, self._condition) + self._tail, self._database)
+
+    def _where(self, moment, condition=u""):
+        # type: (int, str) -> str
         start, end = self.time_range(moment)
-        conditions = []
-        if self._condition:
-            conditions.append(u"({0})".format(self._condition))
-        conditions.append(u"time >= {0} AND time < {1}".format(start * BILLION, end * BILLION))
-        return u"{0} WHERE {1}{2}".format(self._head, u" AND ".join(conditions), self._tail)
+        period = u"time >= {0} AND time < {1}".format(start * BILLION, end * BILLION)
+        if condition:
+            return u" WHERE ({0}) AND {1}".format(condition, period)
+        return u" WHERE " + period
+
+    def _values(self, statement):
+        # type: (str) -> Iterator[Tuple[Key, Any]]
+        """Yield the values that a SELECT returns, under the keys that they have in the target."""
+        bucket = (self._target.database, self._target.policy)
+        for series in self._api.series(statement, self._database):
+            [measurement] = self._target.measurements or [to_native(series["name"])]
+            all_tags = series.get("tags") or {}
+            tags = tuple(sorted((name, text) for name, text in all_tags.items() if text))
+            for row in series["values"]:
+                for field, value in zip(series["columns"][1:], row[1:]):
+                    if value is not None:
+                        yield Key(bucket, measurement, tags, field, row[0]), value
 
     # The following methods must be called within _local_time().
 
@@ -191,14 +208,14 @@ class ContinuousQuery(object):
     def _floor(self, moment, step):
         # type: (int, int) -> int
         """Return the last multiple of a step on the local clock, shifted by the query's offset."""
-        shifted = moment - self._offset
+        shifted = moment - self._shift
         zone_offset = _zone_offset(shifted)
         floor = shifted - (shifted + zone_offset) % step
         # Daylight saving time may have begun or ended between the two times.
         clock_change = zone_offset - _zone_offset(floor)
         if abs(clock_change) < step:
             floor += clock_change
-        return floor + self._offset
+        return floor + self._shift
 
 
 def _original(text, match, group):
@@ -219,34 +236,29 @@ def _time_zone(select):
     return zone
 
 
-def _may_read_own_output(select, masked):
-    # type: (str, str) -> bool
-    """Return whether a source may include the target. The server prints both as DATABASE.POLICY.MEASUREMENT."""
-    into = INTO.search(masked)
-    if not into:
-        raise FleetError("its INTO clause is not understood")
-    policy_prefix = _original(select, into, "policy")  # DATABASE.POLICY.
-    measurement = _original(select, into, "measurement")
-    after_from = select[into.end() :]
-    if measurement == ":MEASUREMENT":  # each source is written under its own name
-        return policy_prefix in after_from
-    if policy_prefix + "/" in after_from:  # a regular expression may match the target
-        return True
-    return bool(re.search(re.escape(policy_prefix + measurement) + r"(?!\w)", after_from))
+def _obstacle(masked, has_overlap):
+    # type: (str, bool) -> str
+    """Return why a statement is not on the allow-list, or ""."""
+    for function in re.findall(r"(\w+)\(", masked.replace("count(distinct(", "count((")):
+        # now() can only stand in a condition on the time, which the server ignores.
+        if function.lower() not in AGGREGATES + ARITHMETIC + ("time", "fill", "tz", "now"):
+            return "it uses {0}()".format(function)
+    if re.search(r"\(SELECT | S?LIMIT | S?OFFSET ", masked):
+        return "it has a subquery or a limit"
+    if has_overlap and re.search(r" fill\((?!none)", masked):
+        return "its fill() depends on other intervals"
+    return ""
 
 
-def _sources(select, masked):
-    # type: (str, str) -> List[Source]
-    """Return what a statement reads, also in its subqueries."""
-    sources = []
-    for match in SOURCE.finditer(masked, masked.index(" FROM ")):
-        database = _unquoted(_original(select, match, "database"))
-        measurement = _original(select, match, "measurement")
-        if measurement.startswith("/"):  # a regular expression
-            sources.append(Source(database, measurements=()))
-        else:
-            sources.append(Source(database, measurements=(_unquoted(measurement),)))
-    return sources
+def _place(select, match):
+    # type: (str, Any) -> Place
+    """Return the place that PLACE has matched in a statement's masked copy."""
+    database = _unquoted(_original(select, match, "database"))
+    policy = _unquoted(_original(select, match, "policy"))
+    measurement = _original(select, match, "measurement")
+    if measurement.startswith(("/", ":")):  # a regular expression, or :MEASUREMENT
+        return Place(database, policy, ())
+    return Place(database, policy, (_unquoted(measurement),))
 
 
 def _unquoted(identifier):
@@ -293,140 +305,27 @@ def _local_time(zone):
         time.tzset()
 
 
-class QueryCatchUp(object):
-    """The catch-up for one gap. api: a client of the server."""
-
-    def __init__(self, api, gap, policy, account, deletes, ledger):
-        # type: (Any, Gap, Policy, Account, Deletes, Ledger) -> None
-        self._api = api
-        self._gap = gap
-        self._policy = policy
-        self._account = account
-        self._deletes = deletes
-        self._ledger = ledger
-
-    def run(self):
-        # type: () -> None
-        """Make up the gap's executions, and account for each of them. Waits for the writers only if any is due."""
-        queries = self._queries()
-        if not queries:
-            return
-        long_outages = [outage for outage in self._gap.outages if outage.up - outage.stopped > MAX_AGE]
-        if not long_outages and not any(self._due(query) for query in queries):
-            return
-        if not self._service_runs():
-            return
-        for outage in long_outages:
-            for query in queries:
-                self._account.missed_period(query.name, outage.stopped, outage.up - MAX_AGE)
-        if not self._policy.enabled:
-            for query in queries:
-                times = self._due(query)
-                self._account.turned_off(query.name, times, self._skipped(times))
-            return
-        self._policy.wait_for_writers(self._gap.resent)
-        self._repeat_all(queries)
-
-    def _repeat_all(self, queries):
-        # type: (List[ContinuousQuery]) -> None
-        """Make up the queries, the shortest interval first. Among equals, the server's order stays."""
-        # A query may read the result of one with a shorter interval.
-        by_interval = sorted(queries, key=lambda query: query.interval)
-        inputs_complete = 0.0
-        for _interval, equals in itertools.groupby(by_interval, lambda query: query.interval):
-            for query in equals:
-                self._repeat(query, self._due(query, inputs_complete))
-            if self._account.changed:
-                inputs_complete = self._policy.now()
-
-    def _queries(self):
-        # type: () -> List[ContinuousQuery]
-        """Return the server's continuous queries. Those that are not understood are listed as not checked instead."""
-        queries = []
-        for row in self._api.query(u"SHOW CONTINUOUS QUERIES"):
-            name = query_name(row["name"], row["_name"])
-            try:
-                queries.append(ContinuousQuery(name, row["_name"], row["query"]))
-            except FleetError as error:
-                self._account.not_checked("whether {0} has missed an interval".format(name), problem_of(error))
-        return queries
-
-    def _service_runs(self):
-        # type: () -> bool
-        """Return whether the server is known to execute its continuous queries."""
-        # A server on which they are turned off has no statistics for them. Before 1.0, it has none until one has run.
-        if self._api.query(u"SHOW STATS FOR 'cq'"):
-            return True
-        if not IDLE_CQ_STATISTICS.applies_to(self._api.version):
+def query_jobs(api, account):
+    # type: (Any, Account) -> List[Job]
+    """Return the continuous queries that the server executes. One that is not understood is listed as not checked."""
+    rows = api.query(u"SHOW CONTINUOUS QUERIES")
+    # A server on which they are turned off has no statistics for them. Before 1.0, it has none until one has run.
+    if rows and not api.query(u"SHOW STATS FOR 'cq'"):
+        if not IDLE_CQ_STATISTICS.applies_to(api.version):
             cause = "this version does not show whether they are enabled"
-            self._account.not_checked("whether continuous queries have missed an interval", cause)
-        return False
-
-    def _due(self, query, inputs_complete=0):
-        # type: (ContinuousQuery, float) -> List[int]
-        """Return the times of the executions that were skipped, or that ran before their data was complete.
-
-        inputs_complete: when the queries that may feed this one were made up, if any was.
-        """
-        times = set()
-        for outage in self._gap.outages:
-            first = max(outage.stopped, outage.up - MAX_AGE) - RUN_LAG
-            times.update(query.executions(first, outage.resent))
-        # A later execution may have read results for the gap that were not made up yet.
-        for moment in query.executions(self._gap.resent, inputs_complete):
-            if query.time_range(moment).start < self._gap.resent:
-                times.add(moment)
-        return sorted(times)
-
-    def _skipped(self, times):
-        # type: (List[int]) -> List[int]
-        return [moment for moment in times if self._gap.was_down(moment)]
-
-    def _repeat(self, query, times):
-        # type: (ContinuousQuery, List[int]) -> None
-        """Execute a query for some times, within the policy's limits, and account for each."""
-        if query.may_read_own_output:
-            skipped = self._skipped(times)
-            early = sorted(set(times).difference(skipped))
-            self._account.missed(query.name, early, MAY_COUNT_TWICE.format(EARLY))
-            times = skipped
-        failures = 0
-        for moment in self._policy.select(query.name, times, self._account):
-            if moment <= self._ledger.last_execution(query.name):
-                self._account.made_up(query.name, [moment], "handled by an interrupted catch-up")
-            elif not self._policy.has_time():
-                self._account.missed(query.name, [moment], OUT_OF_TIME)
-            elif failures >= MAX_FAILURES:
-                self._account.missed(query.name, [moment], GIVEN_UP)
-            else:
-                try:
-                    self._execute(query, moment)
-                except QueryFailed as failure:
-                    failures += 1
-                    self._account.missed(query.name, [moment], "failed: " + failure.error)
-                    continue
-                # The ledger has only the last execution, which stands for all earlier ones.
-                if not failures:
-                    self._ledger.record_execution(query.name, moment)
-
-    def _execute(self, query, moment):
-        # type: (ContinuousQuery, int) -> None
-        """Execute a query for a time, unless that could do harm, and account for it. Raises QueryFailed."""
-        is_repeat = not self._gap.was_down(moment)
-        start, end = query.time_range(moment)
-        lacks_points = self._deletes.affect(query.sources, start, end)
-        may_overwrite = is_repeat or query.is_resampled
-        if lacks_points and may_overwrite:
-            self._account.missed(query.name, [moment], SOURCE_DELETED)
-            return
-        rows = self._api.query(query.statement(moment), query.database)
-        if not any(row.get("written") for row in rows):
-            self._account.missed(query.name, [moment], "wrote nothing, because its source has no points for that time")
-            return
-        self._account.changed = True
-        if lacks_points:
-            self._account.made_up(query.name, [moment], PARTIAL)
-        elif is_repeat:
-            self._account.made_up(query.name, [moment], REPEATED)
-        else:
-            self._account.made_up(query.name, [moment])
+            account.not_checked("whether continuous queries have missed an interval", cause)
+        return []
+    jobs = []  # type: List[Job]
+    for row in rows:
+        name = query_name(row["name"], row["_name"])
+        try:
+            jobs.append(ContinuousQuery(api, name, row["_name"], row["query"]))
+        except FleetError as error:
+            account.not_checked("whether {0} has missed an interval".format(name), problem_of(error))
+            # It can still feed the others.
+            unknown = Job(name)
+            into = INTO.search(_masked(row["query"]))
+            if into:
+                unknown.targets = [_place(row["query"], into)]
+            jobs.append(unknown)
+    return jobs

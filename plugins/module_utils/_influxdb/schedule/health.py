@@ -26,7 +26,7 @@ from ..._service.rule import RUNS
 from .tasks import Run, Task, TaskServer, active_tasks  # noqa: F401 (read by type comments)
 
 try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Sequence  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -133,7 +133,7 @@ class TaskHealth(object):
         if dry_run.has_passed and not self._sends(task):
             return ""
 
-        # A run that was made up does not show in latest_success, because its scheduled time is before the start.
+        # A resumed run does not show in latest_success, because its scheduled time is before the start.
         for run in self._runs(task):
             if run.is_manual and run.succeeded and run.started >= self._started:
                 return ""
@@ -169,15 +169,10 @@ class TaskHealth(object):
         if not passes_dry_run:
             return True
 
-        if last.is_manual:
-            # Writers that do not resend leave a window without points, on which a task can fail in any version.
-            if self._dry_run(task, last.scheduled).error:
-                raise NoEvidence(
-                    "a run that was made up fails on the data of its time, but a dry run on earlier data succeeds"
-                )
-        elif last.started < self._started + RESEND:
-            # The catch-up repeats a run that sends nothing, and the service is compared again if that fails too.
-            if not self._sends(task) or self._dry_run(task, last.scheduled).error:
+        if last.is_manual or last.started < self._started + RESEND:
+            # A task can fail on a window without points in any version. Writers may have resent them since.
+            has_other_cause = self._sends(task) or self._server.failed_to_write(task, last)
+            if not has_other_cause or self._dry_run(task, last.scheduled).error:
                 raise NoEvidence("a run has failed before writers had resent, but a dry run on earlier data succeeds")
         return True
 
@@ -209,11 +204,12 @@ def _sentence(subject, cause):
     return str(not_checked(subject, cause)["message"])
 
 
-def failing(bolt_path, baseline):
-    # type: (str, Dict[str, Any]) -> List[str]
+def failing(bolt_path, baseline, outages=()):
+    # type: (str, Dict[str, Any], Sequence[Dict[str, Any]]) -> List[str]
     """Name the tasks that have succeeded once, and whose last run has failed.
 
     baseline: the observation before the last change, or {}. A task that has been failing since then is left out.
+    outages: those of swap.json. A run that one of their stops may have canceled is left out too.
     """
     failed_before = {name for name, state in baseline.get("jobs", {}).items() if state != RUNS}
     regressions = []
@@ -221,6 +217,8 @@ def failing(bolt_path, baseline):
         if not task.last_run_failed or not task.latest_success:
             continue
         if task.name in failed_before and task.latest_success < baseline["time"]:
+            continue
+        if any(task.failed_near(outage["stopped"], outage["up"] or outage["stopped"]) for outage in outages):
             continue
         regressions.append("{0}: {1}".format(task.name, task.error))
     return regressions

@@ -2,13 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The stops of a server whose scheduled work is not made up yet, and the account of that work.
+"""The stops of a server whose scheduled work is not backfilled yet, and the account of that work.
 
 The swap records each outage in swap.json, also across rollbacks and resumed runs. STATE_DIR/catch_up.json has format
 and:
 
     done      the stop of the latest outage that was dealt with
-    queries   by continuous query, the last execution that was repeated since then
+    queries   only read by release 0.4.0, which kept its progress there
 
 All times are seconds since 1970. Nothing shows when writers have really resent their points, so that time is estimated.
 """
@@ -23,7 +23,6 @@ import os
 from ..._errors import FleetError
 from ..._evidence import not_checked
 from ..._host.store import read_json, write_json
-from ..._text import plural
 from .tasks import rfc3339
 
 try:
@@ -37,8 +36,6 @@ BACKOFF_LIMIT = 120
 """Writers that double their pause can need as long as the outage itself. This many seconds are granted for that."""
 RELATED = 3600
 """Outages that are fewer seconds apart belong together, like an upgrade and its automatic rollback."""
-MAX_AGE = 24 * 3600
-"""Older work is only named. Its source data may have expired, so that a run would replace results by worse ones."""
 
 Outage = collections.namedtuple("Outage", ["stopped", "up", "resent"])
 """resent: when the writers have had time to resend."""
@@ -69,15 +66,6 @@ class Gap(object):
         last = self.outages[-1]
         if moment < last.stopped:
             self.outages.insert(0, Outage(stopped=moment, up=last.up, resent=last.resent))
-
-    def was_down(self, moment):
-        # type: (float) -> bool
-        return any(outage.stopped < moment < outage.up for outage in self.outages)
-
-    def lacked_data(self, moment):
-        # type: (float) -> bool
-        """Return whether writers may have held back points at a time."""
-        return any(outage.stopped <= moment < outage.resent for outage in self.outages)
 
 
 class Ledger(object):
@@ -119,16 +107,6 @@ class Ledger(object):
                 gaps[-1].outages.append(Outage(stopped, up, resent=up + max(delay, backoff)))
         return [gap for gap in gaps if gap.outages]
 
-    def last_execution(self, query):
-        # type: (str) -> int
-        """Return the time of a query's last execution that was handled for the open gap, or 0."""
-        return int(self._record["queries"].get(query, 0))
-
-    def record_execution(self, query, moment):
-        # type: (str, int) -> None
-        self._record["queries"][query] = moment
-        write_json(self._path, self._record)
-
     def close(self, gap):
         # type: (Gap) -> None
         """Record that a gap is dealt with."""
@@ -137,73 +115,47 @@ class Ledger(object):
 
 
 class Account(object):
-    """The scheduled times that were made up and missed, by task or continuous query."""
+    """The runs that were backfilled and missed, by task or continuous query."""
 
     def __init__(self):
         # type: () -> None
-        # By name, and then by remark or reason. A remark without times is a sentence of its own.
-        self._made_up = collections.defaultdict(dict)  # type: Dict[str, Dict[str, List[int]]]
-        self._missed = collections.defaultdict(dict)  # type: Dict[str, Dict[str, List[int]]]
+        self._backfilled = collections.defaultdict(list)  # type: Dict[str, List[str]]
+        self._missed = collections.defaultdict(list)  # type: Dict[str, List[str]]
         self.unchecked = []  # type: List[Dict[str, str]]
         self.has_failures = False
         """A task has failed since the last start."""
         self.changed = False
 
-    def made_up(self, name, times, remark=""):
-        # type: (str, List[int], str) -> None
-        if times:
-            self._made_up[name].setdefault(remark, []).extend(times)
+    def backfilled(self, name, times):
+        # type: (str, List[int]) -> None
+        self._backfilled[name].append(_describe_runs(times))
 
     def missed(self, name, times, reason):
         # type: (str, List[int], str) -> None
-        if times:
-            self._missed[name].setdefault(reason, []).extend(times)
+        self._missed[name].append("{0} ({1})".format(_describe_runs(times), reason))
+
+    def missed_period(self, name, start, end):
+        # type: (str, float, float) -> None
+        """Name the runs of a period that is too long to count them."""
+        self._missed[name].append("any runs from {0} to {1} (more than a day ago)".format(rfc3339(start), rfc3339(end)))
 
     def not_checked(self, question, cause):
         # type: (str, str) -> None
         self.unchecked.append(not_checked(question, cause))
 
-    def turned_off(self, name, times, skipped):
-        # type: (str, List[int], List[int]) -> None
-        """Name the times of a catch-up that is turned off. skipped: those of them that the server has not run."""
-        self.missed(name, skipped, "skipped; influxdb_catch_up is false")
-        early = sorted(set(times).difference(skipped))
-        self.missed(name, early, "not skipped, but may lack resent points; influxdb_catch_up is false")
-
-    def missed_period(self, name, start, end):
-        # type: (str, float, float) -> None
-        """Name the runs of a period that is too long to count them."""
-        remark = "any runs from {0} to {1} (more than a day ago)".format(rfc3339(start), rfc3339(end))
-        self._missed[name][remark] = []
-
     def sentences(self):
         # type: () -> Dict[str, List[str]]
-        return {"made_up": _sentences(self._made_up), "missed": _sentences(self._missed)}
+        return {"made_up": _sentences(self._backfilled), "missed": _sentences(self._missed)}
 
 
-def _sentences(entries):
-    # type: (Dict[str, Dict[str, List[int]]]) -> List[str]
-    """Return a sentence for each task or query, given its times by remark."""
-    sentences = []
-    for name in sorted(entries):
-        parts = [_describe_runs(times, remark) for remark, times in sorted(entries[name].items())]
-        sentences.append("{0}: {1}".format(name, "; ".join(parts)))
-    return sentences
+def _sentences(parts_by_name):
+    # type: (Dict[str, List[str]]) -> List[str]
+    return ["{0}: {1}".format(name, "; ".join(parts)) for name, parts in sorted(parts_by_name.items())]
 
 
-def _describe_runs(times, remark):
-    # type: (List[int], str) -> str
-    """Return a text such as "3 runs for FIRST to LAST (REMARK)", or only the remark if there are no times."""
-    if not times:
-        return remark
-    text = "{0} for {1}".format(plural(len(times), "run"), _period(times))
-    if not remark:
-        return text
-    return "{0} ({1})".format(text, remark)
-
-
-def _period(times):
+def _describe_runs(times):
     # type: (List[int]) -> str
+    """Describe consecutive runs."""
     if len(times) == 1:
-        return rfc3339(times[0])
-    return "{0} to {1}".format(rfc3339(min(times)), rfc3339(max(times)))
+        return "1 run for " + rfc3339(times[0])
+    return "{0} runs for {1} to {2}".format(len(times), rfc3339(times[0]), rfc3339(times[-1]))

@@ -30,20 +30,24 @@ from ..._host.store import native
 from ..api.timestamps import BILLION, format_time, parse_time
 from ..v2 import store
 from ..v2.api2 import Api2
+from ..v2.running_tasks import unfinished_runs
 from . import timetable
+from .job import TOO_LARGE
 from .script import Script
 
 try:
-    from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-UNFINISHED_RUNS = b"taskRunsv1"
 CHECKS = ("threshold", "deadman", "custom")
 RULES = ("http", "slack", "pagerduty", "telegram")
-LONGEST_RUN = 600
-"""Seconds. The server files a run under its start, so a longer one that a stop has cancelled is not seen."""
+LONGEST_RUN = 3600
+"""Seconds. A run that was due earlier before a stop does not count as canceled by it."""
+HISTORY_MARGIN = 600
+"""Seconds. The server files a run under its start, so the history is read from earlier."""
 ERROR_LENGTH = 300
+MAX_RESPONSE = 48 << 20
 UNRELATED_STATUSES = (401, 403, 429, 502, 503, 504)
 """These say nothing about the query that was sent."""
 
@@ -55,13 +59,6 @@ HISTORY = """from(bucket: "_tasks")
     |> filter(fn: (r) => time(v: r.finishedAt) >= {since})
     |> group()
     |> keep(columns: ["_time", "taskID", "status", "runID", "scheduledFor", "requestedAt", "finishedAt"])
-"""
-NOTIFICATIONS = """from(bucket: "_monitoring")
-    |> range(start: {start})
-    |> filter(fn: (r) => r._measurement == "notifications")
-    |> keep(columns: ["_time", "_notification_rule_id"])
-    |> unique(column: "_time")
-    |> group()
 """
 
 Run = collections.namedtuple("Run", ["id", "scheduled", "started", "finished", "succeeded", "is_manual"])
@@ -101,7 +98,6 @@ class Task(object):
         # type: (str, Dict[str, Any]) -> None
         self.id = key
         self.organization = record.get("orgID", "")
-        self.is_rule = record.get("type") in RULES
         self.flux = record.get("flux", "")
         self.created = _seconds(record.get("createdAt"))
         self.updated = _seconds(record.get("updatedAt"))
@@ -110,7 +106,7 @@ class Task(object):
         self.last_run_failed = record.get("lastRunStatus") == "failed"
         self.error = short_error(record.get("lastRunError") or "no error was recorded")
         self._record = record
-        if self.is_rule:
+        if record.get("type") in RULES:
             kind = "notification rule"
         elif record.get("type") in CHECKS:
             kind = "check"
@@ -130,6 +126,15 @@ class Task(object):
         if isinstance(stored, str):
             return timetable.duration(stored)
         return int(stored // BILLION)
+
+    def failed_near(self, stopped, up):
+        # type: (float, float) -> bool
+        """Return whether the latest failed run may have been under way at a stop."""
+        try:
+            due = self.latest_failure + self.offset()
+        except FleetError:
+            return False
+        return stopped - LONGEST_RUN < due <= up
 
 
 def active_tasks(bolt_path):
@@ -151,9 +156,18 @@ class TaskServer(Api2):
 
     def bucket_ids(self, organization):
         # type: (str) -> Dict[str, str]
-        """Return by name the ids of an organization's buckets, which are the names of their directories."""
-        buckets = store.Store(self._bolt_path, only=[store.BUCKETS]).each(store.BUCKETS)
-        return {record.get("name", ""): key for key, record in buckets if record.get("orgID") == organization}
+        """Return the ids of an organization's buckets, by name and by id."""
+        ids = {}
+        for key, record in store.Store(self._bolt_path, only=[store.BUCKETS]).each(store.BUCKETS):
+            if record.get("orgID") == organization:
+                ids[key] = key
+                ids[record["name"]] = key
+        return ids
+
+    def organization_names(self, organization):
+        # type: (str) -> Set[str]
+        """Return the id and the name of an organization."""
+        return {organization, self.get("/api/v2/orgs/" + organization).get("name", organization)}
 
     def runs_tasks(self):
         # type: () -> bool
@@ -166,27 +180,15 @@ class TaskServer(Api2):
 
     def unfinished(self):
         # type: () -> Set[Tuple[str, int]]
-        """Return the task id and the scheduled time of each run that is queued or running."""
-        runs = set()
-        metadata = store.Store(self._bolt_path, only=[UNFINISHED_RUNS])
-        for key in metadata.root.get(UNFINISHED_RUNS, ()):
-            task_id, _slash, run_id = to_native(key).partition("/")
-            if len(run_id) == store.ID_LENGTH:  # other keys hold the task's progress
-                record = metadata.record(UNFINISHED_RUNS, key)
-                scheduled = int(_seconds(record.get("scheduledFor")))
-                runs.add((task_id, scheduled))
-        return runs
+        return unfinished_runs(self._bolt_path)
 
-    def history(self, organization, since, longest=LONGEST_RUN):
-        # type: (str, float, int) -> Dict[str, List[Run]]
-        """Return by task id the runs that have finished since a time, in the order of their starts.
-
-        longest: the seconds by which a run may have started before that time.
-        """
-        query = HISTORY.format(start=rfc3339(since - longest), since=rfc3339(since))
+    def history(self, organization, since):
+        # type: (str, float) -> Dict[str, List[Run]]
+        """Return by task id the runs that have finished since a time, in the order of their starts."""
+        query = HISTORY.format(start=rfc3339(since - HISTORY_MARGIN), since=rfc3339(since))
         runs = collections.defaultdict(list)  # type: Dict[str, List[Run]]
         try:
-            for row in self._rows(organization, {"query": query}):
+            for row, _types in self.rows(organization, {"query": query}):
                 run = Run(
                     id=row["runID"],
                     scheduled=int(_seconds(row["scheduledFor"])),
@@ -202,11 +204,14 @@ class TaskServer(Api2):
             task_runs.sort(key=lambda run: run.started)
         return dict(runs)
 
-    def notified(self, organization, rule_id, since):
-        # type: (str, str, int) -> Set[int]
-        """Return the scheduled times of the runs in which a notification rule has sent something."""
-        rows = self._rows(organization, {"query": NOTIFICATIONS.format(start=rfc3339(since))})
-        return {int(_seconds(row["_time"])) for row in rows if row.get("_notification_rule_id") == rule_id}
+    def failed_to_write(self, task, run):
+        # type: (Task, Run) -> bool
+        """Return whether a run's log shows that the storage engine refused its points."""
+        try:
+            events = self.get("/api/v2/tasks/{0}/runs/{1}/logs".format(task.id, run.id)).get("events") or ()
+        except FleetError:
+            return False
+        return any("partial write" in event.get("message", "") for event in events)
 
     def start_run(self, task, scheduled):
         # type: (Task, int) -> str
@@ -248,19 +253,32 @@ class TaskServer(Api2):
             raise _status_error(status, body)
         return _error(body)
 
-    def _rows(self, organization, request):
-        # type: (str, Dict[str, Any]) -> List[Dict[str, str]]
-        """Send a Flux query, and return the rows of its result."""
+    def rows(self, organization, request):
+        # type: (str, Dict[str, Any]) -> Iterator[Tuple[Dict[str, str], Dict[str, str]]]
+        """Send a Flux query, and yield the texts and the types of each row, by column."""
         path = "/api/v2/query?orgID=" + organization
-        status, body = self._send("POST", path, dict(request, dialect={"annotations": []}))
-        text = to_native(body).replace("\0", "")
-        lines = [line for line in text.splitlines() if line]
-        has_error_table = any("error,reference" in line for line in lines)
-        if status != 200 or has_error_table:
+        status, body = self._send("POST", path, dict(request, dialect={"annotations": ["datatype"]}))
+        if status != 200:
             raise FleetError(_error(body))
-        if lines and not lines[0].startswith(",result,table,"):
+        if len(body) >= MAX_RESPONSE:
+            raise FleetError(TOO_LARGE)
+        lines = csv.reader(to_native(line) for line in body.splitlines(True))
+        header = []  # type: List[str]
+        types = {}  # type: Dict[str, str]
+        try:
+            # The first three cells are the annotation, the result's name and the table's number.
+            for cells in lines:
+                if not cells:
+                    continue
+                if cells[0] == "#datatype":
+                    header = next(lines, [])
+                    types = dict(zip(header[3:], cells[3:]))
+                elif header[1:3] == ["result", "table"] and len(cells) == len(header):
+                    yield dict(zip(header[3:], cells[3:])), types
+                else:
+                    raise FleetError(_error(body))
+        except csv.Error:
             raise FleetError("The server's response is not a table")
-        return list(csv.DictReader(lines))
 
     def _post(self, path, document):
         # type: (str, Dict[str, Any]) -> Dict[str, Any]
@@ -280,7 +298,7 @@ class TaskServer(Api2):
                 body = to_bytes(json.dumps(document)) if document else None
                 connection.request(method, to_native(path), body, headers)
                 response = connection.getresponse()
-                return response.status, response.read()
+                return response.status, response.read(MAX_RESPONSE)
         except socket.timeout:
             raise FleetError("The server did not respond within {0} seconds".format(self._timeout))
         except (EnvironmentError, HTTPException) as error:

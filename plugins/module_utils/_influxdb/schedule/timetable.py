@@ -109,9 +109,6 @@ class Cron(object):
         self._months = _values(months, 1, 12, MONTHS)
         self._weekdays = _values(weekdays, 0, 6, WEEKDAYS)
         self._years = _values(years, 1970, 2099)
-        runs_per_day = len(self._seconds) * len(self._minutes) * len(self._hours)
-        self.period = SECONDS["d"] // runs_per_day
-        """The mean time between two runs on a day that has any."""
 
     def between(self, first, last):
         # type: (int, int) -> List[int]

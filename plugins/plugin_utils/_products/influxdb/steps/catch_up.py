@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Makes up the scheduled work that the stops of a change have skipped."""
+"""Backfills the scheduled work that the stops of a change have skipped."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ def require_valid_bounds(db: InfluxDB) -> None:
         raise FleetError(
             f"influxdb_catch_up_delay is {db.catch_up_delay} and influxdb_catch_up_limit is {db.catch_up_limit}",
             "a delay of at least 0 and a limit of at least 1",
-            "correct them; to make up nothing, set influxdb_catch_up to false",
+            "correct them; to backfill nothing, set influxdb_catch_up to false",
         )
 
 
 def make_up_queries(db: InfluxDB) -> None:
-    """Make up the continuous queries of 1.x. A server that is known to have none needs no module call."""
+    """Backfill the continuous queries of 1.x. A server that is known to have none needs no module call."""
     server = db.node["server"] or {}
     databases = server.get("metadata", {}).get("databases")
     if databases is None or any(database["continuous_queries"] for database in databases):
@@ -40,7 +40,7 @@ def catch_up(db: InfluxDB, **options: Any) -> Result:
     fleet = db.fleet
     would_roll_back = fleet.direction == "upgrade" and not fleet.failure and fleet.rollback == "auto"
     if would_roll_back and fleet.swap and _service_differs(db):
-        return {}  # the rollback makes up both stops
+        return {}  # the rollback backfills both stops
     result = db.host.attempt(
         "influxdb_catch_up",
         **db.local_options,

@@ -177,7 +177,7 @@ def _read_back_conversion(db: InfluxDB2, backup_dir: str) -> None:
 
 
 def make_up_tasks(db: InfluxDB2) -> None:
-    """Make up the task runs, or after a rollback to 1.x the continuous queries."""
+    """Backfill the task runs, or after a rollback to 1.x the continuous queries."""
     fleet = db.fleet
     if not db.is_v2:
         catch_up(db, conversion=f"{fleet.backup_dir_of(_undone_conversion_id(db))}/conversion.json")

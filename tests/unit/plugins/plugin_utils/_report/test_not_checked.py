@@ -75,7 +75,7 @@ def test_missed_work_stands_before_the_work_that_was_made_up():
     assert "task <b>" not in page(report)
     for form in FORMS:
         section = form(report).partition(scheduled_work.TITLE)[2]
-        assert 0 < section.index("Not made up: task") < section.index("Made up: task hourly")
+        assert 0 < section.index("Not backfilled: task") < section.index("Backfilled: task hourly")
         assert scheduled_work.TITLE not in form(report_with())
 
 

@@ -11,8 +11,7 @@ import json
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule import outages, tasks
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.deletes import Source
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.policy import Policy
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.backfill import Policy
 
 NOON = 1798545600
 """Tuesday, 2026-12-29T12:00:00Z"""
@@ -20,14 +19,13 @@ NOON = 1798545600
 
 class Clock(object):
     def __init__(self, time):
-        self.time, self.on_tick = time, lambda: None
+        self.time = time
 
     def now(self):
         return self.time
 
     def sleep(self, seconds):
         self.time += seconds
-        self.on_tick()
 
     def policy(self, enabled=True, limit=100):
         return Policy(enabled, limit, self.now, self.sleep)
@@ -40,30 +38,9 @@ def ledger(tmpdir, *periods):
     return outages.Ledger(str(tmpdir))
 
 
-class Purge(object):
-    """The deletes of a client that has purged a database up to a time, in seconds after NOON."""
-
-    def __init__(self, database=None, until=0):
-        self.database, self.until = database, until
-
-    def affect(self, sources, start, _end):
-        return start < NOON + self.until and any(source.database == self.database for source in sources)
-
-
 class Script(object):
-    def __init__(self, reads="raw", writes="", sends=False, may_read_own_output=False, duration=0):
-        self.duration = duration
-        self.may_read_own_output = may_read_own_output
-        self.reads, self.writes, self.sends = set(reads.split()), set(writes.split()), sends
-
-    def sources(self):
-        return [Source(bucket, ()) for bucket in self.reads]
-
-    def longest_duration(self):
-        return self.duration
-
-    def rule_id(self):
-        return "rule"
+    def __init__(self, sends=False):
+        self.sends = sends
 
     def dry_run(self):
         return self
@@ -85,13 +62,16 @@ class Server(object):
     def __init__(self, clock, periods, *own):
         self.clock, self.periods, self.own = clock, periods, own
         self.runs = {each.id: [] for each in own}
-        self.started, self.sent, self.failing, self.unreadable, self.errors = [], set(), set(), set(), {}
+        self.started, self.failing, self.unreadable, self.errors = [], set(), set(), {}
 
     def tasks(self):
         return list(self.own)
 
     def bucket_ids(self, _organization):
-        return {"raw": "id of raw"}
+        return {"raw": "id of raw", "out": "id of out"}
+
+    def organization_names(self, organization):
+        return {organization}
 
     def runs_tasks(self):
         return True
@@ -107,10 +87,8 @@ class Server(object):
     def query_error(self, _organization, script, now):
         return self.errors.get(now - NOON, "")
 
-    def notified(self, _organization, _rule_id, _since):
-        if "notifications" in self.unreadable:
-            raise FleetError("no log")
-        return {NOON + moment for moment in self.sent}
+    def failed_to_write(self, _task, _run):
+        return "write" in self.failing
 
     def _scheduled(self, each):
         for moment in each.timetable().between(NOON - 600, int(self.clock.time - each.offset())):
@@ -118,7 +96,7 @@ class Server(object):
             if not any(NOON + stopped < start and moment <= NOON + up for stopped, up in self.periods):
                 yield tasks.Run("own", moment, start, start + 0.1, moment - NOON not in self.failing, False)
 
-    def history(self, organization, since, _longest=0):
+    def history(self, organization, since):
         if organization in self.unreadable:
             raise FleetError("no history")
         if "empty history" in self.unreadable:

@@ -43,7 +43,7 @@ def compared(after, before=None, script=None, now=25, **state):
     return "unchecked" if observed["unchecked"] else "same"
 
 
-def made_up(succeeded):
+def resumed(succeeded):
     """Return the runs of a catch-up for the time 10."""
     return {"a": [tasks.Run("id", NOON + 10, NOON + 24, NOON + 25, succeeded, True)]}
 
@@ -63,12 +63,14 @@ def made_up(succeeded):
         # Writers may not have resent yet.
         ("unchecked", dict(FAILED, latestFailure=20), {"failing": {20}}),
         ("unchecked", dict(FAILED, latestFailure=20), {"script": SENDS, "failing": {20}, "errors": {20: "no record"}}),
-        # A run that is made up has a time before the start, for which writers that do not resend have left no points.
-        ("same", {"latestSuccess": 10}, {"script": SENDS, "runs": made_up(True)}),
-        ("unchecked", dict(FAILED, latestFailure=10), {"runs": made_up(False), "errors": {10: "no record"}}),
-        ("differs", dict(FAILED, latestFailure=10), {"runs": made_up(False)}),
+        # A run that is resumed has a time before the start, for which writers that do not resend have left no points.
+        ("same", {"latestSuccess": 10}, {"script": SENDS, "runs": resumed(True)}),
+        ("unchecked", dict(FAILED, latestFailure=10), {"runs": resumed(False), "errors": {10: "no record"}}),
+        ("differs", dict(FAILED, latestFailure=10), {"script": SENDS, "runs": resumed(False)}),
+        ("differs", dict(FAILED, latestFailure=20), {"failing": {20, "write"}}),
         # The stop has cancelled the run, or it ran on the version that was rolled back.
         ("same", dict(FAILED, latestFailure=0), {"now": 15}),
+        ("same", dict(FAILED, latestFailure=0), {"now": 15, "unreadable": {"empty history"}}),
         (
             "unchecked",
             dict(FAILED, latestFailure=20),
@@ -94,6 +96,9 @@ def test_a_baseline_of_an_earlier_release_leaves_the_tasks_unchecked():
         (dict(FAILED, latestSuccess="2026-12-29T13:00:00Z"), "fails: broken", True),
         (dict(FAILED, latestSuccess="2026-12-29T11:00:00Z", status="inactive"), rule.RUNS, False),
         (FAILED, rule.RUNS, False),
+        # The stop may have canceled the first of these runs.
+        (dict(FAILED, latestSuccess="2026-12-29T11:00:00Z", latestFailure="2026-12-29T12:00:00Z"), rule.RUNS, False),
+        (dict(FAILED, latestSuccess="2026-12-29T11:00:00Z", latestFailure="2026-12-29T12:00:20Z"), rule.RUNS, True),
     ],
 )
 def test_status_names_a_task_that_has_stopped_working(tmpdir, record, baseline, is_named):
@@ -101,7 +106,9 @@ def test_status_names_a_task_that_has_stopped_working(tmpdir, record, baseline, 
     stores.change(metadata, store.TASKS, stores.TASK, **record)
     metadata.write(metadata.path, stores.OWNER)
     name = 'task "hourly" ({0})'.format(stores.TASK)
-    assert health.failing(metadata.path, {"jobs": {name: baseline}, "time": NOON}) == [name + ": broken"] * is_named
+    outages = [{"stopped": NOON + 8, "up": NOON + STARTED}]
+    named = health.failing(metadata.path, {"jobs": {name: baseline}, "time": NOON}, outages)
+    assert named == [name + ": broken"] * is_named
 
 
 class Responding(tasks.TaskServer):
@@ -116,7 +123,6 @@ class Responding(tasks.TaskServer):
     "request_",
     [
         lambda server: server.history("org", NOON),
-        lambda server: server.notified("org", "rule", NOON),
         lambda server: server.script(task("a")),
         lambda server: server.start_run(task("a"), NOON),
     ],

@@ -1,0 +1,231 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The rule of the backfill, for tasks and continuous queries alike: it fills holes, and replaces no value.
+
+For each run that was due between a stop and the writers' resending, the server computes the result without writing it.
+If the target holds that result, nothing is missing. Otherwise the run is executed, provided that:
+
+    its definition is on the allow-list      pipelines.py, continuous.py
+    it changes no stored value               nothing shows whether a client or another run wrote that value
+    no job writes its source or its series   the result would depend on the order of their runs
+    nothing has expired or been deleted      losses.py
+
+Other runs are listed. The target itself shows the progress, so an interrupted backfill can simply be repeated.
+Not seen: points that writers have still not resent, and a client's write between the comparison and the execution.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import itertools
+import time
+
+from ..._errors import FleetError, problem_of
+from .job import Job, Key, may_overlap  # noqa: F401 (Job and Key are read by type comments)
+from .losses import Losses  # noqa: F401 (read by type comments)
+from .outages import Account, Gap  # noqa: F401 (read by type comments)
+
+try:
+    from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+TIME_LIMIT = 600
+"""Seconds for the runs of one node, after the wait for its writers."""
+MAX_AGE = 24 * 3600
+"""Of a longer outage, only this many seconds at the end are examined."""
+SCHEDULER_LAG = 2
+"""Seconds by which the server may be late in starting a run."""
+OFFSET_WAIT = 120
+"""The most seconds for which a run's offset prolongs the wait for the writers."""
+MAX_FAILURES = 3
+ROUNDING = 1e-12
+"""The relative difference of two floats that were added up in another order."""
+
+# The outcome of a run is one of these two, or the reason for listing it.
+BACKFILLED = "backfilled"
+NOT_MISSING = ""
+
+
+class Policy(object):
+    """The settings and the clock. limit: the most runs to backfill for one job."""
+
+    def __init__(self, enabled, limit, now=time.time, sleep=time.sleep):
+        # type: (bool, int, Callable[[], float], Callable[[float], None]) -> None
+        self.enabled = enabled
+        self.limit = limit
+        self.now = now
+        self.sleep = sleep
+
+
+class Backfill(object):
+    """The backfill of one gap. jobs: all that the server has."""
+
+    def __init__(self, jobs, gap, policy, losses, account):
+        # type: (List[Job], Gap, Policy, Losses, Account) -> None
+        self._jobs = jobs
+        self._gap = gap
+        self._policy = policy
+        self._losses = losses
+        self._account = account
+        self._deadline = 0.0
+        self._series = {}  # type: Dict[Job, Set[int]]
+
+    def run(self):
+        # type: () -> None
+        """Backfill or list the runs. Waits for the writers only if any was due."""
+        if self._policy.enabled:
+            self._wait()
+        self._deadline = self._policy.now() + TIME_LIMIT
+        # A job that reads another's output is compared once that is backfilled.
+        for job in sorted(self._jobs, key=self._is_fed):
+            if not job.fills_own_gaps:
+                self._report(job, self._outcomes(job))
+
+    def _wait(self):
+        # type: () -> None
+        """Sleep until the writers have resent, and the offsets that are worth waiting for have passed."""
+        starts = []  # type: List[float]
+        for job in self._jobs:
+            starts += [moment + job.offset for moment in self._due(job)]
+        near = [start + SCHEDULER_LAG for start in starts if start <= self._gap.resent + OFFSET_WAIT]
+        if near:
+            ready = max(near + [self._gap.resent])
+            self._policy.sleep(max(0.0, ready - self._policy.now()))
+
+    def _is_fed(self, job):
+        # type: (Job) -> bool
+        return any(may_overlap(job.sources, other.targets) for other in self._jobs)
+
+    def _due(self, job):
+        # type: (Job) -> Set[int]
+        """Return the runs that were skipped, have failed, or came before the writers had resent."""
+        times = {moment for moment, succeeded in job.outcomes.items() if not succeeded}
+        for outage in self._gap.outages:
+            first = max(outage.stopped, outage.up - MAX_AGE) - job.offset - SCHEDULER_LAG
+            times.update(job.times(first, max(outage.resent - job.offset, outage.up)))
+        return times - {job.resumed}
+
+    def _was_lost(self, job, moment):
+        # type: (Job, int) -> bool
+        """Return whether a run was skipped or has failed. A start also drops the runs that wait for their offset."""
+        if moment in job.outcomes:
+            return not job.outcomes[moment]
+        latest_start = moment + job.offset + 1
+        return any(outage.stopped < latest_start and moment <= outage.up for outage in self._gap.outages)
+
+    def _outcomes(self, job):
+        # type: (Job) -> Dict[int, str]
+        """Deal with the runs of a job, the latest first, and return the outcome of each."""
+        times = self._due(job)
+        if self._is_fed(job) and not job.obstacle:
+            # These have read the gap before it was backfilled.
+            last = min(self._policy.now() - SCHEDULER_LAG, self._gap.resent + MAX_AGE)
+            later = job.times(self._gap.resent - job.offset, last - job.offset)
+            times.update(moment for moment in later if job.time_range(moment).start < self._gap.resent)
+        outcomes = {}
+        backfills = 0
+        failures = 0
+        for moment in sorted(times, reverse=True):
+            obstacle = self._obstacle(job, moment, backfills, failures)
+            if obstacle:
+                outcomes[moment] = obstacle if self._was_lost(job, moment) else NOT_MISSING
+                continue
+            try:
+                outcomes[moment] = self._fill(job, moment)
+            except FleetError as error:
+                outcomes[moment] = problem_of(error)
+                failures += 1
+            if outcomes[moment] == BACKFILLED:
+                backfills += 1
+        return outcomes
+
+    def _obstacle(self, job, moment, backfills, failures):
+        # type: (Job, int, int, int) -> str
+        """Return why a run is not even compared, or ""."""
+        if job.obstacle:
+            return job.obstacle
+        if may_overlap(job.sources, job.targets):
+            return "it may read its own output"
+        if not self._policy.enabled:
+            return "influxdb_catch_up is false"
+        if moment + job.offset > self._policy.now():
+            return "its offset has not passed yet"
+        if backfills >= self._policy.limit:
+            return "beyond influxdb_catch_up_limit"
+        if failures >= MAX_FAILURES:
+            return "not tried after {0} failures".format(MAX_FAILURES)
+        if self._policy.now() > self._deadline:
+            return "the backfill reached its limit of {0} seconds".format(TIME_LIMIT)
+        return ""
+
+    def _fill(self, job, moment):
+        # type: (Job, int) -> str
+        """Execute a run if the rule permits it, and return its outcome."""
+        result = job.preview(moment)
+        if result and _holds(job.stored(moment, set(result)), result):
+            return NOT_MISSING
+        loss = self._losses.find(job, moment, self._policy.now())
+        if loss.certain:
+            return loss.certain if self._was_lost(job, moment) else NOT_MISSING
+        if not result:
+            return NOT_MISSING
+        if loss.possible:
+            return str(loss.possible)
+        if self._is_fed(job):
+            return "it reads the output of other scheduled work"
+        if self._shares_series(job, result):
+            return "other scheduled work writes the same series"
+        # The target is read again, because those checks can take long.
+        stored = job.stored(moment, set(result))
+        if any(key in stored and not _is_same(stored[key], result[key]) for key in result):
+            return "it would replace stored values, which may lack resent points or be a client's"
+        self._account.changed = True
+        job.execute(moment)
+        if not _holds(job.stored(moment, set(result)), result):
+            raise FleetError("executed, but the target does not hold the expected values")
+        return BACKFILLED
+
+    def _shares_series(self, job, result):
+        # type: (Job, Dict[Key, Any]) -> bool
+        """Return whether another job on the allow-list writes a series of a result, judged by one of its previews."""
+        own = _series_of(result)
+        for other in self._jobs:
+            if other is job or other.obstacle or not may_overlap(job.targets, other.targets):
+                continue
+            if other not in self._series and self._due(other):
+                self._series[other] = _series_of(other.preview(min(self._due(other))))
+            if own.intersection(self._series.get(other, ())):
+                return True
+        return False
+
+    def _report(self, job, outcomes):
+        # type: (Job, Dict[int, str]) -> None
+        for outage in self._gap.outages:
+            if outage.up - outage.stopped > MAX_AGE:
+                self._account.missed_period(job.name, outage.stopped, outage.up - MAX_AGE)
+        for outcome, times in itertools.groupby(sorted(outcomes), outcomes.get):
+            if outcome == BACKFILLED:
+                self._account.backfilled(job.name, list(times))
+            elif outcome:
+                self._account.missed(job.name, list(times), outcome)
+
+
+def _series_of(values):
+    # type: (Dict[Key, Any]) -> Set[int]
+    return {hash(key._replace(time=None)) for key in values}
+
+
+def _holds(stored, result):
+    # type: (Dict[Key, Any], Dict[Key, Any]) -> bool
+    return all(_is_same(stored.get(key), value) for key, value in result.items())
+
+
+def _is_same(first, second):
+    # type: (Any, Any) -> bool
+    if isinstance(first, float) and isinstance(second, float):
+        return abs(first - second) <= ROUNDING * abs(first)
+    return bool(first == second)

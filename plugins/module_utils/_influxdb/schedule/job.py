@@ -1,0 +1,104 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What the backfill needs to know about a task or a continuous query. Times are seconds since 1970."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import itertools
+
+from ..._errors import FleetError
+
+try:
+    from typing import Any, Dict, Iterable, List, Set, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+MAX_VALUES = 250000
+"""The values of one run are compared in the memory of the database's host."""
+TOO_LARGE = "its result is too large to compare"
+
+Place = collections.namedtuple("Place", ["database", "policy", "measurements"])
+"""What a job reads or writes. In 2.x, database is a bucket's id. Each part is empty if it could be any."""
+TimeRange = collections.namedtuple("TimeRange", ["start", "end"])
+"""The end is not included."""
+Key = collections.namedtuple("Key", ["bucket", "measurement", "tags", "field", "time"])
+"""The identity of a value. tags: the sorted pairs that are not empty."""
+
+
+class Job(object):
+    """Scheduled work. A run is named by its scheduled time. The methods that ask the server raise FleetError."""
+
+    def __init__(self, name):
+        # type: (str) -> None
+        self.name = name
+        self.offset = 0
+        """The seconds by which a run starts after its scheduled time."""
+        self.sources = []  # type: List[Place]
+        self.targets = [Place("", "", ())]
+        self.obstacle = "its definition is not understood"
+        """Why the definition permits no backfill. Such a job is only asked for its times()."""
+        self.fills_own_gaps = False
+        self.resumed = 0
+        """The run that the server is executing again, if any."""
+        self.outcomes = {}  # type: Dict[int, bool]
+        """Whether each run has succeeded, as far as the server keeps a history."""
+
+    def times(self, first, last):
+        # type: (float, float) -> List[int]
+        """Return the runs of a period, or none if the schedule is not understood."""
+        return []
+
+    def time_range(self, moment):
+        # type: (int) -> TimeRange
+        """Return what a run reads."""
+        raise NotImplementedError
+
+    def preview(self, moment):
+        # type: (int) -> Dict[Key, Any]
+        """Return the values that a run would write now."""
+        raise NotImplementedError
+
+    def stored(self, moment, keys):
+        # type: (int, Set[Key]) -> Dict[Key, Any]
+        """Return what the targets hold for the keys of a run's preview, and perhaps more."""
+        raise NotImplementedError
+
+    def execute(self, moment):
+        # type: (int) -> None
+        """Write the values of a run."""
+        raise NotImplementedError
+
+
+def collect(pairs):
+    # type: (Iterable[Tuple[Key, Any]]) -> Dict[Key, Any]
+    """Return values by key. Raises FleetError if they are too many, or if their order would decide what is stored."""
+    values = {}  # type: Dict[Key, Any]
+    for key, value in pairs:
+        if values.get(key, value) != value:
+            raise FleetError("it writes several values to one point")
+        values[key] = value
+        if len(values) > MAX_VALUES:
+            raise FleetError(TOO_LARGE)
+    return values
+
+
+def may_overlap(places, others):
+    # type: (List[Place], List[Place]) -> bool
+    """Return whether two lists of places can have a measurement in common."""
+    return any(_may_be_same(first, second) for first, second in itertools.product(places, others))
+
+
+def _may_be_same(first, second):
+    # type: (Place, Place) -> bool
+    if first.database and second.database and first.database != second.database:
+        return False
+    if first.policy and second.policy and first.policy != second.policy:
+        return False
+    if first.measurements and second.measurements:
+        return not set(first.measurements).isdisjoint(second.measurements)
+    return True

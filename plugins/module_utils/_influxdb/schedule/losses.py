@@ -1,0 +1,203 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Whether points in the time range of a run have expired or been deleted since the server was stopped.
+
+A run on part of its source writes a wrong value, and one into a purged target brings deleted values back. The API does
+not report deletes, but each leaves its series and its time range in a shard's WAL or tombstones. Tags are not compared,
+so any series of a measurement counts. A compaction removes the trace, so a loss is possible after one.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import io
+import os
+
+from ansible.module_utils.common.text.converters import to_native
+
+from ..._errors import FleetError, problem_of
+from ..._host.paths import matches, os_path, path_text, status
+from ..._host.store import read_json
+from ..api.timestamps import BILLION, parse_time
+from ..formats import keys, shard, tombstones, tsm_file, wal
+from ..formats.errors import parsing
+from ..formats.snappy import decompress
+from .job import Job, Place  # noqa: F401 (read by type comments)
+
+try:
+    from typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+MANIFESTS = os.path.join("backup", "*", "snapshots", "*", "manifest.json")
+EXPIRY_MARGIN = 60
+"""Seconds for which a source must outlast the check."""
+
+Loss = collections.namedtuple("Loss", ["certain", "possible"])
+"""Each is a reason, or empty."""
+Shard = collections.namedtuple("Shard", ["start", "end", "retention", "path"])
+"""In seconds. A retention of 0 is infinite."""
+Delete = collections.namedtuple("Delete", ["measurement", "first", "last"])
+"""The times are nanoseconds, and inclusive."""
+
+
+class Losses(object):
+    """The losses since an outages.Outage. api: a client of the server. params: data_dir, wal_dir and state_dir."""
+
+    def __init__(self, api, params, outage):
+        # type: (Any, Dict[str, Any], Any) -> None
+        self._api = api
+        self._shards = {}  # type: Dict[Any, List[Shard]]
+        self._data_dir = os_path(params["data_dir"] or "")
+        self._wal_dir = os_path(params["wal_dir"] or "")
+        self._state_dir = os_path(params["state_dir"])
+        self._outage = outage
+        self._by_shard = collections.defaultdict(set)  # type: Dict[str, Set[Delete]]
+        self._positions = {}  # type: Dict[str, int]
+        """By path, the bytes that were read. A file only grows."""
+        self._files_at_stop = None  # type: Optional[Dict[str, Any]]
+        """By shard, the files in the swap's snapshot. None until it is first needed."""
+
+    def find(self, job, moment, now):
+        # type: (Job, int, float) -> Loss
+        """Return what the sources and targets of a run have lost."""
+        start, end = job.time_range(moment)
+        possible = ""
+        for place in job.sources + job.targets:
+            shards = self._shards_of(place)
+            if any(0 < each.retention < now + EXPIRY_MARGIN - start for each in shards):
+                return Loss("its time range is no longer within the retention period", "")
+            is_source = place in job.sources
+            if is_source and not _cover(shards, start, end):
+                possible = "its source has no shard for a part of its time range"
+            # A task can stamp its result with the end of the range.
+            place_end = end if is_source else end + 1
+            for each in shards:
+                try:
+                    if self._has_delete(each, place, start, place_end):
+                        return Loss("clients have deleted points in its time range", "")
+                except (FleetError, EnvironmentError) as error:
+                    possible = "a delete in its time range cannot be ruled out: " + problem_of(error)
+        return Loss("", possible)
+
+    def _shards_of(self, place):
+        # type: (Place) -> List[Shard]
+        if not self._shards:
+            for listed in self._api.shards():
+                names = (to_native(listed["database"]), to_native(listed["policy"]))
+                self._shards.setdefault(names, []).append(_shard(listed))
+        return self._shards.get((place.database, place.policy), [])
+
+    def _has_delete(self, candidate, place, start, end):
+        # type: (Shard, Place, int, int) -> bool
+        """Return whether a shard has had a delete from a place and a period. Raises FleetError if that is unknown."""
+        if candidate.end <= start or candidate.start >= end:
+            return False
+        data_dir = os.path.join(self._data_dir, candidate.path)
+        if not os.path.isdir(self._data_dir) or not os.path.isdir(self._wal_dir):
+            raise FleetError("the server's data and WAL directories were not found")
+        for delete in self._deletes_in(candidate.path):
+            if place.measurements and delete.measurement not in place.measurements:
+                continue
+            if delete.first < end * BILLION and delete.last >= start * BILLION:
+                return True
+        if _modified(data_dir, tsm_file.SUFFIX, self._outage.up):
+            raise FleetError("the server has compacted the shard since its start")
+        return False
+
+    def _deletes_in(self, shard_path):
+        # type: (str) -> Set[Delete]
+        """Return the deletes that a shard's files show, or have shown in an earlier call."""
+        deletes = self._by_shard[shard_path]
+
+        def add(key, packed_range):
+            # type: (bytes, bytes) -> None
+            series = key.partition(keys.SEPARATOR)[0]
+            measurement, _tags = keys.parse_series(series)
+            first, last = tombstones.RANGE.unpack(packed_range)
+            deletes.add(Delete(keys.printable(measurement), first, last))
+
+        data_dir = os.path.join(self._data_dir, shard_path)
+        segments = _modified(os.path.join(self._wal_dir, shard_path), wal.SUFFIX, self._outage.stopped)
+        for path in segments:
+            with shard.unless_removed():
+                self._read_segment(path, self._size_at_stop(shard_path, path), add)
+        for path in _modified(data_dir, tombstones.SUFFIX, self._outage.stopped):
+            with shard.unless_removed():
+                self._read_tombstones(path, shard_path, add)
+        return deletes
+
+    def _read_tombstones(self, path, shard_path, add):
+        # type: (str, str, Callable[[bytes, bytes], None]) -> None
+        """Call add(key, packed range) for all entries of a file that has grown since it was read, or since the stop."""
+        size = os.path.getsize(path)
+        known_size = self._positions.get(path, self._size_at_stop(shard_path, path))
+        if size == known_size:
+            return
+        for key, packed_range in tombstones.read(path):
+            add(key, packed_range)
+        self._positions[path] = size
+
+    def _read_segment(self, path, size_at_stop, add):
+        # type: (str, int, Callable[[bytes, bytes], None]) -> None
+        """Call add(key, packed range) for each new delete in a WAL segment."""
+
+        def add_operation(key, operation):
+            # type: (bytes, bytes) -> None
+            add(key, operation[len(wal.DELETION) :])
+
+        with io.open(path, "rb") as stream, parsing(path):
+            for kind, content, end in wal.entries(stream, self._positions.get(path, 0)):
+                # After a start, the server appends to the last segment.
+                if kind != wal.WRITE and end > size_at_stop:
+                    parse = wal.PARSERS[kind]
+                    parse(decompress(bytearray(content)), add_operation)
+                self._positions[path] = end
+
+    def _size_at_stop(self, shard_path, path):
+        # type: (str, str) -> int
+        """Return the size of a file in the swap's snapshot, or 0, with which earlier deletes in the file count too."""
+        if self._files_at_stop is None:
+            self._files_at_stop = {}
+            for manifest_path in matches(self._state_dir, MANIFESTS):
+                manifest = read_json(manifest_path)
+                if self._outage.stopped <= manifest.get("taken", 0) <= self._outage.up:
+                    self._files_at_stop = manifest.get("shards", {})
+        shard_files = self._files_at_stop.get(path_text(shard_path), {})
+        entry = shard_files.get(os.path.basename(path), {})
+        return int(entry.get("size", 0))
+
+
+def _shard(listed):
+    # type: (Dict[str, Any]) -> Shard
+    start = parse_time(listed["start"]) // BILLION
+    end = parse_time(listed["end"]) // BILLION
+    expiry = parse_time(listed["expiry"] or listed["end"]) // BILLION
+    path = os.path.join(os_path(listed["database"]), os_path(listed["policy"]), str(listed["id"]))
+    return Shard(start, end, expiry - end, path)
+
+
+def _cover(shards, start, end):
+    # type: (List[Shard], int, int) -> bool
+    """Return whether shards exist for all of a period. One that was dropped leaves no other trace."""
+    covered_until = start
+    for each in sorted(shards):
+        if each.start <= covered_until < each.end:
+            covered_until = each.end
+    return covered_until >= end
+
+
+def _modified(directory, suffix, since):
+    # type: (str, str, float) -> List[str]
+    """Return the paths of the files of one kind that have content, and were modified since a time."""
+    paths = []
+    for name in shard.names(directory, suffix):
+        path = os.path.join(directory, name)
+        info = status(path, follow=True)
+        if info and info.st_size and info.st_mtime >= since:
+            paths.append(path)
+    return paths

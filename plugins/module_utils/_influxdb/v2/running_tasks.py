@@ -1,0 +1,34 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The task runs that InfluxDB 2 is working on, as its bolt file shows them."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from ansible.module_utils.common.text.converters import to_native
+
+from ..api.timestamps import BILLION, parse_time
+from . import store
+
+try:
+    from typing import Set, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+RUNS = b"taskRunsv1"
+
+
+def unfinished_runs(bolt_path):
+    # type: (str) -> Set[Tuple[str, int]]
+    """Return the task id and the scheduled time of each run that is queued or running. Raises FleetError."""
+    runs = set()
+    metadata = store.Store(bolt_path, only=[RUNS])
+    for key in metadata.root.get(RUNS, ()):
+        task_id, _slash, run_id = to_native(key).partition("/")
+        if len(run_id) == store.ID_LENGTH:  # other keys hold the task's progress
+            scheduled = metadata.record(RUNS, key).get("scheduledFor", "")
+            runs.add((task_id, parse_time(scheduled) // BILLION))
+    return runs
