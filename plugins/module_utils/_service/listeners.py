@@ -13,6 +13,7 @@ import collections
 import socket
 import ssl
 import struct
+import time
 
 from .._host import procfs
 from .._http.connection import tls_context
@@ -37,6 +38,9 @@ TABLES = (
 DEFAULT_EPHEMERAL_PORTS = (32768, 60999)
 """The first and the last port that the kernel chooses from, if /proc does not say."""
 HANDSHAKE_SECONDS = 5.0
+ATTEMPTS = 3
+"""How often a connection is tried that breaks off. A busy server resets some, with TLS or without."""
+PAUSE = 0.2
 HANDSHAKE_ERRORS = (
     (None, ("timed out",)),
     (ON, ("unsupported protocol", "protocol version")),  # this Python shares no version with the server
@@ -103,6 +107,16 @@ def handshake(listener):
     Return ON if it completes, OFF if the port responds otherwise, ALERT or FAILS if it breaks off, and None if the port
     stays silent or accepts no connection.
     """
+    for _attempt in range(ATTEMPTS - 1):
+        result = _handshake_once(listener)
+        if result != FAILS:
+            return result
+        time.sleep(PAUSE)
+    return _handshake_once(listener)
+
+
+def _handshake_once(listener):
+    # type: (Socket) -> Optional[str]
     host = listener.address
     if host in ("0.0.0.0", "::"):
         host = "127.0.0.1"

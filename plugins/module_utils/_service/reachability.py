@@ -19,6 +19,7 @@ __metaclass__ = type
 import collections
 import contextlib
 import socket
+import time
 
 from ansible.module_utils.common.text.converters import to_bytes
 
@@ -135,6 +136,15 @@ def _socket_in_container(family):
 def _request(api, new_socket, address, port):
     # type: (Api, Callable[[socket.AddressFamily], socket.socket], str, int) -> str
     """Return ANSWERS, or why the server does not. Any HTTP status is an answer, and with TLS the handshake is."""
+    # An address that does not answer before the change is not required to afterwards, so one failure must not count.
+    if _request_once(api, new_socket, address, port) == ANSWERS:
+        return ANSWERS
+    time.sleep(listeners.PAUSE)
+    return _request_once(api, new_socket, address, port)
+
+
+def _request_once(api, new_socket, address, port):
+    # type: (Api, Callable[[socket.AddressFamily], socket.socket], str, int) -> str
     try:
         with contextlib.closing(new_socket(dns.family_of(address))) as connection:
             connection.settimeout(SECONDS)

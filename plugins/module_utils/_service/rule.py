@@ -279,9 +279,11 @@ def _unanswered_handshakes(before, after):
     sentences = []
     open_ports = set(before.get("listeners", ())).intersection(after.get("listeners", ()))
     for port in sorted(open_ports):
-        has_answered_once = (port in before["tls"]) != (port in after["tls"])
-        # If the port used TLS before, _tls_differs() makes its silence a difference.
-        if has_answered_once and before["tls"].get(port) != ON:
+        old = before["tls"].get(port)
+        new = after["tls"].get(port)
+        # A connection that is only closed says as little as silence.
+        is_unknown = old in (None, FAILS) or new in (None, FAILS)
+        if old != new and is_unknown and not _tls_differs(old, new, is_open=True):
             sentences.append(sentence.format(port))
     return sentences
 

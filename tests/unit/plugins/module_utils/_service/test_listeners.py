@@ -51,16 +51,25 @@ def test_ports_that_the_kernel_chose_have_no_number(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("answer", "expected"), [(HANDSHAKE_FAILURE, ALERT), (b"", FAILS), (b"HTTP/1.1 400 Bad\r\n\r\n", OFF)]
+    ("answers", "expected"),
+    [
+        ([HANDSHAKE_FAILURE], ALERT),
+        ([b"", b"", HANDSHAKE_FAILURE], ALERT),
+        ([b"", b"", b""], FAILS),
+        ([b"HTTP/1.1 400 Bad\r\n\r\n"], OFF),
+    ],
 )
-def test_a_tls_alert_differs_from_a_closed_connection(answer, expected):
+def test_a_tls_alert_differs_from_connections_that_are_always_closed(answers, expected):
     def serve():
-        with contextlib.closing(server.accept()[0]) as connection:
-            connection.recv(65536)
-            connection.sendall(answer)
+        for answer in answers:
+            with contextlib.closing(server.accept()[0]) as connection:
+                connection.recv(65536)
+                connection.sendall(answer)
 
     with contextlib.closing(socket.socket()) as server:
         server.bind(("127.0.0.1", 0))
         server.listen(1)
-        threading.Thread(target=serve).start()
+        thread = threading.Thread(target=serve)
+        thread.daemon = True
+        thread.start()
         assert handshake(Socket("TCP", *server.getsockname())) == expected

@@ -107,7 +107,7 @@ def test_an_open_port_that_no_longer_answers_a_handshake_differs():
         return {"listeners": {PORT: "::"}, "tls": {PORT: tls} if tls else {}}
 
     assert "TLS on TCP port 8086: on -> no response to a handshake" in verdict(side(rule.ON), side(None))["objection"]
-    for before, after in ((None, rule.OFF), (rule.OFF, None), (None, rule.ON)):
+    for before, after in ((None, rule.OFF), (rule.OFF, None), (None, rule.ON), (rule.FAILS, rule.OFF)):
         result = verdict(side(before), side(after))
         assert (result["objection"], len(result["not_checked"])) == ("", 1)
     assert verdict(side(None), side(None))["not_checked"] == []
