@@ -21,7 +21,7 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
         if BROKEN.exists() and FAULT == "hangs":
             threading.Event().wait()
-        is_ready = not BROKEN.exists() and self.path in ("/", "/_up", "/ping", "/ready", "/health")
+        is_ready = not BROKEN.exists() and self.path.partition("?")[0] in ("/", "/_up", "/ping", "/ready", "/health")
         self.send_response(200 if is_ready else 403)
         self.send_header("X-Influxdb-Version", VERSION)
         self.end_headers()

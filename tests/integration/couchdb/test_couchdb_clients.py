@@ -9,6 +9,7 @@ from __future__ import annotations
 import time
 
 import pytest
+from couch_migration import Migration
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe import routes
 from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_baseline, cloudant_cluster_info, node_service
@@ -84,3 +85,15 @@ def test_the_table_agrees_with_the_server(request, fixture):
     for path in paths.split():
         expected = routes.exists(routes.ROUTES[routes.endpoint("GET", path)], release(server.version))
         assert (server.request("GET", path)[0] == 200) is expected, path
+
+
+def test_the_requests_and_failed_logins_of_earlier_runs_are_no_clients(start_couchdb, new):
+    server = start_couchdb(NEW)
+    server.put("/shop")
+    server.put("/shop/order", {})
+    server.configure({"log": {"level": "notice"}})
+    server.start()
+    Migration(server, new).run("plan", "shop")
+    options = {"nodes": [{"host": "127.0.0.1", "port": server.port}], "username": server.user, "password": "wrong"}
+    assert execute(cloudant_cluster_info, options, False)["failed"]
+    assert observe(server, "surveyed")["usage"]["uses"] == []

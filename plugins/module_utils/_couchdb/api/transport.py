@@ -33,6 +33,8 @@ SERVER = "a node of CouchDB or Cloudant Local"
 RETRY_PAUSE = 0.5
 """Seconds before a request is repeated."""
 LONGEST_ERROR = 200
+MARK = "dbfleet=1"
+"""Ends the query of each request, because CouchDB's log has no user agent. CouchDB ignores unknown parameters."""
 LOCKOUT = "CouchDB's authentication lockout rejects this user from this address, even with the right password"
 LOCKOUT_REMEDY = (
     "correct or stop the client that sends a wrong password, which may be an earlier run;"
@@ -110,9 +112,10 @@ class Transport(object):
     def _send_once(self, session, method, url, body, headers, stream):
         # type: (Any, str, str, Any, Optional[Dict[str, str]], bool) -> Response
         self.requests += 1
+        separator = "&" if "?" in url else "?"
         response = session.request(
             method,
-            url,
+            url + separator + MARK,
             data=None if body is None else json.dumps(body),
             headers=headers,
             timeout=self._params["timeout"],

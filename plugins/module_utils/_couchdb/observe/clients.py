@@ -4,9 +4,9 @@
 
 """Find out how clients use a CouchDB node, from its log, or else from its counters.
 
-The log has addresses and users, but neither programs nor ways to log in. It cannot tell who sent a request, so health
-checks are left out, and so is whatever the collection itself requests under its own user. Missing documents, conflicts
-and most server errors show nothing about a client, and are left out too.
+The log has addresses and users, but neither programs nor ways to log in. Health checks are left out, and so are the
+collection's own requests and failed logins. Missing documents, conflicts and most server errors show nothing about a
+client, and are left out too.
 
 Where the log is missing, filtered or stale, the result says so, and has the few counters of _stats. The name in a
 failed login is reported only if it is known to be a user's, because it may be a password.
@@ -32,6 +32,7 @@ from ..._host import procfs
 from ..._runtime.current import runtime
 from ..._version_rules.couchdb import NODE_PROXY
 from ..api.api import url_path
+from ..api.transport import MARK
 from . import routes, search
 
 try:
@@ -45,9 +46,9 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 LINE = re.compile(
-    r"(?:\[\w+\] )?(2\d{3})-(0[1-9]|1[0-2])-(\d\d)T(\d\d):(\d\d):(\d\d)\S* (?:\S+ \S+: )?\S+ <[\d.]+> \S+ (.*)"
+    r"(?:\[\w+\] )?(2\d{3})-(0[1-9]|1[0-2])-(\d\d)T(\d\d):(\d\d):(\d\d)\S* (?:\S+ \S+: )?\S+ <[\d.]+> (\S+) (.*)"
 )
-"""Year, month, day, hour, minute, second and message. The time is CouchDB's, or else the journal's. Both are UTC."""
+"""Year, month, day, hour, minute, second, request id and message. The time is CouchDB's or the journal's, in UTC."""
 REQUEST = re.compile(r"\S* (\S+) (\S+) ([A-Z]+) (/\S*) (\d{3}) \w+ \d+$")
 """Address, user, method, target and status of a request to the clustered port."""
 NODE_REQUEST = re.compile(r"(\S+) - - [A-Z]+ (/\S*) [23]\d\d$")
@@ -64,7 +65,9 @@ SHARD_FILE = re.compile(r"[^_].*\.(?P<created>\d+)\.couch$")
 """That of a user's database. The server creates its own without a request."""
 LEVELS_WITHOUT_REQUESTS = re.compile(r"warn|err|crit|alert|emerg|none|[4-9]")
 
-# The requests that the collection sends too, and health checks. The log cannot tell who sent them.
+MARKED = re.compile(r"[?&]" + MARK + r" \d{3}\b")
+"""Matches the message for a request of the collection."""
+# Health checks, and the requests that releases up to 0.4.0 sent without the mark.
 OWN_ANONYMOUS = re.compile(r"/(_up)?(\?|$)|/(_all_dbs|_active_tasks)\?limit=1$")
 OWN_NODE_LOCAL = re.compile(r"/(_all_dbs$|_?dbs($|/_all_docs\?include_docs=true$)|shards%2F|dbfleet_)")
 OWN_AUTHENTICATED = re.compile(
@@ -85,18 +88,27 @@ def parse(tail, since, own_user, has_node_port):
     # type: (log_tail.Tail, float, Optional[str], bool) -> Tally
     """Return the uses in a log since a time. A tail has its newest line first."""
     tally = Tally()
+    own_refused_ids = set()
     for line in tail.lines:
         entry = LINE.match(line)
         if not entry:
             continue
         when = calendar.timegm(tuple(int(part) for part in entry.groups()[:6]))
-        message = to_native(entry.group(7))
+        message = to_native(entry.group(8))
         request = REQUEST.match(message)
         if request:
             tail.note_request(when)
         if when < since:
             if request:
                 break
+            continue
+        request_id = entry.group(7)
+        if MARKED.search(message):
+            # A failed login is logged before its request, under the same id.
+            if request and request.group(5) == "401":
+                own_refused_ids.add(request_id)
+            continue
+        if request_id in own_refused_ids:
             continue
         use = _use(message, own_user, has_node_port)
         if not use:

@@ -72,7 +72,8 @@ class Feeds(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
     def do_GET(self):
-        self.server.asked.append(self.path.rpartition("since=")[2])
+        since, _and, _mark = self.path.rpartition("since=")[2].partition("&")
+        self.server.asked.append(since)
         text, is_cut = self.server.parts.pop(0) if len(self.server.parts) > 1 else self.server.parts[0]
         self.send_response(200)
         self.send_header("Transfer-Encoding", "chunked")

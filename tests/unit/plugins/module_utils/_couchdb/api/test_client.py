@@ -444,7 +444,7 @@ def test_credentials_are_in_the_header_and_in_no_url(monkeypatch):
     [(request, settings)] = network.sent
     expected = "Basic " + base64.b64encode(u"\xe4dmin:p\u20acw".encode("utf-8")).decode("ascii")
     assert header(request, "Authorization") == expected
-    assert request.url == "http://db:5984/_all_dbs"
+    assert request.url == "http://db:5984/_all_dbs?dbfleet=1"
     assert not settings["proxies"] and settings["timeout"] == 7
 
 
@@ -470,7 +470,7 @@ def test_a_body_is_json_and_names_stay_encoded(monkeypatch):
     transport.request("PUT", "http://db:5984/a%2Fb%2Bc/x@y", "true")
     [(request, _settings)] = network.sent
     assert request.body == '"true"' and request.headers["Content-Type"] == "application/json"
-    assert request.url == "http://db:5984/a%2Fb%2Bc/x@y"
+    assert request.url == "http://db:5984/a%2Fb%2Bc/x@y?dbfleet=1"
 
 
 @pytest.mark.parametrize(

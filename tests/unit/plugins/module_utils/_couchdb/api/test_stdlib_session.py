@@ -83,13 +83,13 @@ def test_the_status_is_read_without_the_library(server, title, monkeypatch):
     server.title = title
     found = client_of(server).up()
     assert found["code"] == RECORDED[title]["code"] and found["status"] in RECORDED[title]["text"]
-    assert server.seen == [("/_up", None)]
+    assert server.seen == [("/_up?dbfleet=1", None)]
 
 
 def test_credentials_are_sent_if_required(server):
     server.insists = True
     assert client_of(server, username="admin", password="pw").up()["status"] == "ok"
-    assert server.seen == [("/_up", None), ("/_up", GOOD)]
+    assert server.seen == [("/_up?dbfleet=1", None), ("/_up?dbfleet=1", GOOD)]
     with pytest.raises(FleetError) as caught:
         client_of(server).up()
     assert caught.value.facts["reason"] == "credentials"
@@ -101,14 +101,14 @@ def test_the_netrc_of_the_user_adds_no_credentials(server, monkeypatch, tmp_path
     netrc.chmod(0o600)
     monkeypatch.setenv("NETRC", str(netrc))
     client_of(server).up()
-    assert server.seen == [("/_up", None)]
+    assert server.seen == [("/_up?dbfleet=1", None)]
 
 
 def test_a_redirection_is_not_followed(server):
     server.elsewhere = "http://127.0.0.1:{0}/other".format(server.server_port)
     with pytest.raises(FleetError, match="returned 302"):
         client_of(server).up()
-    assert server.seen == [("/_up", None)]
+    assert server.seen == [("/_up?dbfleet=1", None)]
 
 
 def test_absent_server_is_unreachable(server):
