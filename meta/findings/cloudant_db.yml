@@ -197,6 +197,10 @@ package-unproved:
   severity: warning
   meaning: The Cloudant Local installer has no checksum.
   action: Set `sha256` in `fleet_package`.
+peruser-stalls:
+  severity: blocker
+  meaning: A deleted user's database is gone, so couch_peruser crashes after any restart, and new users get no database.
+  action: Create the named databases again, and leave them empty.
 product-differs:
   severity: error
   meaning: The node runs the other product.

@@ -20,7 +20,7 @@ description:
 options:
   state:
     description:
-      - V(prepared) makes O(version) start in maintenance mode. From before 3.4 to 3.4 or later, it keeps the former formats with
+      - V(prepared) configures the start of O(version). From before 3.4 to 3.4 or later, it keeps the former formats with
         C(default.d/00-dbfleet-rollback.ini). For a version before 3.4, it spells the administrators' SHA-1 hashes as that version does.
       - V(settled) restores the maintenance flag to what it was, and removes that file if O(version) is before 3.4.
     type: str
@@ -38,6 +38,11 @@ options:
     type: list
     elements: str
     default: []
+  maintenance:
+    description: Whether O(version) starts in maintenance mode, with O(state=prepared).
+    type: bool
+    default: true
+    version_added: 0.5.0
   state_dir:
     description: The state directory, which keeps the former value of the flag.
 extends_documentation_fragment:
@@ -89,6 +94,7 @@ ARGUMENTS = {
     "version": {"type": "str", "required": True},
     "source": {"type": "str"},
     "members": {"type": "list", "elements": "str", "default": []},
+    "maintenance": {"type": "bool", "default": True},
     "etc_dir": {"type": "path", "default": "/opt/couchdb/etc"},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
 }
@@ -101,7 +107,13 @@ def execute(params, check_mode):
     try:
         settings = OwnSettings(params["etc_dir"], params["state_dir"])
         if params["state"] == "prepared":
-            changed_files = settings.prepare(params["source"], params["version"], params["members"], should_write)
+            changed_files = settings.prepare(
+                params["source"],
+                params["version"],
+                params["members"],
+                should_write,
+                in_maintenance=params["maintenance"],
+            )
         else:
             changed_files = settings.settle(params["version"], should_write)
         return {"changed": bool(changed_files), "files": changed_files, "preserve": settings.preserved()}

@@ -31,11 +31,12 @@ options:
       - V(idle) waits until the package manager is not locked.
       - V(stopped) takes its lock, stops O(service) and keeps others from starting it. That lasts until the next swap, or for 120 seconds.
       - V(released) ends it earlier.
+      - V(down) only stops O(service), or the server's container. It always reports a change.
     type: str
-    choices: [idle, stopped, released]
+    choices: [idle, stopped, released, down]
     required: true
   service:
-    description: Name of the service. Required with O(state=stopped).
+    description: Name of the service. Required with O(state=stopped) and O(state=down).
     type: str
 """
 
@@ -54,6 +55,7 @@ from ..module_utils._errors import run_module
 from ..module_utils._host.job import finish, launch
 from ..module_utils._host.service import manager
 from ..module_utils._packages import lock
+from ..module_utils._runtime.current import runtime
 from ..module_utils._swap.lease import Lease
 
 try:
@@ -62,11 +64,23 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ARGUMENTS = {
-    "state": {"type": "str", "choices": ["idle", "stopped", "released"], "required": True},
+    "state": {"type": "str", "choices": ["idle", "stopped", "released", "down"], "required": True},
     "service": {"type": "str"},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "binary": {"type": "path"},
 }  # type: Dict[str, Dict[str, Any]]
+
+
+def _stop(service, log):
+    # type: (str, str) -> None
+    """Stop a service or, if the server runs in a container, that container and its unit."""
+    container = runtime()  # type: Any
+    if container.selection:
+        service = container.selection["unit"]
+    if service:
+        manager(service, functools.partial(launch, log=log), finish).stop()
+    if container.selection and container.server():
+        container.engine.call(["stop", container.name])
 
 
 def hold(options, check_mode):
@@ -74,6 +88,10 @@ def hold(options, check_mode):
     """Wait for the package manager, stop the service under a lease, or end that lease."""
     lease = Lease(options["state_dir"])
     state = options["state"]
+    if state == "down":
+        if not check_mode:
+            _stop(options["service"], lease.log)
+        return {"changed": True}
     if lease.is_active():
         changed = state == "released"
     else:
@@ -96,4 +114,4 @@ def hold(options, check_mode):
 
 
 if __name__ == "__main__":
-    run_module(hold, ARGUMENTS, required_if=[("state", "stopped", ["service"])])
+    run_module(hold, ARGUMENTS, required_if=[("state", "stopped", ["service"]), ("state", "down", ["service"])])

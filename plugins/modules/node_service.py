@@ -33,7 +33,7 @@ attributes:
 options:
   state:
     description:
-      - V(surveyed) only returns RV(usage).
+      - V(surveyed) only returns RV(usage), and RV(findings) for what any restart would break.
       - V(predicted) returns findings for what would change with O(target).
       - V(recorded) saves the baseline in O(backup_dir). The baseline of a restart that was never verified is kept.
       - V(reopened) marks the baseline as unverified again, before another restart. The service need not respond.

@@ -187,8 +187,10 @@ def documents(node: Couch) -> dict[str, Any]:
 @pytest.mark.sample
 def test_a_single_node_is_upgraded_and_reports_downtime(one: Cluster) -> None:
     before = documents(one.couch("db1"))
-    run = one.run()
+    with Watch(one.couch("db1")) as watch:
+        run = one.run()
     done(one, run)
+    assert watch.seen == [OK]
     assert "node-alone" in run.text
     assert documents(one.couch("db1")) == before
     assert run.nodes["db1"]["fingerprint"]["before"]["sole_copies"] > 0

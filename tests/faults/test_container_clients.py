@@ -113,8 +113,7 @@ def test_each_start_is_compared_with_the_old_container(fleet: Callable[..., Flee
     host.require("2.7.12")
 
 
-def test_couchdb_may_fail_its_check_in_maintenance_mode(fleet: Callable[..., Fleet]) -> None:
-    """The usual check asks /_up, which fails by design during a part of each change."""
+def test_couchdb_passes_its_usual_check(fleet: Callable[..., Fleet]) -> None:
     check = "curl -f localhost:5984/_up"
     host = engines.couchdb(fleet, "3.3.1", "3.5.2", lambda server: compose_with_check(server, check), nodes=1)
     assert changes_after(host.run(), "done") == []

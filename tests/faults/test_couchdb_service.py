@@ -131,13 +131,13 @@ def test_files_and_listeners_are_those_of_today_whatever_a_package_script_does(f
     assert logs_in(one, "second") and status(one, "/") == 401
 
 
-def test_a_node_with_wider_access_stays_out_of_rotation_until_that_is_accepted(fleet: Start) -> None:
+def test_a_node_with_wider_access_is_stopped_until_that_is_accepted(fleet: Start) -> None:
     one = start(fleet, OLD)
     as_package_script(one, f"sed -i 's/^; *admin_only_all_dbs = true/admin_only_all_dbs = false/' {ETC}/default.ini")
     for _attempt in range(2):
         run = upgrade(one, NEW, fleet_rollback="manual")
         assert run.code != 0 and "GET /_all_dbs without credentials: refused -> allowed" in run.text
-        assert one.up() == [MAINTENANCE]
+        assert one.sh("db1", "pgrep -x beam.smp || true") == ""
     passed(one, upgrade(one, NEW, fleet_accept=["access-anonymous", "service-changed"]), NEW)
 
 
@@ -356,7 +356,7 @@ class DatabaseChurn:
 def test_a_users_replication_and_deleted_databases_need_no_decision_in_either_direction(fleet: Start) -> None:
     one = start(fleet, FIRST)
     couch = one.couch("db1")
-    # The replicator then always makes its first attempt while the node is in maintenance mode.
+    # The replicator then always makes its first attempt just after the start.
     one.set("db1", "replicator", "cluster_start_period", "0")
     sign_up(one, "bob")
     couch.put("app")

@@ -56,15 +56,17 @@ def predict(observer_class, params, _check_mode):
     now = observer.observe()
     predicted = concealed(observer.predict(now))
     result = rule.forecast(now, predicted, params["announced"], observer.same)
+    result["findings"] += observer.restart_findings()
     return dict(result, changed=False, usage=_usage(observer, now))
 
 
 def survey(observer_class, params, _check_mode):
     # type: (Type[Observer], Dict[str, Any], bool) -> Dict[str, Any]
-    """Return only how clients use the service."""
+    """Return only how clients use the service, and what any restart would break."""
     try:
         observer = observer_class(params, {})
-        return {"changed": False, "usage": _usage(observer, observer.observe_settings())}
+        usage = _usage(observer, observer.observe_settings())
+        return {"changed": False, "usage": usage, "findings": observer.restart_findings()}
     except FleetError as error:
         return {"changed": False, "usage": new_usage(gaps=[problem_of(error)])}
 
@@ -145,7 +147,7 @@ def record(observer_class, params, check_mode):
 def _container_observer(observer):
     # type: (Observer) -> Any
     """Return the observer of the server's container, or None."""
-    if not (runtime().selection and observer.includes_container):
+    if not runtime().selection:
         return None
     from .container import ContainerObserver  # other nodes do not compile it
 

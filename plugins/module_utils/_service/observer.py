@@ -97,8 +97,6 @@ class Observer(object):
     """Matches the lines of the service's unit and environment files that change its settings."""
     patience = 10.0
     """Seconds after the first response in which the server may still be opening ports and starting jobs."""
-    includes_container = True
-    """Whether a comparison also observes the server's container, if it has one."""
 
     def __init__(self, params, baseline):
         # type: (Dict[str, Any], Dict[str, Any]) -> None
@@ -121,6 +119,11 @@ class Observer(object):
         # type: (Dict[str, Any]) -> Dict[str, Any]
         """Return the kinds that can be foreseen for params["target"], given the current observation."""
         return {}
+
+    def restart_findings(self):
+        # type: () -> List[Dict[str, Any]]
+        """Return findings for what the next start breaks, whatever its version."""
+        return []
 
     def expected(self, after, announced):
         # type: (Dict[str, Any], List[Dict[str, Any]]) -> Tuple[Dict[str, Any], List[Dict[str, Any]]]

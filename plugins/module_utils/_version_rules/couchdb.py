@@ -65,6 +65,7 @@ NODE_PROXY = V3_0.begins("/_node/{name}/ replaces the node-local port, and /_nod
 CHOICE_OF_ENGINE = V3_0.begins("A build can have another JavaScript engine than SpiderMonkey 1.8.5.")
 PARTITIONS = V3_0.begins("A database can be partitioned.")
 CLOUSEAU = V3_0.begins("The endpoints for the search service Clouseau exist.")
+JOB_STATISTICS = V3_0.begins("The scheduler reports the statistics of a running job.")
 CUMULATIVE_STATS = V3_0.begins("A job's doc_write_failures includes those of earlier jobs between the same databases.")
 # In CouchDB 1, instance_start_time is when the file was last opened, which changes although the database does not.
 CREATION_TIME = V3_0.begins('instance_start_time is "0" or, since 3.3, the creation time of the database.', at=(3,))

@@ -450,9 +450,9 @@ PATHS: tuple[Path, ...] = (
         steps=(
             _STAGE,
             _BACKUP,
-            Step("put the node into maintenance"),
-            Step("install the new version, and start it in maintenance"),
-            Step("wait until the node has caught up, and leave maintenance"),
+            Step("put a cluster member into maintenance"),
+            Step("install the new version, and start it"),
+            Step("wait until a member has caught up, and leave maintenance"),
             _VERIFY,
         ),
         notes=(

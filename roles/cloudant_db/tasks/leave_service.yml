@@ -4,16 +4,18 @@
 
 - name: Prepare the node and enable maintenance mode
   block:
-    - name: Record the service and the views, and configure a restart in maintenance mode
+    - name: Record the service and the views, and configure the restart
       dbfleet.upgrade.fleet_step: {step: cloudant_db.prepare_restart}
 
     - name: Disable the package's debconf setup
       dbfleet.upgrade.fleet_step: {step: cloudant_db.disable_debconf}
       diff: false
 
-    # Hosts wait for each other at every task. No peer serves for a single node meanwhile, so its swap sets maintenance mode.
+    # In maintenance mode, a single CouchDB node would answer right passwords with 401.
     - name: Take a node that serves out of rotation
-      when: not cloudant_db_swap_admits and cloudant_db_response.up.status | default('') in ['ok', 'nolb']
+      when:
+        - cloudant_db_flavour == 'cloudant' or cloudant_db_node.nodes | length > 1
+        - cloudant_db_response.up.status | default('') in ['ok', 'nolb']
       block:
         - name: Enable maintenance mode
           dbfleet.upgrade.cloudant_maintenance:

@@ -1,5 +1,5 @@
 ---
-# A single node already serves, if it passed the comparisons in its swap.
+# A single CouchDB node already serves.
 - name: Wait until the node has rejoined the cluster
   dbfleet.upgrade.fleet_step: {step: cloudant_db.await_cluster}
 
@@ -38,7 +38,7 @@
       timeout: "{{ cloudant_db_timeout }}"
       wait: "{{ cloudant_db_maintenance_wait }}"
   no_log: true  # display_args_to_stdout would show the password
-  when: cloudant_db_flavour == 'couchdb'
+  when: cloudant_db_flavour == 'couchdb' and cloudant_db_node.nodes | length > 1
   delegate_to: "{{ cloudant_db_delegate }}"
   become: false
   vars:

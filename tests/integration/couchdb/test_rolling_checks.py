@@ -15,12 +15,12 @@ import pytest
 from couch_modules import HOST, MAINTENANCE, call, call_cluster, shard_path
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.client import Client
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import admission
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.admission import Admission
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal, new_record
 from ansible_collections.dbfleet.upgrade.plugins.modules import (
     cloudant_baseline,
     cloudant_cluster_info,
+    cloudant_config,
     cloudant_config_info,
     cloudant_node_info,
     cloudant_security_sync,
@@ -121,7 +121,7 @@ def test_wrong_data_directory_is_not_mistaken_for_deleted_databases(start_couchd
 
 
 class Single:
-    """A node with more shards than a probe reads, and the hooks of its swap."""
+    """A node with many shards, and the hooks of its swap."""
 
     def __init__(self, server, directory):
         self.server = server
@@ -130,22 +130,15 @@ class Single:
         self.options = {"state_dir": str(directory), "home": "/", "name": server.name}
         defaults = {name: option.get("default") for name, option in cloudant_baseline.ARGUMENTS.items()}
         baseline = defaults | self.options | {"port": server.port, "username": server.user}
-        service = {"backup_dir": str(directory), "accept": []}
-        self.hooks = Admission({"baseline": baseline, "service": service, "password": server.password})
+        self.hooks = Admission({"baseline": baseline, "password": server.password})
         self.journal = Journal(new_record("c1", "swapped", "r1"), time.time, time.monotonic, lambda _record: None)
         (self.file,) = server.directory.glob("data/shards/*/cold.*.couch")
 
     def baseline(self, state):
         return call(cloudant_baseline, self.server, state=state, **self.options)
 
-    def admits(self):
-        self.hooks.admit_clients(self.journal, is_upgrade=True)
-        serves = self.server.request("GET", "/_up")[0] == 200
-        assert serves is not self.journal.record["is_down"]
-        return serves
 
-
-def test_a_single_node_is_admitted_without_a_query_of_every_shard(new, tmp_path, monkeypatch):
+def test_a_single_node_serves_until_its_stop_and_keeps_its_baseline(new, tmp_path, monkeypatch):
     node = Single(new, tmp_path)
     revision = new.put("/many/purged", {})["rev"]
     node.baseline("recorded")
@@ -153,8 +146,8 @@ def test_a_single_node_is_admitted_without_a_query_of_every_shard(new, tmp_path,
     monkeypatch.setattr(Client, "node_local", lambda *given: paths.append(given[3][0]) or request(*given))
     new.put("/many/late", {})
     node.hooks.turn_clients_away(node.journal)
-    assert new.request("GET", "/_up")[0] == 404
-    assert node.admits() and not [path for path in paths if "cold" in path]
+    assert new.request("GET", "/_up")[0] == 200
+    assert not [path for path in paths if "cold" in path]
     new.post("/many/_purge", {"purged": [revision]})
     assert node.baseline("compared")["differences"] == []
 
@@ -163,40 +156,39 @@ def test_a_single_node_is_admitted_without_a_query_of_every_shard(new, tmp_path,
     assert [one["id"] for one in node.baseline("compared")["differences"]] == ["data-missing"]
 
 
-def test_a_single_node_that_lost_its_last_write_admits_no_client(new, tmp_path):
+def test_a_single_node_that_lost_its_last_write_differs(new, tmp_path):
     node = Single(new, tmp_path)
     node.baseline("recorded")
     size = node.file.stat().st_size
     new.put("/cold/late", {})
     new.post("/many/_bulk_docs", {"docs": [{"_id": str(number)} for number in range(200)]})
     node.hooks.turn_clients_away(node.journal)
-    new.put(MAINTENANCE, "true")
     new.stop()
     os.truncate(node.file, size)
     new.start()
-    assert not node.admits() and "has the update sequence" in node.journal.record["notes"][0]
+    (difference,) = node.baseline("compared")["differences"]
+    assert "has the update sequence" in difference["message"]
 
 
-@pytest.mark.parametrize(
-    ("finding", "status"), [(None, "ok"), ("jobs-stopped", "nolb"), ("any-other", "maintenance_mode")]
-)
-def test_a_single_node_is_compared_while_it_answers_outside_the_balancers(new, tmp_path, monkeypatch, finding, status):
-    seen = []
+def test_a_single_node_admits_its_users_until_its_stop_and_from_its_start(old, tmp_path):
+    def status_for(user):
+        return old.request("GET", "/_session", auth=(user, "pw"))[0]
 
-    def compare(*_arguments, **_options):
-        seen.append((new.request("GET", "/_up")[0], new.request("GET", "/cold")[0]))
-        if finding and len(seen) == 2:
-            return {"findings": [{"id": finding}]}
-        return {"findings": []}
+    def prepare(version, maintenance):
+        change = {"state": "prepared", "source": old.version, "version": version, "members": []}
+        directories = {"etc_dir": str(old.directory), "state_dir": str(tmp_path)}
+        cloudant_config.execute({**change, **directories, "maintenance": maintenance}, False)
 
-    monkeypatch.setattr(admission.service, "compare", compare)
-    node = Single(new, tmp_path)
+    node = Single(old, tmp_path)
     node.baseline("recorded")
-    node.hooks.turn_clients_away(node.journal)
-    node.hooks.admit_clients(node.journal, is_upgrade=True)
-    assert seen == [(404, 500), (404, 200)]
-    assert new.request("GET", "/_up")[1]["status"] == status
-    assert node.journal.record["is_down"] is (status == "maintenance_mode")
+    prepare(NEW, maintenance=True)  # as an interrupted run of 0.4.0 has
+    for version, user in ((NEW, "ann"), (OLD, "bob")):
+        old.put(f"/_users/org.couchdb.user:{user}", {"name": user, "password": "pw", "roles": [], "type": "user"})
+        prepare(version, maintenance=False)
+        node.hooks.turn_clients_away(node.journal)
+        assert status_for(user) == 200
+        old.start(version)
+        assert status_for(user) == 200
 
 
 def test_a_member_leaves_maintenance_mode_through_nolb(nodes):

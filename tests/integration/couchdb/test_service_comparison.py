@@ -12,6 +12,7 @@ import re
 import shutil
 import subprocess
 from pathlib import Path
+from urllib.parse import quote
 
 import pytest
 
@@ -19,7 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api impor
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.client import connect_locally
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.baseline import shard_differences
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.sole_shards import SoleShards
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe import logins
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe import logins, peruser
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe.observer import CouchdbObserver
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import baseline
 from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_cluster_info, node_service
@@ -105,55 +106,45 @@ def test_an_upgrade_differs_only_as_predicted_while_operators_and_clients_work(s
     assert service.compare() == {}
 
 
-def open_shop(server, *users):
-    for name in users:
-        server.put(
-            f"/_users/org.couchdb.user:{name}", {"name": name, "password": "secret", "type": "user", "roles": []}
-        )
-    server.put("/shop?q=1")
-    server.put("/shop/_security", {"members": {"names": users}, "admins": {"names": users}})
-    server.put("/shop/_design/a", {"filters": {"all": "function () { return true; }"}})
+def sign_up(server, name):
+    user = {"name": name, "password": "pw", "roles": [], "type": "user"}
+    return server.put(f"/_users/org.couchdb.user:{quote(name)}", user)["rev"]
 
 
-def change_password(server, name):
-    path = f"/_users/org.couchdb.user:{name}"
-    server.put(path, {**server.get(path), "password": "changed"})
-
-
-def test_a_failed_login_in_maintenance_mode_is_excused_only_if_this_server_admits_it_now(start_couchdb, old, tmp_path):
-    server = start_couchdb(NEW, config={"cluster": {"q": 1}})
+def test_a_replication_that_fails_only_once_it_starts_is_found(start_couchdb, tmp_path):
+    server = start_couchdb(NEW)
     service = Service(server, tmp_path)
-    open_shop(server, "ann", "bob")
-    open_shop(old)
-    old.put(f"{CONFIG}/admins/bob", "secret")  # a user of _users would stay in the login cache for a while
-    sources = {
-        "plain": (server, "bob"),
-        "filtered": (server, "bob"),
-        "changed": (server, "ann"),
-        "remote": (old, "bob"),
-    }
-    for name, (source, user) in sources.items():
-        options = {"filter": "a/all"} if name == "filtered" else {}
-        replicate(server, name, source=source.url.replace("//", f"//{user}:secret@") + "/shop", **options)
-
-    def all_jobs_are(*states):
-        return [job["state"] in states for job in server.get("/_scheduler/docs")["docs"]] == [True] * len(sources)
-
-    wait_until("the jobs run", lambda: all_jobs_are("running"))
+    server.put("/shop")
+    replicate(server, "copy")
+    wait_until("the job runs", lambda: server.get("/_scheduler/docs/_replicator/copy")["info"])
     service.record()
-    change_password(server, "ann")
-    old.delete(f"{CONFIG}/admins/bob")
-    server.put(f"{CONFIG}/couchdb/maintenance_mode", "true")
+    server.password = service.params["password"] = "changed"
+    server.configure({"admins": {server.user: "changed"}})
+    server.configure({"replicator": {"cluster_start_period": 2, "cluster_quiet_period": 2, "startup_jitter": 2000}})
     server.start()
-    wait_until(
-        "the jobs have failed", lambda: server.log.read_text().count("auth plugin initialization") >= len(sources)
-    )
-    server.put(f"{CONFIG}/couchdb/maintenance_mode", "false")
-    wait_until("the failures are shown", lambda: all_jobs_are("crashing", "error"))
-    result = baseline.compare(Observer, service.params, False)
-    assert re.findall(r"_replicator/(\w+)", str(messages(result))) == ["changed", "remote"]
-    assert re.findall(r"_replicator/(\w+)", str(result["not_checked"])) == ["filtered", "plain"]
-    assert "secret@" not in str(result)
+    assert "copy: runs -> crashes: unauthorized" in service.compare()["jobs-stopped"]
+
+
+def test_deleted_users_that_stall_couch_peruser_are_named_with_a_remedy(start_couchdb, tmp_path, monkeypatch):
+    monkeypatch.setattr(peruser, "PAGE", 2)
+    server = start_couchdb(NEW, config={"couch_peruser": {"cluster_start_period": 1, "cluster_quiet_period": 1}})
+    service = Service(server, tmp_path)
+    for name in ("kept", "ann", "zo\u00eb"):
+        revision = sign_up(server, name)
+        server.delete(f"/_users/org.couchdb.user:{quote(name)}?rev={revision}")
+    server.put(f"/userdb-{b'kept'.hex()}")
+    assert "peruser-stalls" not in service.predict(NEW)
+    server.put(f"{CONFIG}/couch_peruser/enable", "true")
+    message = service.predict(NEW)["peruser-stalls"]
+    assert re.findall('"(.+?)"', message) == ["ann", "zo\u00eb"]
+    assert messages(baseline.survey(Observer, service.params, False)) == {"peruser-stalls": message}
+
+    for database in re.findall(r"userdb-\w+", message):
+        server.put(f"/{database}?q=1")
+    assert "peruser-stalls" not in service.predict(NEW)
+    server.start()
+    sign_up(server, "new")
+    wait_until("the new user has a database", lambda: server.get(f"/userdb-{b'new'.hex()}"))
 
 
 def test_a_database_that_is_deleted_while_the_shards_are_recorded_is_not_lost(new, tmp_path, monkeypatch):

@@ -4,8 +4,8 @@
 
 """The settings that a version change adds to a CouchDB node and removes again.
 
-The maintenance flag goes into the last ini file, so that the next start is in maintenance mode. The file is recorded
-first. Afterwards it gets the recorded bytes back, or only its former flag if another line has changed meanwhile.
+A cluster member's maintenance flag goes into the last ini file, so that it starts in maintenance mode. The file is
+recorded first. Afterwards it gets the recorded bytes back, or only its former flag if another line has changed.
 
 The former formats are the checksums and password hashes that 3.3 can read. A file of ours selects them from the upgrade
 across 3.4 on. A later change removes it unless its version, a member or a backup is older than 3.4, and so does the end
@@ -162,16 +162,19 @@ class OwnSettings(object):
             texts.append(_unmarked(live_file.read(path)))
         return texts
 
-    def prepare(self, source, version, members, apply):
-        # type: (str, str, Iterable[str], bool) -> List[str]
-        """Make version start in maintenance mode and with files that it can read. Return the changed paths."""
+    def prepare(self, source, version, members, apply, in_maintenance=True):
+        # type: (str, str, Iterable[str], bool, bool) -> List[str]
+        """Make version start with files that it can read, in maintenance mode or not. Return the changed paths."""
         changed = self._set_formats(self.needs_formats(source, version, members), apply)
         last_path = self._paths[-1] if self._paths else os.path.join(self._etc, "local.ini")
         if apply:
-            self._remember_flag(last_path, version)
+            if in_maintenance:
+                self._remember_flag(last_path, version)
             damage.rule_out(backup_directory(self._state_dir, source, version), self._paths)
+        if not in_maintenance:  # up to 0.4.0, a single node got the flag too
+            changed += self._restore_flag(apply)
         for path in self._paths:
-            change = functools.partial(_prepared, version=version, with_flag=path == last_path)
+            change = functools.partial(_prepared, version=version, with_flag=in_maintenance and path == last_path)
             changed += self._edit(path, change, apply)
         return changed
 
@@ -180,12 +183,19 @@ class OwnSettings(object):
         """Let a node that serves with version restart in service. Return the changed paths."""
         keeps_formats = self.has_formats() and READS_BOTH.applies_to(release(version))
         changed = self._set_formats(keeps_formats, apply)
+        changed += self._restore_flag(apply)
+        if apply:
+            files.remove_file(self._record_path)
+        return changed
+
+    def _restore_flag(self, apply):
+        # type: (bool) -> List[str]
+        """Remove our maintenance flag from the files. Return the changed paths."""
         record = store.read_json(self._record_path)
+        changed = []
         for path in self._paths:
             change = functools.partial(_settled, former=record.get(path))
             changed += self._edit(path, change, apply)
-        if apply:
-            files.remove_file(self._record_path)
         return changed
 
     def preserved(self):

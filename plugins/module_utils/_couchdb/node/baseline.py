@@ -19,7 +19,6 @@ __metaclass__ = type
 
 import json
 import os
-import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_text
 
@@ -34,11 +33,6 @@ try:
     Json = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
-
-PROBED_SHARDS = 10
-"""The most recently written shards, which a probe queries although their files are unchanged."""
-PROBE_SECONDS = 2.0
-"""After this time, a probe leaves the remaining views to the comparison."""
 
 
 class NoSamples(Exception):
@@ -121,30 +115,13 @@ class Baseline(object):
             return before
         return now
 
-    def probe(self, with_views):
-        # type: (bool) -> List[str]
-        """Return the differences in the shards whose files changed, in the latest shards, and in the first views."""
-        before = self.recorded()
-        now = self._read_shards(known=_without_latest_shards(before))
-        messages = [difference["message"] for difference in self._differences(before, now)]
-        if messages:
-            return messages
-        if not with_views or not self._params["views"]:
-            return []
-        samples = _until(time.time() + PROBE_SECONDS, self._samples())
-        try:
-            _view_count, messages, _notes = self._sampler(now).compare(samples)
-        except NoSamples:  # the full comparison reports it
-            return []
-        return messages
-
     def compare(self):
         # type: () -> Json
         """Query every unreplicated shard and every view, and return the differences from the baseline, with counts."""
         before = self.recorded()
         now = self._read_shards(known={})
         differences = self._differences(before, now)
-        if differences:  # a later probe must not trust these files
+        if differences:  # a later reading must not trust these files
             self.save(_without_file_signatures(before), pending=True)
 
         not_compared = []
@@ -226,25 +203,6 @@ class Baseline(object):
                 target.write(to_bytes(json.dumps(sample)) + b"\n")
                 count += 1
         return count
-
-
-def _until(deadline, samples):
-    # type: (float, Iterable[Json]) -> Iterator[Json]
-    """Yield samples until a time of day."""
-    for sample in samples:
-        if time.time() >= deadline:
-            return
-        yield sample
-
-
-def _without_latest_shards(recording):
-    # type: (Json) -> Json
-    """Return a recording without its PROBED_SHARDS most recently written shards."""
-    shards = recording.get("shards", {})
-    # A file's signature begins with its modification time.
-    oldest_first = sorted(shards, key=lambda shard: shards[shard].get("file") or [])
-    older_shards = {shard: shards[shard] for shard in oldest_first[:-PROBED_SHARDS]}
-    return dict(recording, shards=older_shards)
 
 
 def _without_file_signatures(recording):

@@ -7,7 +7,7 @@
 Every document of a replicator database is a job, unless it is a design document or has completed. So is each continuous
 replication without a document that runs on this node. A job counts as running unless it has failed, or crashes with an
 error that a retry does not cure. After any other error, and before its start, it counts as running, and is listed as
-not checked.
+not checked. A comparison first waits for the jobs to start.
 
 The server's own error text can contain credentials, so a state quotes only a keyword of it. Before 2.1 there is no
 scheduler, and only the documents are seen. Whether a running job makes progress is not seen.
@@ -19,20 +19,18 @@ __metaclass__ = type
 
 import json
 import re
-
-from ansible.module_utils.common.text.converters import to_native
+import time
 
 from ..._service import rule
 from ..._service.observer import digest
-from ..._version_rules.couchdb import SCHEDULER
+from ..._version_rules.couchdb import JOB_STATISTICS, SCHEDULER
 from ..api.api import url_path
 from ..api.paging import documents
 
 try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 
     Json = Dict[str, Any]
-    IsOutdated = Callable[[str, Json], bool]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -43,15 +41,11 @@ TRANSIENT = "the replication {0}, which has no document and ends with a restart"
 DATABASE_AND_ID = re.compile(r"(?s)^((?:.*?/)??_replicator)/(.*)")
 """Splits a job's name. That of a replicator database ends where "_replicator" first stands as a whole segment."""
 
-UNAUTHORIZED = "crashes: unauthorized"
-RETRIES = (
-    u"Could not check {0}: its login failed while the node was starting, and works now. "
-    u"CouchDB retries the job within minutes"
-)
 UNDECIDED = u"Could not check {0}: it waits to retry after an error. See /_scheduler/docs in a few minutes"
 NOT_STARTED = u"Could not check {0}: it has not started yet. See /_scheduler/docs in a few minutes"
-STARTING = (None, "initializing")
-"""The scheduler's states for a job that has not tried to connect. After a restart, that can take a minute."""
+START_SECONDS = 90
+"""How long a comparison waits for jobs. By default they start at most a minute after a cluster has last changed."""
+POLL = 1.0
 BACKING_OFF = ("crashing", "error")
 """The scheduler's states for a job that waits to retry."""
 REJECTED = re.compile(r"unauthorized|forbidden|tls_alert|bad_cert|compilation_error|invalid_")
@@ -61,18 +55,28 @@ After others, such as those that the node's own restart causes, a job backs off 
 """
 
 
-def observe(client, is_outdated=None):
-    # type: (Any, Optional[IsOutdated]) -> Json
-    """Return jobs, unchecked, and job_documents with a digest of what the client wrote into each document.
+def observe_started(client, baseline, deadline, clock=time):
+    # type: (Any, Json, float, Any) -> Json
+    """Return observe() once the jobs that had started in the baseline have tried to connect, or at a time of day."""
+    awaited = set(baseline.get("jobs", ())).difference(baseline.get("starting_jobs", ()))
+    while True:
+        observation = observe(client)
+        if awaited.isdisjoint(observation["starting_jobs"]) or clock.time() >= deadline:
+            return observation
+        clock.sleep(POLL)
+
+
+def observe(client):
+    # type: (Any) -> Json
+    """Return jobs, unchecked, starting_jobs, and job_documents with a digest of what the client wrote into each.
 
     A job is named after its document, because it moves between the nodes.
-    is_outdated, after a restart, is that of job_logins.JobLogins.
     """
-    observation = {"jobs": {}, "job_documents": {}, "unchecked": []}  # type: Json
+    observation = {"jobs": {}, "job_documents": {}, "starting_jobs": [], "unchecked": []}  # type: Json
 
     def add_jobs(database):
         # type: (str) -> None
-        _add_jobs_of_database(observation, client, database, is_outdated)
+        _add_jobs_of_database(observation, client, database)
 
     replicator_databases = [name for name in client.all_dbs() if name.rpartition("/")[2] == "_replicator"]
     for name in replicator_databases:
@@ -95,8 +99,8 @@ def _transient_job_ids(client):
     return job_ids
 
 
-def _add_jobs_of_database(observation, client, database, is_outdated):
-    # type: (Json, Any, str, Optional[IsOutdated]) -> None
+def _add_jobs_of_database(observation, client, database):
+    # type: (Json, Any, str) -> None
     has_scheduler = SCHEDULER.applies_to(client.api())
     entries = {}  # type: Dict[str, Json]
     if has_scheduler:
@@ -110,13 +114,24 @@ def _add_jobs_of_database(observation, client, database, is_outdated):
         job_state = state(document, entry)
         observation["jobs"][name] = job_state
         observation["job_documents"][name] = digest(json.dumps(client_fields, sort_keys=True))
-        if job_state == UNAUTHORIZED and is_outdated and is_outdated(_error(entry), document):
-            observation["jobs"][name] = rule.RUNS
-            observation["unchecked"].append(RETRIES.format(name))
-        elif job_state == rule.RUNS and entry.get("state") in BACKING_OFF:
+        if job_state != rule.RUNS or not has_scheduler:
+            continue
+        if entry.get("state") in BACKING_OFF:
             observation["unchecked"].append(UNDECIDED.format(name))
-        elif job_state == rule.RUNS and has_scheduler and entry.get("state") in STARTING:
+        elif _is_starting(entry, client.api()):
+            observation["starting_jobs"].append(name)
             observation["unchecked"].append(NOT_STARTED.format(name))
+        elif entry["state"] == "pending":  # beyond max_jobs, its turn can be many minutes away
+            observation["unchecked"].append(NOT_STARTED.format(name))
+
+
+def _is_starting(entry, version):
+    # type: (Json, Any) -> bool
+    """Return whether a scheduler entry is that of a job that is about to connect."""
+    if entry.get("state") == "running":
+        # A job is "running" also while it sleeps for startup_jitter. It has statistics once it has connected.
+        return JOB_STATISTICS.applies_to(version) and not entry.get("info")
+    return entry.get("state") in (None, "initializing")
 
 
 def _scheduler_entries(client, database):
@@ -124,15 +139,6 @@ def _scheduler_entries(client, database):
     """Return what the scheduler reports for a replicator database, by document id."""
     response = client.find(url_path("_scheduler", "docs", database) + UNLIMITED) or {}
     return {entry["doc_id"]: entry for entry in response.get("docs", ())}
-
-
-def _error(entry):
-    # type: (Json) -> str
-    """Return the error of a scheduler entry. Before 3.0, it is the whole info."""
-    info = entry["info"]
-    if isinstance(info, dict):
-        info = info.get("error", "")
-    return str(to_native(info))
 
 
 def state(document, entry):

@@ -20,6 +20,7 @@ __metaclass__ = type
 import collections
 import os
 import re
+import time
 
 from ..._errors import FleetError
 from ..._evidence import not_checked
@@ -28,7 +29,7 @@ from ..._host.account import has_access
 from ..._host.store import native
 from ..._packages import staging
 from ..._runtime.current import runtime
-from ..._service import listeners, rule
+from ..._service import rule
 from ..._service.observer import Observer, conceal, digest
 from ..._version_rules.couchdb import LAST_KEY_WINS, LOCAL_ALIAS, NO_DELETION, READS_BOTH
 from ..api.client import connect_locally
@@ -36,13 +37,12 @@ from ..config import config, defaults, erlang, ini, live_file, ports
 from ..config.ini import label
 from ..config.known_defaults import ALL_DBS, BY_NAME
 from ..config.own_settings import FORMATS, FORMATS_TEXT, release
-from . import jobs, logins, search
+from . import jobs, logins, peruser, search
 from .clients import CouchdbReader
-from .job_logins import JobLogins
 from .reads import CouchdbReads
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
 
     Settings = Dict[Tuple[str, str], str]
     Version = Tuple[int, ...]
@@ -91,6 +91,7 @@ class CloudantObserver(Observer):
         self._address = dict(params, host=self.probe.host, port=self.probe.port, ssl=uses_tls)
         self.client = connect_locally(self._address)
         self._anonymous_client = connect_locally(dict(self._address, username=None))
+        self._jobs_deadline = time.time() + jobs.START_SECONDS
 
     def config_files(self):
         # type: () -> List[str]
@@ -155,7 +156,9 @@ class CloudantObserver(Observer):
 
     def _jobs(self):
         # type: () -> Json
-        return self._unless_in_maintenance(lambda: jobs.observe(self.client))
+        return self._unless_in_maintenance(
+            lambda: jobs.observe_started(self.client, self.baseline, self._jobs_deadline)
+        )
 
     def _unless_in_maintenance(self, observe):
         # type: (Callable[[], Json]) -> Json
@@ -193,7 +196,6 @@ class CouchdbObserver(CloudantObserver):
         # type: (Json, Json) -> None
         super(CouchdbObserver, self).__init__(params, baseline)
         self._live_settings = {}  # type: Settings
-        self._job_logins = None  # type: Optional[JobLogins]
 
     # Observing
 
@@ -274,18 +276,6 @@ class CouchdbObserver(CloudantObserver):
                 others.append(live_file.read(path))
         return IniTexts(default_ini, others)
 
-    def _jobs(self):
-        # type: () -> Json
-        """Return the jobs. In a comparison, excuse a login that failed only because the node was starting."""
-        if not self.baseline or not self.processes:
-            return super(CouchdbObserver, self)._jobs()
-        # It lasts for all observations of a comparison, so that a wrong password is sent only once.
-        if not self._job_logins:
-            sockets = listeners.sockets_of(self.processes[0]["pid"])
-            self._job_logins = JobLogins(self._address, sockets, _administrators(self._live_settings))
-        is_outdated = self._job_logins.is_outdated
-        return self._unless_in_maintenance(lambda: jobs.observe(self.client, is_outdated))
-
     def _features(self):
         # type: () -> Json
         return self._unless_in_maintenance(lambda: search.observe(self.client, self.baseline.get("search_indexes")))
@@ -309,6 +299,12 @@ class CouchdbObserver(CloudantObserver):
         return {"logins": unreadable}
 
     # Predicting
+
+    def restart_findings(self):
+        # type: () -> List[Json]
+        texts = self._read_ini_files()
+        settings = ini.effective([texts.default_ini] + texts.others, self.client.api())
+        return peruser.findings(self.client, settings)
 
     def predict(self, now):
         # type: (Json) -> Json

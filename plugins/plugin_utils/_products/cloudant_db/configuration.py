@@ -77,7 +77,7 @@ def configuration_findings(node: DbNode, files: Sequence[Facts], shards: Facts, 
             finding(
                 "configuration-locked",
                 "error",
-                f"{last_path} is not writable, so the node cannot be restarted in maintenance mode",
+                f"{last_path} is not writable, so the node cannot be configured for its restart",
                 "check for a read-only file system or an immutable file (lsattr)",
             )
         )

@@ -32,7 +32,10 @@ IN_MAINTENANCE = "in-maintenance"
 EXPECTED_WHILE_OUT = ("member-down", "member-unreached", "shard-copies-missing", "database-unreadable", IN_MAINTENANCE)
 """Problems that are expected while a node is out of service."""
 REMEDIES: Mapping[str, str] = {
-    SINGLE: "add replicas, or add shard-copy-single to fleet_accept; these databases are unavailable while their node is down",
+    SINGLE: (
+        "add replicas, or add shard-copy-single to fleet_accept; these databases are unavailable while their node is down."
+        " If _users is among them, right passwords get 401 meanwhile"
+    ),
     IN_MAINTENANCE: "return it to service first (dbfleet.upgrade.recover, or the module cloudant_maintenance once it has caught up)",
 }
 FIX_CLUSTER = "fix the cluster first; with two nodes down it loses its quorum"
@@ -158,6 +161,14 @@ def not_serving(response: Facts, version: str) -> str:
 def answers_clients(response: Facts, version: str) -> bool:
     """Return whether a node runs the version, and serves its shards."""
     return _runs(response, version) and response["up"]["status"] in ("ok", "nolb")
+
+
+def is_isolated(cluster: Facts) -> bool:
+    """Return whether the first node responds, and is connected to no other."""
+    nodes = cluster.get("nodes")
+    if not nodes:
+        return False
+    return len(nodes[0].get("all_nodes") or ()) == 1
 
 
 def _runs(response: Facts, version: str) -> bool:

@@ -9,27 +9,70 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ....module_utils._version_rules.couchdb import READS_BOTH
-from ..._node.product import Health, Installation, Product, api_health, crosses, degraded_by, package_footprint
+from ..._node.product import (
+    Health,
+    Installation,
+    Product,
+    api_health,
+    crosses,
+    degraded_by,
+    if_rolled_back,
+    package_footprint,
+    recorded_change,
+    swap_footprint,
+)
 from ..._records import Facts
+from ..._versions import release
 from ..cloudant.local import installer_footprint
 from .scope import CloudantDb
 from .steps import detection, maintenance, rejoin, remote, rollback, upgrade
 from .steps.preflight import preflight
 
+REMOVES_FORMATS = "Removes 00-dbfleet-rollback.ini, if it exists and no rollback needs it"
+RESPELLS_HASHES = "Edits the prefix of the administrators' new password hashes in the ini files"
+
 
 def footprint(facts: Facts) -> Iterator[str]:
     """List what a change does to the node besides installing the package."""
-    yield "Sets maintenance mode until the node has caught up, and creates temporary databases named dbfleet_view_check_*"
     if facts["fleet_node"].get("product") == "cloudant":
+        yield "Sets maintenance mode until the node has caught up"
         yield from installer_footprint()
         return
     yield from package_footprint(facts)
-    yield "Copies _security objects that the node missed from its peers"
+    yield from _restart_footprint(facts)
+    reads_new_formats = crosses(facts, READS_BOTH.at)
+    if reads_new_formats.before:
+        yield REMOVES_FORMATS
+    elif reads_new_formats.after:
+        yield "Installs 00-dbfleet-rollback.ini, which keeps the formats that the old version reads"
+        yield from if_rolled_back([RESPELLS_HASHES])
+
+
+def rollback_footprint(facts: Facts) -> Iterator[str]:
+    """List what a rollback does to the node besides installing the old package."""
+    if facts["fleet_node"].get("product") == "cloudant":
+        yield "Ends maintenance mode once the node has caught up"
+        return
+    yield from swap_footprint(facts)
+    yield from _restart_footprint(facts)
+    change = recorded_change(facts)
+    if READS_BOTH.applies_to(release(change["target"])):
+        yield REMOVES_FORMATS
+    if READS_BOTH.is_crossed(release(change["source"]), release(change["target"])):
+        yield RESPELLS_HASHES
+
+
+def _restart_footprint(facts: Facts) -> Iterator[str]:
+    """List what a change of CouchDB does in either direction."""
+    yield "Keeps your ini files and vm.args in place of the package's, without the lines that an earlier run left there"
+    yield "Creates temporary databases named dbfleet_view_check_*, unless cloudant_db_check_views is false"
+    node = facts.get("cloudant_db_node") or {}
+    if len(node.get("nodes", ())) != 1:
+        yield "Sets maintenance mode in the last ini file until the node has caught up"
+        yield "Starts internal replication with _sync_shards"
+        yield "Copies _security objects that the node missed from its peers"
     if facts["fleet_node"].get("package_manager") == "dpkg":
         yield "Sets the debconf answer couchdb/mode to none during the installation"
-    old_reads_new_formats, target_reads_new_formats = crosses(facts, READS_BOTH.at)
-    if target_reads_new_formats and not old_reads_new_formats:
-        yield "Installs 00-dbfleet-rollback.ini, which keeps the formats that the old version reads"
 
 
 def health(node: Facts) -> Health:
@@ -92,6 +135,7 @@ PRODUCT = Product(
         remote.report_failed_recovery,
     ),
     footprint=footprint,
+    rollback_footprint=rollback_footprint,
     start_needs=lambda db: db.start_needs,
     kept_paths=lambda db: db.kept_paths,
     installations=[

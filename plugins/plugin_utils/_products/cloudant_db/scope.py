@@ -77,7 +77,6 @@ class CloudantDb(ProductScope):
     baseline = Fact[Result]({})  # the latest result of cloudant_baseline
     preserved = Fact[list[str]]([])  # the files that the package must not change
     debconf_mode = Fact("")  # the value to restore
-    swap_admits = Fact(False)  # a node without peers: its swap begins and ends maintenance mode
     admitted = Fact(False)  # it serves before its first full comparison
     is_nolb = Fact(False)  # it answers clients, while /_up keeps it out of the load balancers
     returned_at = Fact(0.0)  # when this run returned the node to service; 0.0 until then
@@ -107,6 +106,11 @@ class CloudantDb(ProductScope):
     @property
     def has_peers(self) -> bool:
         return len(self.node["nodes"]) > 1
+
+    @property
+    def is_single(self) -> bool:
+        """Whether this is CouchDB without peers, which cannot check its users' passwords in maintenance mode."""
+        return self.is_couchdb and not self.has_peers
 
     @property
     def is_open(self) -> bool:

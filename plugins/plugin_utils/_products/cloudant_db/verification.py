@@ -16,7 +16,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ....module_utils._text import plural
-from ....module_utils._verdict import accepted_ids
+from ....module_utils._verdict import ACCEPT_PARTIAL, accepted_ids
 from ..._node.checks import some
 from ..._records import Facts, Verification
 from .detection import DbNode
@@ -27,6 +27,22 @@ MESSAGES = {
     "views-changed": "Views behave differently: {}. What to do: fix the design documents, or roll back",
 }
 """By the id of a difference."""
+HARMLESS_TO_DATA = (
+    "service-changed",
+    "jobs-stopped",
+    "features-lost",
+    "logins-lost",
+    "container-changed",
+    "clients-cut-off",
+    "health-failed",
+    ACCEPT_PARTIAL,
+)
+"""The findings with which the server still gives the right answers, and only to those who may have them."""
+
+
+def may_answer(findings: Sequence[Facts]) -> bool:
+    """Return whether a node without peers may serve in spite of a service comparison's findings."""
+    return all(finding["id"] in HARMLESS_TO_DATA for finding in findings)
 
 
 def unaccepted(result: Facts, node: DbNode, accept: str | Sequence[str]) -> list[Facts]:

@@ -8,20 +8,28 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..._node.product import Health, Installation, Product, degraded_by, package_footprint
+from ..._node.product import Health, Installation, Product, degraded_by, package_footprint, swap_footprint
 from ..._records import Facts
 from ..cloudant.local import installer_footprint
 from .scope import Balancer
 from .steps import change, failover, inspection
 
+STOPS_KEEPALIVED = "Stops keepalived during the change, so that another balancer takes the virtual address"
+
 
 def footprint(facts: Facts) -> Iterator[str]:
     """List what a change does to the balancer besides installing the package."""
-    yield "Stops keepalived during the change, so that another balancer takes the virtual address"
+    yield STOPS_KEEPALIVED
     if facts["fleet_node"].get("product") == "cloudant":
         yield from installer_footprint()
     else:
         yield from package_footprint(facts)
+
+
+def rollback_footprint(facts: Facts) -> Iterator[str]:
+    """List what a rollback does to the balancer besides installing the old package."""
+    yield STOPS_KEEPALIVED
+    yield from swap_footprint(facts)
 
 
 def health(node: Facts) -> Health:
@@ -62,6 +70,7 @@ PRODUCT = Product(
         change.fail_rollback,
     ),
     footprint=footprint,
+    rollback_footprint=rollback_footprint,
     installations=[
         Installation("cloudant (load balancer)", "cloudant-lbnode", "haproxy", "haproxy"),
         Installation("haproxy", "haproxy", "haproxy", "haproxy"),

@@ -5,8 +5,8 @@
 """Checks, installs and restores the package of Apache CouchDB.
 
 The checks add findings and change nothing on the node. A change is one node_swap, which stops the server before it
-installs the package. A cluster member then starts in maintenance mode, and rejoin.py verifies it. A single node has no
-peer to serve meanwhile, so its swap also compares it and returns it to service.
+installs the package. A cluster member then starts in maintenance mode, and rejoin.py verifies it. A single node serves
+until its stop and from its start, as in a plain restart.
 
 Once a member runs the new version, a failure leaves it in maintenance mode instead of rolling it back, unless it is
 unusable. undo refuses to swap back if the node reports a newer disk format than was recorded. If the node does not
@@ -22,7 +22,7 @@ from .....module_utils._clients.usage import new_use
 from .....module_utils._errors import FleetError
 from .....module_utils._evidence import not_checked
 from .....module_utils._verdict import ACCEPT_PARTIAL
-from ...._node import outage, packages
+from ...._node import packages
 from ...._node.changes import read_note
 from ...._node.checks import blocker_messages, finding, rollback_package_findings
 from ...._records import Change, Finding, Result
@@ -45,9 +45,9 @@ def check_maintenance(db: CloudantDb) -> None:
     files = db.config["files"]
     shards = _query_shards(db, only_unreplicated=True)
     db.fleet.findings += lockout.with_lockout_named(configuration_findings(db.node, files, shards, db.etc_dir))
-    if all("backends" in page for page in db.balancer_pages):  # an unreachable balancer has its own finding
-        _check_drain(db)
     if db.has_peers:
+        if all("backends" in page for page in db.balancer_pages):  # an unreachable balancer has its own finding
+            _check_drain(db)
         _check_logged_health_checks(db)
     if "copies" in shards:  # the node responds locally
         _check_service(db)
@@ -171,8 +171,8 @@ def install(db: CloudantDb) -> None:
     """Swap to the new version, and set fleet_safe_state where a failure is not to be rolled back."""
     fleet = db.fleet
     _swap(db, packages.swap_to_new)
-    if db.swap_admits and fleet.rollback != "auto":
-        fleet.safe_state = IN_SERVICE if db.admitted else IN_MAINTENANCE
+    if db.is_single and fleet.rollback != "auto":
+        fleet.safe_state = IN_SERVICE
     if fleet.swap["outcome"] in RUNS_NEW_VERSION and db.has_peers:
         # From now on, a failure leaves a cluster member in maintenance mode to catch up. A single node is rolled back.
         fleet.safe_state = IN_MAINTENANCE
@@ -226,24 +226,13 @@ def _require_readable_data(db: CloudantDb) -> None:
 
 
 def _swap(db: CloudantDb, swap: Callable[..., Result]) -> None:
-    """Run packages.swap_to_new or swap_to_old, and note whether it has returned a single node to service."""
-    fleet = db.fleet
-    swap(fleet, **_swap_options(db), couchdb=_admission(db) if db.swap_admits else None)
-    if db.swap_admits:
-        db.query_health()
-        db.admitted = db.up_status == "ok"
-        if not db.admitted:  # also if the swap had nothing to do
-            outage.begin(fleet, ends_with_swap=True)
-
-
-def _admission(db: CloudantDb) -> Result:
-    """Return the option couchdb of node_swap, with which it compares a single node and returns it to service."""
-    service = {**db.service_options(db.fleet.backup_dir), "accept": list(db.fleet.accept)}
-    return {
-        "baseline": {**db.baseline_options, "password": None},
-        "service": {**service, "password": None},
-        "password": db.admin_password or None,
-    }
+    """Run packages.swap_to_new or swap_to_old. The swap of a single node also completes its baseline."""
+    single = None
+    if db.is_single:
+        baseline = {**db.baseline_options, "password": None}
+        single = {"baseline": baseline, "service": {}, "password": db.admin_password or None}
+    may_be_stopped = db.swap_begun and bool(db.node["resume"])  # after a failed verification
+    swap(db.fleet, **_swap_options(db), couchdb=single, serving=not may_be_stopped)
 
 
 def _query_shards(db: CloudantDb, only_unreplicated: bool = False) -> Result:

@@ -46,8 +46,12 @@ OUT_OF_ROTATION = (
 )
 IN_SERVICE = "The node is back in service. Fix the cause and run again."
 DOWN = (
-    "The node is out of service. Its server may be stopped, and starts in maintenance mode. Fix the cause and run again, or run"
+    "The node is out of service. Its server may be stopped. Fix the cause and run again, or run"
     " dbfleet.upgrade.recover."
+)
+STOPPED = (
+    "The server was stopped, so that clients get no wrong answers. Fix the cause and run again, or run"
+    " dbfleet.upgrade.recover. Both start it."
 )
 NO_ROLLBACK = (
     "The node stays out of service and keeps its data. Cloudant Local has no rollback. Fix the cause and run again to resume, or run"
@@ -77,7 +81,6 @@ def write_record(db: CloudantDb) -> None:
     node = db.node
     change = db.fleet.plan_node
     db.query_node()
-    db.swap_admits = db.is_couchdb and len(node["nodes"]) == 1
     db.admitted = False
     db.is_nolb = False
     is_in_service = db.up_status == "ok"
@@ -85,7 +88,7 @@ def write_record(db: CloudantDb) -> None:
     if not is_in_service and not is_lockout(db.response.get("msg", "")):
         if out_since := node["resume"].get("out_since"):
             outage.resume(db.fleet, out_since)
-        outage.begin(db.fleet, is_exact=False, ends_with_swap=db.swap_admits)
+        outage.begin(db.fleet, is_exact=False, ends_with_swap=db.is_single)
     if node["resume"]:
         return
     if db.is_couchdb and db.has_peers and is_in_service:
@@ -112,6 +115,9 @@ def prepare_restart(db: CloudantDb) -> None:
         _record_baselines(db)
     if db.is_couchdb:
         prepare_config(db)
+    if db.is_single and db.swap_begun and db.up_status == "maintenance_mode":
+        # Release 0.4.0 left it so. The swap starts it again, and with it the replications whose logins it has refused.
+        stop_server(db)
 
 
 def _record_baselines(db: CloudantDb) -> None:
@@ -144,6 +150,8 @@ def _needs_data_baseline(db: CloudantDb) -> bool:
         return False
     # A node that an earlier run has changed and not returned to service would be compared with itself.
     is_changed = db.next_version != db.replaced_version and same(db.response["version"], db.next_version)
+    if db.is_single and db.node["resume"]:  # it serves before it is compared
+        return not is_changed
     return db.up_status == "ok" or not is_changed
 
 
@@ -155,11 +163,13 @@ def predict_service(db: CloudantDb, version: str, backup_dir: str, clients: Resu
 
 
 def prepare_config(db: CloudantDb) -> None:
-    """Make the next start one in maintenance mode, with formats that both versions read.
+    """Select formats that both versions read for the next start, and maintenance mode for that of a member.
 
     This runs while the node serves: CouchDB reads its ini files only when it starts.
     """
-    prepared = db.configure("prepared", db.next_version, source=db.replaced_version, members=db.versions)
+    prepared = db.configure(
+        "prepared", db.next_version, source=db.replaced_version, members=db.versions, maintenance=db.has_peers
+    )
     db.preserved = prepared.get("preserve", [])
 
 
@@ -176,7 +186,7 @@ def disable_debconf(db: CloudantDb) -> None:
         result = _set_debconf(db, "none")
         previous_answers = result.get("previous") or {}
         db.debconf_mode = previous_answers.get(DEBCONF_QUESTION, "")
-    if not db.swap_admits:
+    if not db.is_single:
         outage.begin(db.fleet)  # the next task takes the node out of service
 
 
@@ -227,7 +237,7 @@ def await_rotation(db: CloudantDb) -> None:
 
 def complete_baseline(db: CloudantDb) -> None:
     """Add the unreplicated shards to the baseline, now that the node is in maintenance mode."""
-    if db.swap_admits:  # a single node is still in service
+    if db.is_single:  # a single node is still in service
         return
     if _needs_data_baseline(db) and not db.baseline.get("complete"):
         with _optional_in_rollback(db):
@@ -267,22 +277,30 @@ def _return_to_maintenance(db: CloudantDb) -> None:
         db.fleet.safe_state = IN_MAINTENANCE if db.is_couchdb else NO_ROLLBACK
 
 
-def withdraw(db: CloudantDb, may_answer: bool = False) -> None:
-    """Take a node that failed verification into maintenance mode, or with may_answer into the mode nolb.
+def stop_server(db: CloudantDb) -> None:
+    """Close the port, which clients retry. The next swap starts the server again."""
+    db.host.call("node_hold", state="down", service=db.service, state_dir=db.fleet.state_dir)
+    db.admitted = False
+    if db.fleet.safe_state:
+        db.fleet.safe_state = STOPPED
 
-    Without may_answer, a node that is not open is left as it is: still in maintenance mode, or back in service.
+
+def withdraw(db: CloudantDb, is_isolated: bool = False) -> None:
+    """Take a node that failed verification into maintenance mode, or stop it if no peer can read its users for it.
+
+    A node that is neither open nor isolated is left as it is: still in maintenance mode, or back in service.
     """
-    if not may_answer and not db.is_open:
+    if not is_isolated and not db.is_open:
         return
     try:
-        if may_answer:
-            enter_nolb(db)
+        if db.is_single or is_isolated:
+            stop_server(db)
         else:
             _return_to_maintenance(db)
     except ModuleError as error:  # it must not hide the reason for the withdrawal
         console.show(f"{db.host.name}  the node could not be taken out of service: {problem_of(str(error))}")
         return
-    outage.begin(db.fleet, ends_with_swap=db.swap_admits)
+    outage.begin(db.fleet, ends_with_swap=db.is_single)
 
 
 def cancel_maintenance(db: CloudantDb) -> None:

@@ -4,7 +4,7 @@
 
 """Verifies a restarted node, and returns it to service. Every upgrade, rollback and recovery over SSH ends here.
 
-The node passes through three modes, in the order of the role's rejoin.yml:
+A member passes through three modes, in the order of the role's rejoin.yml:
 
 1. In maintenance mode, its own data is compared and it catches up. It answers no client's read from its own shards.
 2. In the mode nolb it answers, while /_up keeps it out of the load balancers. Its service is compared there.
@@ -12,7 +12,9 @@ The node passes through three modes, in the order of the role's rejoin.yml:
 
 A node whose data or service differs is marked as unverified, so that later runs compare with the same baseline. One
 that fails in service stays there, except for Cloudant Local: CAST has no nolb, and its traffic is off, so it goes back
-into maintenance mode if its service differs. A single CouchDB node may already serve, because its swap compares it.
+into maintenance mode if its service differs.
+
+A single CouchDB node is compared while it serves. It is stopped if it gives wrong answers or admits strangers.
 """
 
 from __future__ import annotations
@@ -21,22 +23,21 @@ import time
 from collections.abc import Sequence
 from typing import NoReturn
 
-from .....module_utils._couchdb.node.admission import may_answer
 from .....module_utils._errors import FleetError
 from .....module_utils._evidence import not_checked
 from .....module_utils._verdict import objection
 from ...._ansible import console
 from ...._node import outage
 from ...._node.checks import some
-from ...._node.gates import fail_on, poll, require_no_blockers
+from ...._node.gates import poll, require_no_blockers
 from ...._records import Facts, Result
 from ...cloudant.copies import compared
 from ...cloudant.local import sync_error
-from ..health import answers_clients, exposes_shards, of_cluster, rejoin_errors
+from ..health import answers_clients, exposes_shards, is_isolated, of_cluster, rejoin_errors
 from ..lockout import is_lockout
 from ..scope import CloudantDb
-from ..verification import difference_message, fingerprint, unaccepted
-from .maintenance import IN_SERVICE, enter_nolb, mark_unverified, settle_config, withdraw
+from ..verification import difference_message, fingerprint, may_answer, unaccepted
+from .maintenance import IN_SERVICE, enter_nolb, mark_unverified, set_mode, settle_config, withdraw
 
 REJOIN_RETRIES = 30
 MIN_POLL_SECONDS = 2
@@ -53,22 +54,28 @@ def await_cluster(db: CloudantDb) -> None:
 
     def error_of(cluster: Facts) -> str:
         """Return why the node has not rejoined yet. Raises FleetError where waiting does not help."""
-        error = "; ".join(rejoin_errors(cluster, db.next_version, may_serve=db.swap_admits))
+        error = "; ".join(rejoin_errors(cluster, db.next_version, may_serve=db.is_single))
         if is_lockout(error):  # it outlasts the wait
             raise FleetError(error)
         members = cluster.get("nodes")
-        if not db.swap_admits and members and answers_clients(members[0], db.next_version):
+        if not db.is_single and members and answers_clients(members[0], db.next_version):
             db.admitted = True  # it has started without maintenance mode
             _reject(db, error)
         return error
 
     # Erlang nodes take a few seconds to connect. One that stays isolated has a different cookie or name than before.
     cluster = poll(db.host, query, error_of, REJOIN_RETRIES)
-    fail_on(error_of(cluster))
+    if error := error_of(cluster):
+        if db.is_couchdb and db.has_peers and is_isolated(cluster):
+            withdraw(db, is_isolated=True)
+        raise FleetError(error)
     db.members = cluster["nodes"]
-    status = db.members[0]["up"]["status"]
-    db.admitted = status == "ok"
-    db.is_nolb = status == "nolb"
+    if db.is_single and db.members[0]["up"]["status"] != "ok":  # as release 0.4.0 may have left it
+        set_mode(db, "disabled")
+    if db.is_single:
+        outage.end(db.fleet)
+    db.admitted = db.is_single
+    db.is_nolb = False
 
 
 def compare_node(db: CloudantDb) -> None:
@@ -79,12 +86,9 @@ def compare_node(db: CloudantDb) -> None:
     only_views_differ = all(difference["id"] == "views-changed" for difference in differences)
     if db.upgrading or not only_views_differ:
         _fail_on_differences(db, differences)
-    # A member coordinates requests even in maintenance mode. A single node must not admit strangers before its service
-    # is checked.
-    is_single_and_closed = db.swap_admits and not db.is_open
-    if is_single_and_closed or not db.is_couchdb:
+    if not db.is_couchdb:
         _observe_service(db)
-        _reject_changed_service(db, may_open=not db.upgrading)
+        _reject_changed_service(db)
 
 
 def compare_service(db: CloudantDb) -> None:
@@ -100,7 +104,7 @@ def compare_service(db: CloudantDb) -> None:
             mark_unverified(db)
             withdraw(db)
         raise
-    _reject_changed_service(db, may_open=True)
+    _reject_changed_service(db)
 
 
 def _fail_on_differences(db: CloudantDb, differences: Sequence[Facts]) -> None:
@@ -110,10 +114,10 @@ def _fail_on_differences(db: CloudantDb, differences: Sequence[Facts]) -> None:
         _reject(db, difference_message(differences))
 
 
-def _reject(db: CloudantDb, problem: str, keeps_answering: bool = False) -> NoReturn:
+def _reject(db: CloudantDb, problem: str) -> NoReturn:
     """Mark the node as unverified, withdraw it, and fail."""
     mark_unverified(db)
-    withdraw(db, keeps_answering)
+    withdraw(db)
     raise FleetError(problem)
 
 
@@ -130,14 +134,15 @@ def _observe_service(db: CloudantDb, clients: Result | None = None) -> None:
     )
 
 
-def _reject_changed_service(db: CloudantDb, may_open: bool) -> None:
-    """Fail on an objection. With may_open, a node without peers still answers direct clients, if that is safe."""
+def _reject_changed_service(db: CloudantDb) -> None:
+    """Fail on an objection. A node without peers keeps serving, if that is safe."""
     service = db.fleet.service
     if not service["objection"]:
         return
-    is_safe = may_answer(finding["id"] for finding in service["findings"])
-    keeps_answering = may_open and db.swap_admits and is_safe
-    _reject(db, service["objection"], keeps_answering)
+    if db.is_single and may_answer(service["findings"]):
+        mark_unverified(db)
+        raise FleetError(service["objection"])
+    _reject(db, service["objection"])
 
 
 def catch_up(db: CloudantDb) -> None:
@@ -256,5 +261,5 @@ def _compare_service_with_clients(db: CloudantDb) -> None:
     _observe_service(db, clients=db.survey_options)
     # For Cloudant Local, this is the first comparison that includes reads, so an objection withdraws the node.
     db.admitted = not db.is_couchdb
-    _reject_changed_service(db, may_open=False)
+    _reject_changed_service(db)
     db.admitted = False

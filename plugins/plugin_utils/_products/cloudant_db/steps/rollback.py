@@ -8,15 +8,14 @@ A rollback takes the same way as an upgrade: out of service, swap, and the verif
 is unchanged, not marked as unverified, and in service with the expected version skips that.
 
 If the restored version locks the run out, nothing can be compared. The run then fails, but still tries to return the
-node to service, marked as unverified. With peers or load balancers that needs verification-partial in fleet_accept,
-and a member must first catch up. Every failure that leaves the node out of service says in which state.
+node to service, marked as unverified. For a member, that needs verification-partial in fleet_accept,
+and it must first catch up. Every failure that leaves the node out of service says in which state.
 """
 
 from __future__ import annotations
 
 from .....module_utils._errors import FleetError, problem_of
 from .....module_utils._verdict import ACCEPT_PARTIAL
-from ...._node.gates import poll
 from ...._steps.errors import reason
 from ..health import not_serving
 from ..lockout import is_lockout
@@ -30,7 +29,6 @@ from .maintenance import (
     clear_state,
     mark_unverified,
     record_outage,
-    settle_config,
 )
 from .rejoin import sync_missed_security, sync_over_http
 from .upgrade import load_state
@@ -75,29 +73,15 @@ def _serve_unverified(db: CloudantDb) -> None:
     mark_unverified(db)  # its baselines stay for recover
     db.fleet.fingerprint = {"level": "copies", "differences": [], "skipped": ["everything, because of the lockout"]}
     db.query_health()
-    if db.up_status == "ok":
+    if db.up_status == "ok" or db.is_single:
         return
-    # Without peers and load balancers, waiting for the operator would be an outage of the whole database.
-    can_wait_for_operator = db.has_peers or db.balancers
-    if can_wait_for_operator and ACCEPT_PARTIAL not in db.fleet.accept:
+    if ACCEPT_PARTIAL not in db.fleet.accept:
         raise FleetError(f"its service cannot be compared, and {ACCEPT_PARTIAL} is not in fleet_accept")
-    if db.has_peers:  # a member that has not caught up would serve stale data
-        sync_over_http(db, db.node["name"])
-        sync_missed_security(db)
+    # A member that has not caught up would serve stale data.
+    sync_over_http(db, db.node["name"])
+    sync_missed_security(db)
     options = {"host": db.endpoint["host"], "wait": db.maintenance_wait, **db.api_options}
-    try:
-        db.api_client.call("cloudant_maintenance", state="disabled", **options)
-    except FleetError:
-        if db.has_peers:
-            raise
-        _restart_in_service(db)
-
-
-def _restart_in_service(db: CloudantDb) -> None:
-    """End maintenance mode without the API, through the ini files and a restart, and wait for the node to serve."""
-    settle_config(db, db.next_version)
-    db.host.call("ansible.builtin.service", name=db.service, state="restarted")
-    poll(db.host, db.query_health, lambda response: not_serving(response, db.next_version), db.ready_timeout)
+    db.api_client.call("cloudant_maintenance", state="disabled", **options)
 
 
 def report_failure(db: CloudantDb) -> None:

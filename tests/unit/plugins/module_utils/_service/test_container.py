@@ -213,11 +213,10 @@ def test_the_engines_verdict_counts_if_it_cannot_run_the_check(node, status, exp
     assert node.finding_ids() == expected
 
 
-def test_a_baseline_without_the_container_is_compared_in_the_rest(node):
-    class Released(Product):
-        includes_container = False
-
-    node.record(Released)
+def test_a_baseline_without_the_container_is_compared_in_the_rest(node, monkeypatch):
+    with monkeypatch.context() as released:
+        released.setattr(baseline, "_container_observer", lambda _observer: None)
+        node.record()
     node.container.check("false")
     result = node.compare()
     assert (result["objection"], result["compared"], result["not_compared"]) == (
@@ -225,8 +224,6 @@ def test_a_baseline_without_the_container_is_compared_in_the_rest(node):
         ["jobs"],
         ["container", "published", "health"],
     )
-    node.record()
-    assert node.compare(Released)["not_compared"] == []
 
 
 @pytest.mark.parametrize("is_verified, expected", [(True, []), (False, ["container-changed"])])

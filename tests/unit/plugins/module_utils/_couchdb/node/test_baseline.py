@@ -121,7 +121,8 @@ def test_a_loss_never_becomes_the_baseline(server, baseline):
     assert baseline.advanced(baseline.recorded()) == baseline.recorded()
     assert baseline.compare()["differences"]
     assert baseline.record() == {"changed": False, "complete": True}
-    assert baseline.probe(with_views=False) == [SHARD + " has the update sequence 9 instead of 10"]
+    (difference,) = baseline.compare()["differences"]
+    assert difference["message"] == SHARD + " has the update sequence 9 instead of 10"
 
 
 @pytest.mark.parametrize(("nodes", "is_compared"), [([NAME], False), ([], False), ([NAME, "couchdb@two"], True)])

@@ -11,6 +11,10 @@ import base64
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db import compatibility, product
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.product import (
+    footprint,
+    rollback_footprint,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.steps import (
     couchdb,
     detection,
@@ -61,7 +65,7 @@ def test_the_erlang_name_comes_from_vm_args_only_where_the_api_hides_it(monkeypa
     [
         (NODES, [], ["cloudant_copies_info", "cloudant_maintenance", "command"]),
         (NODES, [NO_RESPONSE], ["cloudant_copies_info", "command"]),
-        (NODES[:1], [], ["cloudant_copies_info", "cloudant_maintenance"]),
+        (NODES[:1], [], ["cloudant_copies_info"]),
     ],
 )
 def test_preflight_tries_maintenance_mode_only_as_a_dry_run(nodes, pages, called):
@@ -101,3 +105,19 @@ def test_a_repeated_key_blocks_only_where_its_value_changes(source, ids):
 def test_health(code, connected, expected):
     membership = {"cluster_nodes": ["a", "b"], "all_nodes": connected}
     assert product.health({"server": {"up": {"code": code, "status": "nolb"}, "membership": membership}}) == expected
+
+
+@pytest.mark.parametrize("nodes", [NODES, NODES[:1]])
+def test_the_plan_announces_maintenance_mode_only_for_a_member(nodes):
+    facts = {"fleet_node": {"version": "3.3.1"}, "fleet_wish": {"target_version": "3.5.2"}}
+    announced = "\n".join(footprint({**facts, "cloudant_db_node": {"nodes": nodes}}))
+    assert ("maintenance mode" in announced) is (len(nodes) > 1)
+    assert "password hashes" in announced
+
+
+@pytest.mark.parametrize(("source", "edits_hashes"), [("3.3.1", True), ("3.4.3", False)])
+def test_the_plan_of_a_rollback_announces_its_edits(source, edits_hashes):
+    facts = {"fleet_node": {}, "fleet_kept": {"last": {"source": source, "target": "3.5.2"}}}
+    announced = "\n".join(rollback_footprint(facts))
+    assert "Removes 00-dbfleet-rollback.ini" in announced
+    assert ("password hashes" in announced) is edits_hashes

@@ -41,6 +41,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.
 
 NODES = [{"host": "a", "port": 5984}, {"host": "b", "port": 5984}]
 NODE = {"name": "couchdb@a", "nodes": NODES, "resume": {}, "running": "3.2.2"}
+SINGLE = {**NODE, "nodes": NODES[:1]}
 CHANGE = {"from": "3.2.2", "to": "3.3.1", "backup_id": "c1", "one_way": False}
 PACKAGE = {"path": "/p.deb", "name": "couchdb", "version": "3.2.2", "sha256": "0"}
 BALANCER = {"stats_url": "http://lb/stats", "backend": "couchdbs"}
@@ -236,28 +237,36 @@ def test_a_member_is_compared_while_it_answers_outside_the_balancers(upgrading, 
 
 
 @pytest.mark.parametrize(
-    ("upgrading", "admitted", "findings", "calls"),
-    [
-        (True, False, ["service-changed"], ["compared"]),
-        (False, False, ["access-anonymous"], ["compared"]),
-        (False, False, ["service-changed"], ["compared", "nolb"]),
-        (False, False, ["", "any-other"], ["compared", "nolb", "compared", "enabled"]),
-        (True, True, ["jobs-stopped"], ["compared", "nolb"]),
-        (True, True, ["access-network"], ["compared", "enabled"]),
-    ],
+    ("finding", "is_stopped"),
+    [("service-changed", False), ("jobs-stopped", False), ("access-anonymous", True), ("answers-differ", True)],
 )
-def test_a_rejected_single_node_answers_direct_clients_only_if_that_is_safe(upgrading, admitted, findings, calls):
-    results = {
-        "cloudant_baseline": {},
-        "cloudant_maintenance": {},
-        "node_service": [objecting(id_) for id_ in findings],
-    }
-    db, modules = node(results)
-    db.upgrading, db.swap_admits, db.admitted = upgrading, True, admitted
-    with pytest.raises(FleetError, match=findings[-1]):
-        rejoin.compare_node(db)
+def test_a_rejected_single_node_serves_if_that_is_safe_and_is_stopped_otherwise(finding, is_stopped):
+    db, modules = node({"node_hold": {}, "node_service": objecting(finding)}, cloudant_db_node=SINGLE)
+    db.admitted = True
+    with pytest.raises(FleetError, match=finding):
         rejoin.compare_service(db)
-    assert modes_and_comparisons(modules) == calls
+    assert db.unverified
+    assert ("node_hold" in modules.names) is is_stopped
+
+
+@pytest.mark.parametrize("status", ["ok", "maintenance_mode"])
+def test_a_resumed_single_node_keeps_its_baseline_and_starts_in_service(status):
+    db, modules = node({"node_hold": {}}, cloudant_db_node={**SINGLE, "resume": RESUME}, cloudant_db_swap_begun=True)
+    db.next_version = "3.3.1"
+    db.response = server(status, "3.3.1")
+    maintenance.prepare_restart(db)
+    assert modules.arguments("cloudant_config")[0]["maintenance"] is False
+    assert ("node_hold" in modules.names) is (status == "maintenance_mode")
+
+
+@pytest.mark.parametrize(("connected", "is_stopped"), [(["couchdb@a"], True), (["couchdb@a", "couchdb@b"], False)])
+def test_a_member_that_reaches_no_peer_is_stopped(connected, is_stopped):
+    cluster = {"nodes": [{**server("maintenance_mode"), "all_nodes": connected}]}
+    db, modules = node({"cloudant_cluster_info": cluster, "node_hold": {}}, cloudant_db_record=HEALTHY)
+    db.next_version = "3.3.1"
+    with pytest.raises(FleetError):
+        rejoin.await_cluster(db)
+    assert ("node_hold" in modules.names) is is_stopped
 
 
 @pytest.mark.parametrize(("swap", "restarted"), [({}, False), ({"outcome": "swapped"}, True)])
@@ -300,10 +309,12 @@ def test_a_node_that_does_not_rejoin_is_reported_with_the_reason():
 def test_only_a_single_node_may_serve_before_it_has_rejoined(is_single, status):
     results = {"cloudant_cluster_info": {**HEALTHY, "nodes": [server(status)]}, "cloudant_maintenance": {}}
     db, modules = node(results, cloudant_db_record=HEALTHY)
-    db.next_version, db.swap_admits = "3.2.2", is_single
+    db.next_version = "3.2.2"
+    db.node = SINGLE if is_single else NODE
     with nullcontext() if is_single else pytest.raises(FleetError, match="stale data"):
         rejoin.await_cluster(db)
-    assert modes_and_comparisons(modules) == ([] if is_single else ["enabled"])
+    single_modes = [] if status == "ok" else ["disabled"]
+    assert modes_and_comparisons(modules) == (single_modes if is_single else ["enabled"])
     assert (db.admitted or db.is_nolb) is is_single
 
 
@@ -611,8 +622,7 @@ def test_converted_data_stops_the_rollback_also_without_an_api():
 @pytest.mark.parametrize(
     ("nodes", "api", "calls", "status"),
     [
-        (NODES[:1], {}, ["cloudant_maintenance"], "ok"),
-        (NODES[:1], LOCKED, ["cloudant_maintenance", "service"], "ok"),
+        (NODES[:1], LOCKED, [], "ok"),
         (NODES, {}, ["cloudant_sync", "cloudant_security_sync", "cloudant_maintenance"], "ok"),
         (NODES, LOCKED, ["cloudant_sync"], "maintenance_mode"),
     ],
@@ -631,7 +641,7 @@ def test_an_old_version_that_locks_serves_unverified_once_it_has_caught_up(nodes
     assert db.fleet.out_of_service is (status != "ok")
 
 
-@pytest.mark.parametrize(("nodes", "configured"), [(NODES, []), (NODES[:1], [BALANCER])])
+@pytest.mark.parametrize(("nodes", "configured"), [(NODES, []), (NODES, [BALANCER])])
 def test_a_lockout_is_no_reason_to_return_a_node_to_its_balancer(nodes, configured):
     db, _modules = node({"cloudant_node_info": server("maintenance_mode")}, cloudant_db_balancers=configured)
     db.node, db.restored, db.rollback_error = {**NODE, "nodes": nodes}, True, LOCKED["msg"]
@@ -647,24 +657,22 @@ def test_preflight_reports_a_lockout_once_and_with_its_own_remedy():
     assert found[0]["remedy"] == LOCKOUT_REMEDY
 
 
-@pytest.mark.parametrize(
-    ("status", "state"), [("ok", maintenance.IN_SERVICE), ("maintenance_mode", maintenance.IN_MAINTENANCE)]
-)
-def test_a_single_node_that_lost_data_ends_in_maintenance_mode_even_if_its_swap_admitted_it(status, state):
-    results = {"node_swap": {"outcome": "swapped", "downtime": 1.0}, "cloudant_node_info": server(status)}
+def test_a_single_node_that_lost_data_is_stopped():
+    results = {"node_swap": {"outcome": "swapped", "downtime": 1.0}, "cloudant_node_info": server("ok")}
     results |= {
-        "cloudant_maintenance": {},
+        "node_hold": {},
         "cloudant_baseline": {"differences": [{"id": "data-missing", "message": "x"}]},
     }
     db, modules = node(results, fleet_new_package=PACKAGE, fleet_rollback="manual", cloudant_db_admin_password="s3cret")
     db.node = {**NODE, "nodes": NODES[:1]}
     maintenance.write_record(db)
     upgrade.install(db)
-    assert (db.fleet.safe_state, str(modules.arguments("node_swap")).count("s3cret")) == (state, 1)
+    assert (db.fleet.safe_state, str(modules.arguments("node_swap")).count("s3cret")) == (maintenance.IN_SERVICE, 1)
+    db.admitted = True
     with pytest.raises(FleetError, match="lost data"):
         rejoin.compare_node(db)
-    assert db.fleet.safe_state == maintenance.IN_MAINTENANCE and db.fleet.outage["since"]
-    assert ("cloudant_maintenance" in modules.names) is (status == "ok")
+    assert db.fleet.safe_state == maintenance.STOPPED and db.fleet.outage["since"]
+    assert modules.arguments("node_hold")[0]["state"] == "down"
 
 
 @pytest.mark.parametrize(
