@@ -141,6 +141,7 @@ node:
           C(last)), each null if absent.
           C(backups) lists the complete backups, and C(unproved) the changes whose data was never verified.
           C(service_unverified) is true until the service comparison of the last swap has passed.
+          C(backfill_pending) is true until M(dbfleet.upgrade.influxdb_catch_up) has dealt with its downtime.
         - C(changes) and C(open) are the record of the node's changes. C(unreadable) names the records that are empty or damaged.
       type: dict
     disk:

@@ -47,6 +47,7 @@ def state(state_dir):
         "lock": lock.read(state_dir),
         "swap": swap(state_dir),
         "service_unverified": service_is_unverified(state_dir),
+        "backfill_pending": backfill_is_pending(state_dir),
         "installation": installation(state_dir),
         "join": join(state_dir),
         "journal": {"entries": len(entries), "last": entries[-1]} if entries else None,
@@ -101,6 +102,14 @@ def service_is_unverified(state_dir):
         return True
     swap_time = os.path.getmtime(os.path.join(state_dir, "swap.json"))
     return bool(observation["time"] < swap_time)
+
+
+def backfill_is_pending(state_dir):
+    # type: (str) -> bool
+    """Return whether a swap has recorded an outage that no backfill has dealt with (_influxdb/schedule/outages.py)."""
+    outages = read_json(os.path.join(state_dir, "swap.json")).get("outages", ())
+    done_until = read_json(os.path.join(state_dir, "catch_up.json")).get("done", 0)
+    return any(outage["stopped"] > done_until for outage in outages)
 
 
 def installation(state_dir):

@@ -79,6 +79,7 @@ def _plan_node(host: str, facts: Facts, direction: str) -> dict[str, Any]:
         "snapshot_bytes": node.get("snapshot_bytes") or 0,
         "revision": list(node.get("revision") or ()),
         "footprint": footprint(facts, direction) if node else [],
+        "idle_footprint": idle_footprint(facts) if node else [],
         "hold": facts.get("fleet_hold_state") or "",
         "moved": bool(node.get("moved")),
         "name": host,
@@ -110,6 +111,14 @@ def footprint(facts: Facts, direction: str = "upgrade") -> list[str]:
         rollback_footprint = product.rollback_footprint or product.footprint
         lines += rollback_footprint(facts)
     return lines
+
+
+def idle_footprint(facts: Facts) -> list[str]:
+    """List what a run writes even if the node keeps its version."""
+    product = BY_ROLE.get(facts.get("fleet_role") or "")
+    if not product:
+        return []
+    return list(product.idle_footprint(facts))
 
 
 def _rollback_removed(facts: Facts, version: str) -> bool:

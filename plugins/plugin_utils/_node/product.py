@@ -70,6 +70,8 @@ class Product(Role[S]):
     """Lists what a change installs, edits, starts or leaves besides the package, given the facts after preflight."""
     rollback_footprint: Callable[[Facts], Iterable[str]] | None = None
     """The same for the rollback of recorded_change(), if that differs."""
+    idle_footprint: Callable[[Facts], Iterable[str]] = lambda _facts: ()
+    """The same for a node that keeps its version, and may have work left from an earlier run."""
     installations: Sequence[Installation] = ()
     health: Callable[[Facts], Health] = api_health
     """Judges a running node for the playbook status, given the fact ROLE_node."""

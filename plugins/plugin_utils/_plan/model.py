@@ -150,6 +150,7 @@ class Node:
     hooks: tuple[Hook, ...]
     revision: tuple[str, ...] = ()
     footprint: tuple[str, ...] = ()
+    idle_footprint: tuple[str, ...] = ()  # if the node keeps its version
     hold: str = ""  # held or due, if fleet_hold applies
 
 
@@ -199,6 +200,7 @@ def read_node(entry: Any) -> Node:
         hooks=_read_hooks(data.part("hooks")),
         revision=tuple(data.texts("revision")),
         footprint=tuple(data.texts("footprint")),
+        idle_footprint=tuple(data.texts("idle_footprint")),
         hold=data.text("hold"),
         reachable=data.flag("reachable"),
         reason=data.text("reason"),
@@ -297,6 +299,7 @@ def plan_entry(node: Node, options: Options, state: str, reason: str = "") -> Pl
         reason=reason,
         hooks=node.hooks,
         hold=node.hold,
+        footprint=node.idle_footprint if state == NOTHING else (),
     )
 
 

@@ -191,8 +191,10 @@ def _side_effects(node: PlannedNode) -> list[str]:
         effects += node.footprint
         if node.hold:
             effects.append(_HOLD)
-    elif node.state == NOTHING and node.hold == HOLD_DUE:
-        effects.append(_HOLD)
+    elif node.state == NOTHING:
+        effects += node.footprint
+        if node.hold == HOLD_DUE:
+            effects.append(_HOLD)
     return effects
 
 

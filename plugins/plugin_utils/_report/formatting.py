@@ -364,7 +364,7 @@ def footprint(plan: Facts | None) -> list[str]:
         return []
     hosts_by_effect: dict[str, list[str]] = {}
     for node in plan["nodes"]:
-        if node["state"] == "upgrade":
+        if node["state"] in ("upgrade", "nothing"):
             for effect in node["footprint"]:
                 hosts_by_effect.setdefault(effect, []).append(node["name"] or "?")
     return [f"{effect} (on {names(hosts)})" for effect, hosts in hosts_by_effect.items()]

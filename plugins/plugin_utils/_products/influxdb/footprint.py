@@ -44,6 +44,8 @@ def of_upgrade(facts: Facts) -> Iterator[str]:
     yield from package_footprint(facts)
     if config.get("diff"):
         yield f"Edits {node['config_path']}"
+    elif not config and node.get("config_path"):  # as for a package from a repository, which only staging can read
+        yield f"Edits {node['config_path']}, if the new version needs that"
     yield _test_servers(facts)
     if node.get("raft_db"):
         yield "Converts the metadata from raft.db to meta.db"
@@ -54,7 +56,7 @@ def of_upgrade(facts: Facts) -> Iterator[str]:
     if is_enabled(facts, "influxdb_compaction_guard"):
         yield from compaction_guard(node, shards, target_version(facts))
     if may_have_continuous_queries(node):
-        yield from backfill(facts, "continuous queries")
+        yield from backfill_of_queries(facts)
     yield from if_rolled_back(_rollback_writes(is_raft=bool(node.get("raft_db"))))
 
 
@@ -62,7 +64,7 @@ def of_rollback(facts: Facts) -> Iterator[str]:
     node = facts.get("influxdb_node") or {}
     old_version = recorded_change(facts)["source"]
     yield from swap_footprint(facts)
-    yield "Undoes the upgrade's edits of the configuration, and keeps yours"
+    yield "Undoes any edits that the upgrade made to the configuration, and keeps yours"
     yield _test_servers(facts)
     if facts.get("influxdb_uses_snapshot"):
         yield from SNAPSHOT
@@ -73,7 +75,13 @@ def of_rollback(facts: Facts) -> Iterator[str]:
     else:
         yield from _rollback_writes(has_raft(old_version))
     if may_have_continuous_queries(node):
-        yield from backfill(facts, "continuous queries")
+        yield from backfill_of_queries(facts)
+
+
+def of_idle_node(facts: Facts) -> Iterator[str]:
+    node = facts.get("influxdb_node") or {}
+    if is_backfill_pending(node) and may_have_continuous_queries(node):
+        yield from backfill_of_queries(facts)
 
 
 def _rollback_writes(is_raft: bool) -> Iterator[str]:
@@ -105,9 +113,13 @@ def may_have_continuous_queries(node: Facts) -> bool:
     return databases is None or any(database["continuous_queries"] for database in databases)
 
 
-def backfill(facts: Facts, work: str) -> Iterator[str]:
+def is_backfill_pending(node: Facts) -> bool:
+    return bool(node.get("state", {}).get("backfill_pending"))
+
+
+def backfill_of_queries(facts: Facts) -> Iterator[str]:
     if is_enabled(facts, "influxdb_catch_up"):
-        yield f"Backfills the points that {work} miss because of the restart (influxdb_catch_up)"
+        yield "Backfills values that continuous queries miss in the downtime (influxdb_catch_up)"
 
 
 def compaction_guard(node: Facts, shards: Facts, starting_version: str) -> Iterator[str]:

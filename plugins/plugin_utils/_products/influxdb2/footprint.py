@@ -11,7 +11,14 @@ from collections.abc import Iterator
 from ....module_utils._version_rules.influxdb import V1_PREFIX
 from ..._node.product import if_rolled_back, package_footprint, recorded_change, swap_footprint
 from ..._records import Facts
-from ..influxdb.footprint import RESTORES_SNAPSHOT, SNAPSHOT, backfill, restores_snapshot
+from ..influxdb.footprint import (
+    RESTORES_SNAPSHOT,
+    SNAPSHOT,
+    backfill_of_queries,
+    is_backfill_pending,
+    is_enabled,
+    restores_snapshot,
+)
 from ..influxdb.verification import paths_of
 
 DOWNGRADES_METADATA = (
@@ -29,7 +36,7 @@ def of_upgrade(facts: Facts) -> Iterator[str]:
     yield from _verification(facts)
     servers = facts.get("influxdb2_servers") or {}
     if "meta_dir" not in servers.get("old", {}).get("settings", ()):
-        yield from backfill(facts, "tasks")
+        yield from _backfill_of_tasks(facts)
         yield from if_rolled_back(DOWNGRADES_METADATA)
         return
     yield f"Removes the package {servers['old']['package']}, and keeps its configuration and its directories"
@@ -38,7 +45,7 @@ def of_upgrade(facts: Facts) -> Iterator[str]:
         staged_files = facts.get("influxdb2_staged_files") or ()
         yield f"Writes {', '.join([*staged_files, *data_paths])}"
     yield "Creates a directory node.json beside meta.db, which keeps 1.x from starting"
-    yield from if_rolled_back([CARRIES_BACK, RETIRES_V2, *backfill(facts, "continuous queries")])
+    yield from if_rolled_back([CARRIES_BACK, RETIRES_V2, *backfill_of_queries(facts)])
 
 
 def of_rollback(facts: Facts) -> Iterator[str]:
@@ -48,13 +55,28 @@ def of_rollback(facts: Facts) -> Iterator[str]:
         if not restores_snapshot(facts):
             yield CARRIES_BACK
         yield RETIRES_V2
-        yield from backfill(facts, "continuous queries")
+        yield from backfill_of_queries(facts)
         return
     if restores_snapshot(facts):
         yield RESTORES_SNAPSHOT
     else:
         yield from DOWNGRADES_METADATA
-    yield from backfill(facts, "tasks")
+    yield from _backfill_of_tasks(facts)
+
+
+def of_idle_node(facts: Facts) -> Iterator[str]:
+    node = facts.get("influxdb2_node") or {}
+    if not is_backfill_pending(node):
+        return
+    if node.get("version", "").startswith(V1_PREFIX):
+        yield from backfill_of_queries(facts)
+    else:
+        yield from _backfill_of_tasks(facts)
+
+
+def _backfill_of_tasks(facts: Facts) -> Iterator[str]:
+    if is_enabled(facts, "influxdb_catch_up"):
+        yield "Backfills values that tasks miss in the downtime, and restarts the runs that the stop cancels (influxdb_catch_up)"
 
 
 def _verification(facts: Facts) -> Iterator[str]:

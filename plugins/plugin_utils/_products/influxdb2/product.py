@@ -58,6 +58,7 @@ PRODUCT = Product(
     ),
     footprint=footprint.of_upgrade,
     rollback_footprint=footprint.of_rollback,
+    idle_footprint=footprint.of_idle_node,
     start_needs=next_start_needs,
     kept_paths=lambda db: start_needs(db.node),
     installations=[Installation(label=PACKAGE, package=PACKAGE, program="influxd", service="influxdb")],

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from ansible.module_utils.parsing.convert_bool import boolean
+
 from ....module_utils._version_rules.influxdb import LEGACY_SERVER, SHARD_SPACES
 from ..._node.product import (
     Installation,
@@ -37,12 +39,18 @@ def footprint(facts: Facts) -> Iterator[str]:
     if not source_is_08:
         yield "Replaces the configuration while clients are turned away, and puts it back"
         yield "Creates shard spaces, migrates the data into them, and leaves the shards of 0.7 with a marker in each"
+    yield from cleanup_footprint(facts)
     yield from if_rolled_back([RESTORES_DATA])
 
 
 def rollback_footprint(facts: Facts) -> Iterator[str]:
     yield from swap_footprint(facts)
     yield RESTORES_DATA
+
+
+def cleanup_footprint(facts: Facts) -> Iterator[str]:
+    if boolean(facts.get("influxdb_legacy_cleanup", False), strict=False):
+        yield "Deletes the migrated shards of 0.7 once they are verified (influxdb_legacy_cleanup)"
 
 
 def start_needs(db: InfluxLegacy) -> StartNeeds:
@@ -94,6 +102,7 @@ PRODUCT = Product(
     ),
     footprint=footprint,
     rollback_footprint=rollback_footprint,
+    idle_footprint=cleanup_footprint,
     start_needs=start_needs,
     installations=[
         Installation("influxdb (0.7 and 0.8)", "influxdb", "influxdb", "influxdb", before=FIRST_UNSUPPORTED_VERSION)

@@ -313,7 +313,7 @@ def test_state_of_a_node_never_touched(tmp_path):
         unproved=[],
     )
     assert run_state.state(str(tmp_path / "none")) == dict(
-        expected, service_unverified=False, changes=[], open={}, unreadable=[]
+        expected, service_unverified=False, backfill_pending=False, changes=[], open={}, unreadable=[]
     )
 
 
@@ -352,6 +352,7 @@ def test_state_reports_what_is_there(tmp_path):
         "backups": ["b1", "b2"],
         "unproved": [],
         "service_unverified": False,
+        "backfill_pending": False,
     }
 
 
@@ -487,3 +488,10 @@ def test_describe_puts_it_together(tmp_path):
     assert not os.path.exists(options["state_dir"])
     assert nodes.describe(dict(options, environment_prefix=""), run, 5.0, root)["node"]["environment"] == {}
     assert lock.read(options["state_dir"]) is None
+
+
+def test_a_backfill_is_pending_until_the_last_outage_is_dealt_with(tmpdir):
+    tmpdir.join("swap.json").write('{"outages": [{"stopped": 5}, {"stopped": 9}]}')
+    for done, is_pending in ((5, True), (9, False)):
+        tmpdir.join("catch_up.json").write('{{"done": {0}}}'.format(done))
+        assert run_state.state(str(tmpdir))["backfill_pending"] is is_pending

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.detection import footprint
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.detection import footprint, idle_footprint
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import read_plan
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.table import table
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files
@@ -22,6 +22,7 @@ FACTS = {
     "fleet_wish": {"target_version": "1.12.4"},
     "fleet_packages": {"old": {"path": "old.deb"}},
     "influxdb_node": NODE,
+    "fleet_config": {"diff": ""},
 }
 TSI = {"influxdb_node": {**NODE, "shards": {"shards": [{"index": "tsi1"}]}}}
 
@@ -32,6 +33,7 @@ TSI = {"influxdb_node": {**NODE, "shards": {"shards": [{"index": "tsi1"}]}}}
         (TSI, "/etc/default/influxdb.dbfleet"),
         ({"fleet_packages": {"old": {}}}, "Rebuilds"),
         ({"fleet_config": {"diff": "-x"}}, "Edits /etc/own.conf"),
+        ({"fleet_config": {}}, "Edits /etc/own.conf, if"),
         ({"influxdb_uses_snapshot": True}, "lists the data files"),
         ({"fleet_installation": {"noexec": True}}, "/usr/lib/dbfleet"),
         ({"fleet_role": "cloudant_to_new_cluster"}, "validate_doc_update"),
@@ -79,6 +81,23 @@ def test_the_plan_of_a_rollback_shows_its_writes():
     pages = files.rendered(build({}, made.to_dict(), [{"name": "a"}]))
     for text in (table(made, is_compact=True), pages[files.HTML], pages[files.MARKDOWN]):
         assert "Rewrites a file" in text
+
+
+@pytest.mark.parametrize(
+    ("role", "facts", "words"),
+    [
+        ("influxdb", {"influxdb_node": {"state": {"backfill_pending": True}}}, "Backfills"),
+        ("influxdb2", {"influxdb2_node": {"state": {"backfill_pending": True}}}, "Backfills"),
+        ("influxdb_legacy", {"influxdb_legacy_cleanup": "true"}, "Deletes the migrated shards"),
+    ],
+)
+def test_a_node_that_keeps_its_version_lists_only_the_work_that_is_left(role, facts, words):
+    assert idle_footprint({"fleet_role": role}) == []
+    left = idle_footprint({"fleet_role": role, **facts})
+    made = plan(node("a", version="1.4.3", footprint=["Edits a file"], idle_footprint=left))
+    pages = files.rendered(build({}, made.to_dict(), [{"name": "a"}]))
+    for text in (table(made, is_compact=True), pages[files.MARKDOWN]):
+        assert (words in text, "Edits a file" in text) == (True, False)
 
 
 def test_a_guard_that_is_turned_off_is_not_listed():
