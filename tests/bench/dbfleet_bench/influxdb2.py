@@ -27,6 +27,7 @@ from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
 
 V1, LATER_V1 = "1.8.10", "1.12.4"
 STORAGE, CONFIG = "/var/lib/influxdb", "/etc/influxdb/config.toml"
+DROP_INS = "/etc/systemd/system/influxdb.service.d"
 SETUPS = {V1: ("--auth", "--index", "tsi1"), OLD: ("--product", "influxdb2")}
 PARTS = {V1: "meta data wal", OLD: "influxd.bolt influxd.sqlite engine"}
 VARIABLES = {
@@ -87,6 +88,7 @@ def _stage(fleet: Fleet, version: str) -> None:
 
 def _install_ahead(fleet: Fleet) -> None:
     _stage(fleet, NEW)
+    fleet.ssh(f"mkdir -p {DROP_INS} && cat > {DROP_INS}/clean.conf", b"[Service]\nKillSignal=SIGINT\n")
     fleet.ssh(f"{install(fleet)} && systemctl daemon-reload")
 
 
@@ -99,7 +101,7 @@ def _collection(version: str) -> Callable[[Fleet], object]:
 
 
 RESTART = Method(
-    FLOOR, "installed before, then one restart", _install_ahead, lambda one: one.ssh("systemctl restart influxdb")
+    FLOOR, "installed before, then one clean restart", _install_ahead, lambda one: one.ssh("systemctl restart influxdb")
 )
 VENDOR = Method(
     "vendor",
