@@ -73,10 +73,12 @@ def backup(params, meta, run_command, clock, check_mode):
     _refuse_full_disk(dest, written)
     if check_mode:
         return _result(True, dest, None)
-    marker = despite_removals(
-        take=lambda: _take_backup(dest, program, meta, written, int(clock())),
-        list_shards=lambda: {shard["id"] for shard in meta.shards()},
-    )
+
+    def list_shards():
+        # type: () -> Set[int]
+        return {shard["id"] for shard in meta.shards()}
+
+    marker = despite_removals(lambda: _take_backup(dest, program, meta, written, int(clock())), list_shards)
     write_marker(dest, marker)
     return _result(True, dest, marker)
 

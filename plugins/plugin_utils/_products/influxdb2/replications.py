@@ -35,7 +35,9 @@ def queue_findings(server: Facts | None, source: str, target: str) -> list[Findi
     question = f"whether {target} discards the unsent writes of replications"
     can_shorten = any(_limit(age, target) < _limit(age, source) for age in (0, DEFAULT_AGE))
     if not server:
-        return [not_checked(question, "the server does not respond")] if can_shorten else []
+        if not can_shorten:
+            return []
+        return [not_checked(question, "the server does not respond")]
     if error := server.get("replications_error"):
         if not can_shorten:
             return [not_checked(question, error)]
