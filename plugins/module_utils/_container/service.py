@@ -37,6 +37,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 SIGNAL_SECONDS = 3
 """How long a stop may take before a server behind a shell gets the signal directly."""
+RESTART_POLL_SECONDS = 0.5
 
 
 class _ContainerService(object):
@@ -150,8 +151,8 @@ class _ContainerService(object):
     def _await_stop(self, stopping, server):
         # type: (Any, Optional[procfs.Process]) -> Optional[int]
         """Return the exit code of a stop command, or None if it hangs. server: the process when the command began."""
-        for _round in range(int(2 * STOP_LIMIT / SIGNAL_SECONDS)):
-            code = finish(stopping, SIGNAL_SECONDS)
+        for _round in range(int(2 * STOP_LIMIT / RESTART_POLL_SECONDS)):
+            code = finish(stopping, RESTART_POLL_SECONDS)
             if code is not None:
                 return code
             # A container that has just restarted drops the signal in its entry point. With restart: always and an
