@@ -197,7 +197,10 @@ class Backfill(object):
             if other is job or other.obstacle or not may_overlap(job.targets, other.targets):
                 continue
             if other not in self._series and self._due(other):
-                self._series[other] = _series_of(other.preview(min(self._due(other))))
+                try:
+                    self._series[other] = _series_of(other.preview(min(self._due(other))))
+                except FleetError:
+                    raise FleetError("{0} may write the same series, and has no preview".format(other.name))
             if own.intersection(self._series.get(other, ())):
                 return True
         return False
@@ -226,6 +229,7 @@ def _holds(stored, result):
 
 def _is_same(first, second):
     # type: (Any, Any) -> bool
-    if isinstance(first, float) and isinstance(second, float):
-        return abs(first - second) <= ROUNDING * abs(first)
+    types = {type(first), type(second)}
+    if types in ({float}, {float, int}):  # JSON has no fraction for a whole float
+        return bool(abs(first - second) <= ROUNDING * abs(first))
     return bool(first == second)

@@ -36,6 +36,8 @@ PARAMETERS = {
     "aggregateWindow": ("every", "fn", "offset", "createEmpty", "timeSrc"),
     "to": ("bucket", "bucketID", "org", "orgID"),
 }
+LONGEST_RANGE = 31 * 86400
+"""Seconds. The check for overlaps lists all runs within this time."""
 NOT_DOWNSAMPLING = "it is not a plain downsampling task"
 
 
@@ -57,8 +59,8 @@ class Pipeline(object):
         bounds = arguments_of(self.calls[1])
         self.start = self._seconds(bounds["start"])
         self.stop = self._seconds(bounds.get("stop"))
-        if not self.start < self.stop <= 0:
-            raise FleetError("its range is not in the past")
+        if not -LONGEST_RANGE <= self.start < self.stop <= 0:
+            raise FleetError("its range is not within the last 31 days")
         self.source = script.bucket(self.calls[0])
         self.target = script.bucket(self.calls[-1])
         self.measurements = _measurements(script, self.calls)[0]

@@ -78,6 +78,11 @@ def test_holes_are_filled_once_after_the_writers_have_resent(tmpdir):
     assert (job.executed, clock.time) == ([40, 20, 10], NOON + 43)
 
 
+def test_a_whole_float_may_differ_by_rounding_too(tmpdir):
+    job = Sum(held={0: 10}, preview=lambda _moment: {key("a", 0): 10.0 + 1e-14})
+    assert backfill(tmpdir, [job]) == ("", "")
+
+
 def test_no_stored_value_is_replaced(tmpdir):
     job = Sum(held={10: 60.0, 20: 0.0})
     assert backfill(tmpdir, [job])[1].startswith("a: 2 runs for 00:10Z to 00:20Z (it would replace")
