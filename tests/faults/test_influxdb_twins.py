@@ -23,6 +23,7 @@ from influxdb2_fleet import NODE, Fleet2, needs_real_servers, verified
 
 from dbfleet_lab.influx_twins.trio import Trio, seeds
 from dbfleet_lab.influx_twins.twin import Twin
+from dbfleet_lab.influx_twins.work import FINAL_AFTER
 from dbfleet_lab.loopback.influx_server import InfluxServer
 from dbfleet_lab.loopback.influxd import Influxd
 from dbfleet_lab.loopback.influxd2 import Influxd2
@@ -66,6 +67,7 @@ def accompany(run: Run, one: Fleet2, trio: Trio, restarted: InfluxServer, versio
 
     # Its outage encloses ours. Otherwise a run between the two stops would count against the collection.
     reach("the swap", lambda: one.is_at(*SWAPS))
+    trio.since = max(trio.since, time.time() - FINAL_AFTER)
     restarted.stop()
     reach("the stop", lambda: trio.ours.backs_off or serves())
     stopped = time.time()

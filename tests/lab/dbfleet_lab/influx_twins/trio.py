@@ -119,6 +119,8 @@ class Trio:
                 faults.append(f"not backfilled: {difference}")
             elif untouched is not None and untouched.get(point) == ours.get(point):
                 continue
+            elif untouched is None and self.works[point.name].depends_on_pace:
+                continue
             elif restarted.get(point) == right.get(point):
                 faults.append(f"worse than a restart: {difference}")
         alarms = [sentence for sentence in report["missed"] if _name(sentence) in ("ordinary", "resuming")]

@@ -30,6 +30,11 @@ class Work:
     stamps: range
     """The timestamps of the values that a run finishes, relative to its scheduled time."""
 
+    @property
+    def depends_on_pace(self) -> bool:
+        """Whether its values change if a stalled 1.x merges several executions into one."""
+        return "cumulative_sum(" in self.text or (" fill(" in self.text and " WHERE " in self.text)
+
 
 def query(
     name: str,
