@@ -32,7 +32,7 @@ from ..v2 import store
 from ..v2.api2 import Api2
 from ..v2.flux import literal
 from . import field_choice
-from .reads import OWN_DATABASES, InfluxdbReads, series_name, value_digest
+from .reads import OWN_DATABASES, InfluxdbReads, has_expired, series_name, value_digest
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional, Sequence  # noqa: F401 (read by type comments)
@@ -232,12 +232,15 @@ class Influxdb2Reads(InfluxdbReads):
         ]
         return iter(self._api.flux_rows(request["organization"], u" |> ".join(stages)))
 
-    def _is_listed(self, request):
+    def _was_dropped(self, request):
         # type: (Request) -> bool
-        if "bucket" not in request:
-            return super(Influxdb2Reads, self)._is_listed(request)
         listed = {str(shard["id"]) for shard in self._api.shards()}
-        return listed.issuperset(request["shards"])
+        # Shards keep their ids in a conversion. The verification of the data finds one that was lost after the stop.
+        if not listed.issuperset(request["shards"]):
+            return not self._api.is_empty()
+        if "bucket" in request:
+            return has_expired(request)
+        return super(Influxdb2Reads, self)._was_dropped(request)
 
 
 def _added(buckets):

@@ -234,7 +234,7 @@ class InfluxdbReads(answers.Source):
     def _was_dropped(self, request):
         # type: (Request) -> bool
         """Return whether a read's group has expired, or a client has dropped one of its shards or their name."""
-        if request["expiry"] is not None and request["expiry"] <= time.time() * BILLION:
+        if has_expired(request):
             return True
         return not self._is_listed(request) and self._has_advanced()
 
@@ -252,6 +252,11 @@ class InfluxdbReads(answers.Source):
         if request:
             return ("trial-loss", "data-damaged")
         return ("trial-loss",)
+
+
+def has_expired(request):
+    # type: (Request) -> bool
+    return request["expiry"] is not None and request["expiry"] <= time.time() * BILLION
 
 
 def _oldest_and_newest(groups):

@@ -89,6 +89,17 @@ def test_a_delete_does_not_excuse_a_point_that_only_a_wide_range_misses(server, 
     assert comparison.is_edit(read["name"]) == is_excused
 
 
+@pytest.mark.parametrize(
+    ("shard", "is_empty", "cause"),
+    [("3", False, answers.BY_CLIENT), ("3", True, answers.UNEXPLAINED), ("2", False, answers.UNEXPLAINED)],
+)
+def test_a_shard_may_be_dropped_during_a_conversion_but_must_keep_its_mapping(server, shard, is_empty, cause):
+    server.is_empty = lambda: is_empty
+    converted = flux_reads.Influxdb2Reads(server, ["data", "wal"], has_advanced=lambda: False)
+    recorded = {"request": {"database": "db", "policy": "rp", "shards": [shard], "expiry": None}, "mark": {}}
+    assert converted.explain(recorded, answers.Loss(["point"], [], {}, "not found")) == cause
+
+
 def test_what_was_not_read_is_reported(server, monkeypatch):
     def first_error():
         return answers.record(server.source)["errors"][0]
