@@ -129,7 +129,7 @@ def _is_starting(entry, version):
     # type: (Json, Any) -> bool
     """Return whether a scheduler entry is that of a job that is about to connect."""
     if entry.get("state") == "running":
-        # A job is "running" also while it sleeps for startup_jitter. It has statistics once it has connected.
+        # A job is "running" also while it sleeps for startup_jitter. Statistics appear seconds after it connects.
         return JOB_STATISTICS.applies_to(version) and not entry.get("info")
     return entry.get("state") in (None, "initializing")
 
