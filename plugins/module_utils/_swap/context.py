@@ -324,7 +324,9 @@ class Context(object):
             clean_stop = CleanStop(process)
             if clean_stop.is_possible():
                 self.clean_stops.append(clean_stop)
-                return self.node.service.prepare_clean_stop(clean_stop)
+                stop_service = self.node.service.prepare_clean_stop(clean_stop)
+                self.hooks.before_sigint()
+                return stop_service
         return self.node.service.stop
 
     def start(self):

@@ -23,6 +23,10 @@ class Hooks(object):
     needs_sigint = False
     """Whether the server shuts down cleanly only on SIGINT."""
 
+    def before_sigint(self):
+        # type: () -> None
+        """Let the server finish work that a clean stop would cancel. It still serves its clients."""
+
     def configure_service(self, note):
         # type: (Callable[[str], None]) -> bool
         """Prepare the service definition for the new version. Runs before and after the installation."""

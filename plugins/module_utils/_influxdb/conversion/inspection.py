@@ -31,6 +31,7 @@ from ..formats.shards import survey
 from ..observe import pending
 from ..observe.observer import InfluxdbObserver
 from ..schedule import health
+from ..schedule.outages import Ledger
 from ..snapshot import snapshot
 from ..v2 import metastore, queues, settings, startup, store
 from ..v2.api2 import Api2
@@ -150,7 +151,8 @@ def _in_metadata(bolt_path, engine_path, state_dir):
     result = {}  # type: Dict[str, Any]
     try:
         result["start_obstacles"] = startup.obstacles(bolt_path, engine_path)
-        result["failing_tasks"] = health.failing(bolt_path, _latest_baseline(backups))
+        outages = Ledger(os_path(state_dir)).recorded_outages()
+        result["failing_tasks"] = health.failing(bolt_path, _latest_baseline(backups), outages)
     except FleetError as error:
         result["metadata_error"] = problem_of(error)
 

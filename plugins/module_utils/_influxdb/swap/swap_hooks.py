@@ -29,6 +29,7 @@ from ..._version_rules.influxdb import COMPACTS_SERIES_FILES
 from ..formats import shard
 from ..storage.compaction_guard import CompactionGuard
 from ..storage.reindex import Reindex
+from ..v2.running_tasks import await_pause
 
 try:
     from typing import Any, Callable, Dict, Tuple  # noqa: F401 (read by type comments)
@@ -43,7 +44,7 @@ def swap_hooks(parameters, copies_dir, run_command):
         return StorageHooks(parameters["storage"], CompactionGuard(parameters["service"]), copies_dir, run_command)
     snapshot = parameters.get("snapshot") or {}
     if snapshot.get("bolt_path"):
-        return Version2Hooks()
+        return Version2Hooks(os_path(snapshot["bolt_path"]))
     return Hooks()
 
 
@@ -61,6 +62,15 @@ class Version2Hooks(Hooks):
     """
 
     needs_sigint = True
+
+    def __init__(self, bolt_path):
+        # type: (str) -> None
+        self._bolt_path = bolt_path
+
+    def before_sigint(self):
+        # type: () -> None
+        # SIGINT cancels the task runs that the server would resume after SIGTERM.
+        await_pause(self._bolt_path)
 
 
 class StorageHooks(Hooks):

@@ -8,17 +8,22 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import time
+
 from ansible.module_utils.common.text.converters import to_native
 
+from ..._errors import FleetError
 from ..api.timestamps import BILLION, parse_time
 from . import store
 
 try:
-    from typing import Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Callable, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 RUNS = b"taskRunsv1"
+PATIENCE = 30
+POLL = 0.05
 
 
 def unfinished_runs(bolt_path):
@@ -32,3 +37,18 @@ def unfinished_runs(bolt_path):
             scheduled = metadata.record(RUNS, key).get("scheduledFor", "")
             runs.add((task_id, parse_time(scheduled) // BILLION))
     return runs
+
+
+def await_pause(bolt_path, now=time.time, sleep=time.sleep):
+    # type: (str, Callable[[], float], Callable[[float], None]) -> None
+    """Wait until no run is under way or about to start, for at most PATIENCE seconds."""
+    deadline = now() + PATIENCE
+    while now() < deadline:
+        try:
+            is_busy = any(scheduled <= now() for _task_id, scheduled in unfinished_runs(bolt_path))
+        except FleetError:  # 1.x has no bolt file
+            return
+        # Runs start at whole seconds, and the signal needs some time to arrive.
+        if not is_busy and 0.1 < now() % 1 < 0.6:
+            return
+        sleep(POLL)

@@ -46,6 +46,12 @@ def test_version_2_gets_sigint_in_both_directions(host, options, signals):
     assert host.calls.count("SIGINT") == signals
 
 
+def test_running_tasks_may_finish_before_sigint(host, monkeypatch):
+    monkeypatch.setattr(swap_hooks.__module__ + ".await_pause", host.calls.append)
+    swaps.swap(host, hooks=swap_hooks(V2, "", None))
+    assert host.calls.index("/influxd.bolt") < host.calls.index("SIGINT")
+
+
 def test_a_stop_that_was_not_clean_is_reported(host):
     host.hangs = True
     result = swaps.swap(host, hooks=swap_hooks(V2, "", None))
