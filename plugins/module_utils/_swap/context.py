@@ -320,14 +320,15 @@ class Context(object):
     def _prepare_stop(self, process):
         # type: (Optional[Process]) -> Callable[[], None]
         """Return the function that stops the service: with SIGINT, if the server needs and handles that."""
-        if process and self.hooks.needs_sigint:
-            clean_stop = CleanStop(process)
-            if clean_stop.is_possible():
-                self.clean_stops.append(clean_stop)
-                stop_service = self.node.service.prepare_clean_stop(clean_stop)
-                self.hooks.before_sigint()
-                return stop_service
-        return self.node.service.stop
+        if not process:
+            return self.node.service.stop
+        clean_stop = CleanStop(process)
+        if not clean_stop.is_possible() or not self.hooks.needs_sigint():
+            return self.node.service.stop
+        self.clean_stops.append(clean_stop)
+        stop_service = self.node.service.prepare_clean_stop(clean_stop)
+        self.hooks.before_sigint()
+        return stop_service
 
     def start(self):
         # type: () -> Starting

@@ -20,8 +20,10 @@ class Hooks(object):
     Every hook is idempotent and returns whether it changed the node. note() adds a line to the report.
     """
 
-    needs_sigint = False
-    """Whether the server shuts down cleanly only on SIGINT."""
+    def needs_sigint(self):
+        # type: () -> bool
+        """Return whether to stop the running server with SIGINT. This may wait for the server's work."""
+        return False
 
     def before_sigint(self):
         # type: () -> None

@@ -17,15 +17,12 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
-import io
 import os
-import struct
 
 from ..._errors import FleetError
 from ..._host.paths import path_text
 from ..formats.meta_file import fields
-from ..formats.shard import unless_removed
-from ..storage.field_index import INDEX, LOG
+from ..storage.field_index import INDEX, content, log_entries
 
 try:
     from typing import Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
@@ -33,7 +30,6 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 MAGIC_LENGTH = 4
-ENTRY_LENGTH = struct.Struct("<Q")
 
 # The protobuf field numbers (tsdb/internal/fieldsindex.proto). A change has the layout of a measurement with one field.
 NAME = 1
@@ -43,20 +39,14 @@ TYPE = 2
 Field = collections.namedtuple("Field", ["measurement", "name"])
 
 
-def has_deletion(shard_dir):
-    # type: (str) -> bool
-    """Return whether a shard's log has the deletion of a measurement."""
-    return b"" in _log_entries(shard_dir)
-
-
 def types_by_field(shard_dirs):
     # type: (List[str]) -> Dict[Field, Set[int]]
     """Return every field that the indexes and logs of some shards name, with all types that they give it."""
     types = collections.defaultdict(set)
     seen = set()  # type: Set[bytes]
     for directory in shard_dirs:
-        index = _content(os.path.join(directory, INDEX))[MAGIC_LENGTH:]
-        for field, value_type in _definitions([index] + _log_entries(directory), directory, seen):
+        index = content(os.path.join(directory, INDEX))[MAGIC_LENGTH:]
+        for field, value_type in _definitions([index] + log_entries(directory), directory, seen):
             types[field].add(value_type)
     return types
 
@@ -64,7 +54,7 @@ def types_by_field(shard_dirs):
 def added_after_deletion(shard_dir):
     # type: (str) -> List[Field]
     """Return the fields that a shard's log adds after its first deletion, in that order."""
-    entries = _log_entries(shard_dir)
+    entries = log_entries(shard_dir)
     if b"" not in entries:
         return []
     later_entries = entries[entries.index(b"") :]
@@ -88,28 +78,3 @@ def _definitions(messages, directory, seen):
                     yield Field(measurement_name, parts[NAME].decode("utf-8", "replace")), parts[TYPE]
     except (ValueError, LookupError, TypeError, AttributeError):
         raise FleetError("the field index in {0} is damaged".format(path_text(directory)))
-
-
-def _log_entries(shard_dir):
-    # type: (str) -> List[bytes]
-    """Return the complete entries of a shard's log. Each is preceded by its length."""
-    log = io.BytesIO(_content(os.path.join(shard_dir, LOG)))
-    size = len(log.getvalue())
-    entries = []
-    while log.tell() + ENTRY_LENGTH.size <= size:
-        (length,) = ENTRY_LENGTH.unpack(log.read(ENTRY_LENGTH.size))
-        if log.tell() + length > size:
-            break
-        entries.append(log.read(length))
-    return entries
-
-
-def _content(path):
-    # type: (str) -> bytes
-    """Return the bytes of a file, or none if it does not exist."""
-    try:
-        with unless_removed(), io.open(path, "rb") as stream:
-            return stream.read()
-    except EnvironmentError as error:
-        raise FleetError("{0} cannot be read: {1}".format(path_text(path), error.strerror))
-    return b""

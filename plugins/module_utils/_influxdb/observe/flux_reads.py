@@ -28,6 +28,7 @@ from ..._runtime.current import runtime
 from ..._service import answers
 from ..api.query import quote
 from ..api.timestamps import format_time, parse_time
+from ..storage import field_index
 from ..v2 import store
 from ..v2.api2 import Api2
 from ..v2.flux import literal
@@ -106,7 +107,7 @@ class Influxdb2Reads(InfluxdbReads):
         """Yield each field with two types in a bucket that has logged a deletion."""
         for bucket in self._buckets():
             directories = [shard.directory for shard in bucket.shards]
-            if not any(field_choice.has_deletion(directory) for directory in directories):
+            if not any(field_index.has_deletion(directory) for directory in directories):
                 continue
             for field, types in sorted(field_choice.types_by_field(directories).items()):
                 if len(types) > 1:

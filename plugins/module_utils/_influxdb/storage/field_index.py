@@ -12,12 +12,22 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import io
 import os
+import struct
 
-from ..._host.paths import list_dir, move_aside
+from ..._errors import FleetError
+from ..._host.paths import list_dir, move_aside, path_text
+from ..formats.shard import unless_removed
+
+try:
+    from typing import List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
 
 INDEX = "fields.idx"
 LOG = "fields.idxl"
+ENTRY_LENGTH = struct.Struct("<Q")
 
 
 def remove(shard_dir, data_dir):
@@ -35,3 +45,34 @@ def remove_if_unmerged(shard_dir, data_dir):
         return False
     remove(shard_dir, data_dir)
     return True
+
+
+def has_deletion(shard_dir):
+    # type: (str) -> bool
+    """Return whether a shard's log has the deletion of a measurement."""
+    return b"" in log_entries(shard_dir)
+
+
+def log_entries(shard_dir):
+    # type: (str) -> List[bytes]
+    """Return the complete entries of a shard's log. Each is preceded by its length."""
+    log = io.BytesIO(content(os.path.join(shard_dir, LOG)))
+    size = len(log.getvalue())
+    entries = []
+    while log.tell() + ENTRY_LENGTH.size <= size:
+        (length,) = ENTRY_LENGTH.unpack(log.read(ENTRY_LENGTH.size))
+        if log.tell() + length > size:
+            break
+        entries.append(log.read(length))
+    return entries
+
+
+def content(path):
+    # type: (str) -> bytes
+    """Return the bytes of a file, or none if it does not exist."""
+    try:
+        with unless_removed(), io.open(path, "rb") as stream:
+            return stream.read()
+    except EnvironmentError as error:
+        raise FleetError("{0} cannot be read: {1}".format(path_text(path), error.strerror))
+    return b""

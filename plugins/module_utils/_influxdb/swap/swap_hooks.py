@@ -27,6 +27,7 @@ from ..._swap.backup import Backup
 from ..._swap.hooks import Hooks
 from ..._version_rules.influxdb import COMPACTS_SERIES_FILES
 from ..formats import shard
+from ..storage import field_index
 from ..storage.compaction_guard import CompactionGuard
 from ..storage.reindex import Reindex
 from ..v2.running_tasks import await_pause
@@ -36,6 +37,11 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+TASK_PATIENCE = 30
+"""Seconds to wait for a pause between task runs. The server still serves."""
+LAST_PATIENCE = 5
+"""The same for the runs that have begun while the stop was prepared."""
+
 
 def swap_hooks(parameters, copies_dir, run_command):
     # type: (Dict[str, Any], str, Callable[..., Any]) -> Hooks
@@ -44,7 +50,7 @@ def swap_hooks(parameters, copies_dir, run_command):
         return StorageHooks(parameters["storage"], CompactionGuard(parameters["service"]), copies_dir, run_command)
     snapshot = parameters.get("snapshot") or {}
     if snapshot.get("bolt_path"):
-        return Version2Hooks(os_path(snapshot["bolt_path"]))
+        return Version2Hooks(os_path(snapshot["bolt_path"]), os_path(snapshot["data_dir"]))
     return Hooks()
 
 
@@ -59,18 +65,29 @@ class Version2Hooks(Hooks):
 
     2.x dies of SIGTERM without saving its field indexes. Their change log lacks the names of deleted measurements
     (marshalFieldChanges in tsdb/shard.go), so the next start would bring back their fields, which hide newer ones.
+
+    But SIGINT cancels the task runs that the server would resume after SIGTERM, and a server that is behind its schedule
+    does not exit at all (TreeScheduler.Stop). So a server whose tasks never pause gets SIGINT only to save a deletion.
     """
 
-    needs_sigint = True
-
-    def __init__(self, bolt_path):
-        # type: (str) -> None
+    def __init__(self, bolt_path, data_dir):
+        # type: (str, str) -> None
         self._bolt_path = bolt_path
+        self._data_dir = data_dir
+
+    def needs_sigint(self):
+        # type: () -> bool
+        if await_pause(self._bolt_path, TASK_PATIENCE):
+            return True
+        try:
+            shard_dirs = [os.path.join(self._data_dir, path) for path in shard.find(self._data_dir)]
+            return any(field_index.has_deletion(directory) for directory in shard_dirs)
+        except FleetError:  # an unreadable log may have one
+            return True
 
     def before_sigint(self):
         # type: () -> None
-        # SIGINT cancels the task runs that the server would resume after SIGTERM.
-        await_pause(self._bolt_path)
+        await_pause(self._bolt_path, LAST_PATIENCE)
 
 
 class StorageHooks(Hooks):

@@ -18,7 +18,6 @@ __metaclass__ = type
 import collections
 import io
 import os
-import struct
 
 from ..._errors import FleetError
 from ..._host import files
@@ -26,17 +25,16 @@ from ..formats import column, encoding, keys
 from ..formats import shard as shards
 from ..formats.errors import parsing
 from ..formats.meta_file import content_of, fields
-from ..storage.field_index import INDEX, LOG
+from ..storage.field_index import INDEX, LOG, log_entries
 
 try:
-    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
 
     Fields = Dict[bytes, List[bytes]]  # the encoded fields by measurement, oldest first. A name can recur.
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 MAGIC = b"\0\6\1\3"
-ENTRY_LENGTH = struct.Struct("<Q")
 
 # The protobuf field numbers (tsdb/internal/fieldsindex.proto)
 MEASUREMENTS = 1  # of the index
@@ -64,7 +62,7 @@ def merge_logs(dirs):
             continue
         try:
             measurements = _read_index(index_path)
-            possibly_deleted = _replay(content_of(log_path), measurements)
+            possibly_deleted = _replay(log_entries(os.path.dirname(log_path)), measurements)
             if possibly_deleted:
                 _remove_empty_fields(measurements, possibly_deleted, dirs, path)
             _write_index(index_path, measurements, files.ownership(log_path))
@@ -74,12 +72,12 @@ def merge_logs(dirs):
         files.remove_file(log_path)
 
 
-def _replay(log, measurements):
-    # type: (bytes, Fields) -> Set[bytes]
+def _replay(entries, measurements):
+    # type: (List[bytes], Fields) -> Set[bytes]
     """Apply a log to the fields of an index. Return the measurements that gain a field after an unnamed deletion."""
     possibly_deleted = set()
     has_deletion = False
-    for entry in _entries(log):
+    for entry in entries:
         if not entry:
             has_deletion = True
         for _number, _kind, encoded_change in fields(entry):
@@ -149,20 +147,6 @@ def _read_index(path):
         encoded_fields = [value for number, _wire_type, value in fields(measurement) if number == FIELD]
         measurements[_decoded(measurement)[NAME]] = encoded_fields
     return measurements
-
-
-def _entries(content):
-    # type: (bytes) -> Iterator[bytes]
-    """Yield the entries of a log without the length that precedes each. An entry is an encoded list of changes."""
-    position = 0
-    while position + ENTRY_LENGTH.size <= len(content):
-        (length,) = ENTRY_LENGTH.unpack_from(content, position)
-        start = position + ENTRY_LENGTH.size
-        end = start + length
-        if end > len(content):  # like the server, ignore an incomplete last entry
-            return
-        yield content[start:end]
-        position = end
 
 
 def _write_index(path, measurements, owner):

@@ -22,7 +22,6 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 RUNS = b"taskRunsv1"
-PATIENCE = 30
 POLL = 0.05
 
 
@@ -39,16 +38,17 @@ def unfinished_runs(bolt_path):
     return runs
 
 
-def await_pause(bolt_path, now=time.time, sleep=time.sleep):
-    # type: (str, Callable[[], float], Callable[[float], None]) -> None
-    """Wait until no run is under way or about to start, for at most PATIENCE seconds."""
-    deadline = now() + PATIENCE
+def await_pause(bolt_path, seconds, now=time.time, sleep=time.sleep):
+    # type: (str, float, Callable[[], float], Callable[[float], None]) -> bool
+    """Wait until no run is under way or about to start. Return False if the time is up before."""
+    deadline = now() + seconds
     while now() < deadline:
         try:
             is_busy = any(scheduled <= now() for _task_id, scheduled in unfinished_runs(bolt_path))
         except FleetError:  # 1.x has no bolt file
-            return
+            return True
         # Runs start at whole seconds, and the signal needs some time to arrive.
         if not is_busy and 0.1 < now() % 1 < 0.6:
-            return
+            return True
         sleep(POLL)
+    return False

@@ -16,8 +16,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.hooks import Hooks
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._swap import test_forward as swaps
 
+DELETION = b"\0" * 8
 V1 = {"snapshot": {"meta_dir": "/meta", "bolt_path": None}}
-V2 = {"snapshot": {"bolt_path": "/influxd.bolt"}}
+V2 = {"snapshot": {"bolt_path": "/influxd.bolt", "data_dir": "/data"}}
 
 
 class Host(swaps.Host):
@@ -46,10 +47,25 @@ def test_version_2_gets_sigint_in_both_directions(host, options, signals):
     assert host.calls.count("SIGINT") == signals
 
 
-def test_running_tasks_may_finish_before_sigint(host, monkeypatch):
-    monkeypatch.setattr(swap_hooks.__module__ + ".await_pause", host.calls.append)
-    swaps.swap(host, hooks=swap_hooks(V2, "", None))
-    assert host.calls.index("/influxd.bolt") < host.calls.index("SIGINT")
+@pytest.mark.parametrize(
+    "pauses,log,expected",
+    [
+        (True, b"", ["wait", "wait", "SIGINT", "stop"]),
+        (False, b"", ["wait", "stop"]),
+        (False, DELETION, ["wait", "wait", "SIGINT", "stop"]),
+    ],
+    ids=["idle", "busy", "busy-with-deletion"],
+)
+def test_running_tasks_are_canceled_only_to_save_a_deletion(host, tmpdir, monkeypatch, pauses, log, expected):
+    def await_pause(_path, _seconds):
+        host.calls.append("wait")
+        return pauses
+
+    monkeypatch.setattr(swap_hooks.__module__ + ".await_pause", await_pause)
+    tmpdir.ensure("data/bucket/autogen/1/fields.idxl").write_binary(log)
+    options = {"snapshot": dict(V2["snapshot"], data_dir=str(tmpdir / "data"))}
+    swaps.swap(host, hooks=swap_hooks(options, "", None))
+    assert [call for call in host.calls if call in ("wait", "SIGINT", "stop")] == expected
 
 
 def test_a_stop_that_was_not_clean_is_reported(host):

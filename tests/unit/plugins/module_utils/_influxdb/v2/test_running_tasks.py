@@ -16,11 +16,11 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influx
 def test_a_stop_waits_for_a_pause_between_runs(monkeypatch, scheduled, end, expected):
     clock = Clock(0.0)
     monkeypatch.setattr(running_tasks, "unfinished_runs", lambda _path: [("a", scheduled)] if clock.time < end else [])
-    running_tasks.await_pause("bolt", clock.now, clock.sleep)
+    assert running_tasks.await_pause("bolt", 30, clock.now, clock.sleep) == (expected < 30)
     assert clock.time == pytest.approx(expected, abs=0.06)
 
 
 def test_nothing_waits_without_a_bolt_file(tmpdir):
     clock = Clock(0.0)
-    running_tasks.await_pause(str(tmpdir / "absent"), clock.now, clock.sleep)
+    assert running_tasks.await_pause(str(tmpdir / "absent"), 30, clock.now, clock.sleep)
     assert clock.time == 0
