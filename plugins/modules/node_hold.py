@@ -78,7 +78,12 @@ def _stop(service, log):
     if container.selection:
         service = container.selection["unit"]
     if service:
-        manager(service, functools.partial(launch, log=log), finish).stop()
+        service_manager = manager(service, functools.partial(launch, log=log), finish)
+        service_manager.hold()  # which remembers the dependent units for the next start
+        try:
+            service_manager.stop()
+        finally:
+            service_manager.release()
     if container.selection and container.server():
         container.engine.call(["stop", container.name])
 

@@ -51,3 +51,16 @@ def test_hold(monkeypatch, state, has_lease, changed, effects, check_mode):
 
     assert node_hold.hold(options, check_mode) == {"changed": changed}
     assert host.effects == ([] if check_mode else effects)
+
+
+@pytest.mark.parametrize("check_mode,expected", [(False, ["hold", "stop", "release"]), (True, [])])
+def test_down_leaves_the_service_stopped_but_not_held(monkeypatch, check_mode, expected):
+    effects = []
+
+    class Service(object):
+        def __getattr__(self, name):
+            return lambda: effects.append(name)
+
+    monkeypatch.setattr(node_hold, "manager", lambda *_arguments: Service())
+    assert node_hold.hold({"state": "down", "state_dir": "/state", "service": "db"}, check_mode) == {"changed": True}
+    assert effects == expected
