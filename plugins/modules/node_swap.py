@@ -406,8 +406,7 @@ options:
     default: false
   couchdb:
     description:
-      - For a CouchDB node without peers that starts in maintenance mode. The swap completes the node's baseline at the stop, and ends
-        maintenance mode if the first comparisons pass.
+      - For a CouchDB node without peers. The swap completes the node's baseline just before the stop.
     type: dict
     suboptions:
       baseline:
@@ -415,9 +414,8 @@ options:
         type: dict
         required: true
       service:
-        description: The options of M(dbfleet.upgrade.node_service), without the password.
+        description: Ignored.
         type: dict
-        required: true
       password:
         description: The administrator's password.
         type: str
@@ -658,7 +656,7 @@ SHARDS = dict(
 SNAPSHOT = dict(DATA_DIRECTORIES, meta_dir={"type": "path"}, restore={"type": "bool", "default": False}, **FILE_OPTIONS)
 COUCHDB = {
     "baseline": {"type": "dict", "required": True},
-    "service": {"type": "dict", "required": True},
+    "service": {"type": "dict"},
     "password": {"type": "str", "no_log": True},
 }
 READY = {
@@ -747,12 +745,12 @@ def _snapshots(parameters, store, node):
 
 def _hooks(parameters, store, node):
     # type: (Dict[str, Any], Store, Any) -> Any
-    """Return the product's hooks: CouchDB's admission, or those for InfluxDB's storage, which may do nothing."""
+    """Return the product's hooks: those of a single CouchDB, or those of InfluxDB, which may do nothing."""
     if not parameters.get("couchdb"):
         return swap_hooks(parameters, store.backup_dir, node.run_command)
-    from ..module_utils._couchdb.node.admission import Admission
+    from ..module_utils._couchdb.node.swap_hooks import SingleNodeHooks
 
-    return Admission(parameters["couchdb"])
+    return SingleNodeHooks(parameters["couchdb"])
 
 
 def swap(parameters, check_mode):

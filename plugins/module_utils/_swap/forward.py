@@ -310,7 +310,7 @@ class Forward(object):
     def _begin_downtime(self):
         # type: () -> None
         if self.observed.service.running:
-            self.context.hooks.turn_clients_away(self.journal)
+            self.context.hooks.before_stop(self.journal)
         self.journal.went_down()
 
     def finish_keep_copy(self):
@@ -342,10 +342,9 @@ class Forward(object):
 
     def wait_ready(self):
         # type: () -> None
-        """Wait until the new version responds, then admit its clients."""
+        """Wait until the new version responds."""
         starting = self.starting or Starting(self.node, job=None)
         starting.wait(self.node.probe, self._record_served, self.journal.advanced)
-        self.context.hooks.admit_clients(self.journal, is_upgrade=True)
 
     def _record_served(self):
         # type: () -> None

@@ -44,18 +44,7 @@ class Hooks(object):
         """Make data that the new version has opened readable for the old one. The service is stopped."""
         return False
 
-    def turn_clients_away(self, journal):
+    def before_stop(self, journal):
         # type: (Any) -> bool
-        """Refuse further requests, just before a running service stops.
-
-        Call journal.went_down() before the first request is refused.
-        """
-        return False
-
-    def admit_clients(self, journal, is_upgrade):
-        # type: (Any, bool) -> bool
-        """Let clients in, once the server responds.
-
-        If it still refuses clients then, call journal.went_down(), and later journal.came_up().
-        """
+        """Take a last look at a running service, just before it stops."""
         return False

@@ -171,7 +171,7 @@ class Rollback(object):
     def _begin_downtime(self):
         # type: () -> None
         if self.was_new_serving:
-            self.context.hooks.turn_clients_away(self.journal)
+            self.context.hooks.before_stop(self.journal)
         self.journal.went_down()
 
     def remove_successor(self):
@@ -312,7 +312,6 @@ class Rollback(object):
         if not self.node.service.state().running:
             starting = self.context.start()
             starting.wait(self.node.probe, self.journal.came_up, self.journal.advanced)
-            self.context.hooks.admit_clients(self.journal, is_upgrade=False)
             starting.stay()
         self.node.service.reset_start_timeout(0.0)
 
@@ -374,10 +373,9 @@ class Rollback(object):
 
     def wait_ready(self):
         # type: () -> None
-        """Wait until the old version responds, then admit its clients."""
+        """Wait until the old version responds."""
         starting = self.starting or Starting(self.node, job=None)
         starting.wait(self.node.old_probe, self._record_serving, self.journal.advanced)
-        self.context.hooks.admit_clients(self.journal, is_upgrade=False)
 
     def _record_serving(self):
         # type: () -> None

@@ -15,7 +15,7 @@ import pytest
 from couch_modules import HOST, MAINTENANCE, call, call_cluster, shard_path
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.client import Client
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.admission import Admission
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.swap_hooks import SingleNodeHooks
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal, new_record
 from ansible_collections.dbfleet.upgrade.plugins.modules import (
     cloudant_baseline,
@@ -130,7 +130,7 @@ class Single:
         self.options = {"state_dir": str(directory), "home": "/", "name": server.name}
         defaults = {name: option.get("default") for name, option in cloudant_baseline.ARGUMENTS.items()}
         baseline = defaults | self.options | {"port": server.port, "username": server.user}
-        self.hooks = Admission({"baseline": baseline, "password": server.password})
+        self.hooks = SingleNodeHooks({"baseline": baseline, "password": server.password})
         self.journal = Journal(new_record("c1", "swapped", "r1"), time.time, time.monotonic, lambda _record: None)
         (self.file,) = server.directory.glob("data/shards/*/cold.*.couch")
 
@@ -145,7 +145,7 @@ def test_a_single_node_serves_until_its_stop_and_keeps_its_baseline(new, tmp_pat
     paths, request = [], Client.node_local
     monkeypatch.setattr(Client, "node_local", lambda *given: paths.append(given[3][0]) or request(*given))
     new.put("/many/late", {})
-    node.hooks.turn_clients_away(node.journal)
+    node.hooks.before_stop(node.journal)
     assert new.request("GET", "/_up")[0] == 200
     assert not [path for path in paths if "cold" in path]
     new.post("/many/_purge", {"purged": [revision]})
@@ -162,7 +162,7 @@ def test_a_single_node_that_lost_its_last_write_differs(new, tmp_path):
     size = node.file.stat().st_size
     new.put("/cold/late", {})
     new.post("/many/_bulk_docs", {"docs": [{"_id": str(number)} for number in range(200)]})
-    node.hooks.turn_clients_away(node.journal)
+    node.hooks.before_stop(node.journal)
     new.stop()
     os.truncate(node.file, size)
     new.start()
@@ -185,7 +185,7 @@ def test_a_single_node_admits_its_users_until_its_stop_and_from_its_start(old, t
     for version, user in ((NEW, "ann"), (OLD, "bob")):
         old.put(f"/_users/org.couchdb.user:{user}", {"name": user, "password": "pw", "roles": [], "type": "user"})
         prepare(version, maintenance=False)
-        node.hooks.turn_clients_away(node.journal)
+        node.hooks.before_stop(node.journal)
         assert status_for(user) == 200
         old.start(version)
         assert status_for(user) == 200

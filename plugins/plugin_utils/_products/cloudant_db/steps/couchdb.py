@@ -230,7 +230,7 @@ def _swap(db: CloudantDb, swap: Callable[..., Result]) -> None:
     single = None
     if db.is_single:
         baseline = {**db.baseline_options, "password": None}
-        single = {"baseline": baseline, "service": {}, "password": db.admin_password or None}
+        single = {"baseline": baseline, "password": db.admin_password or None}
     may_be_stopped = db.swap_begun and bool(db.node["resume"])  # after a failed verification
     swap(db.fleet, **_swap_options(db), couchdb=single, serving=not may_be_stopped)
 

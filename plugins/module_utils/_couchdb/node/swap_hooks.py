@@ -24,7 +24,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-class Admission(Hooks):
+class SingleNodeHooks(Hooks):
     """The swap's hooks for a node without peers. options: the option couchdb of node_swap."""
 
     def __init__(self, options):
@@ -32,9 +32,9 @@ class Admission(Hooks):
         params = dict(options["baseline"], password=options["password"])
         self._baseline = Baseline(connect_locally(params), params)
 
-    def turn_clients_away(self, journal):
+    def before_stop(self, journal):
         # type: (Any) -> bool
-        """Add the last writes to the baseline, if there is one. Only the stop turns clients away."""
+        """Add the last writes to the baseline, if there is one."""
         try:
             recording = self._baseline.recorded()
             if not recording:
