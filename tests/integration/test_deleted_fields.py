@@ -79,7 +79,8 @@ def index():
     return "tsi1"
 
 
-def test_the_trial_merges_the_log_of_its_clone_only(server, tmp_path):
+@pytest.mark.parametrize("log", [LOG, b""], ids=["logged", "only-in-memory"])
+def test_the_trial_merges_the_log_of_its_clone_only(server, tmp_path, log):
     server.query("CREATE DATABASE db")
     server.write("db", "m v=1 1")
     server.restart()
@@ -87,13 +88,13 @@ def test_the_trial_merges_the_log_of_its_clone_only(server, tmp_path):
     earlier = (shard / "fields.idx").read_bytes()
     server.write("db", "m w=1 1")
     (shard / "fields.idx").write_bytes(earlier)
-    (shard / "fields.idxl").write_bytes(LOG)
+    (shard / "fields.idxl").write_bytes(log)
 
     trial = Trial(server, tmp_path / "state")
     served = trial.call(verify_files=False, user=getpass.getuser())["served"]
     trial.call(state="absent")
     assert (served["differences"], served["after"]["values"]) == ([], 2)
-    assert [path.read_bytes() for path in sorted(shard.glob("fields*"))] == [earlier, LOG]
+    assert [path.read_bytes() for path in sorted(shard.glob("fields*"))] == [earlier, log]
 
 
 @needs("1.12.4", "1.8.10")
@@ -174,3 +175,23 @@ def test_a_client_that_returned_to_the_first_type_after_an_earlier_restart_keeps
         assert expected
         assert server.query(query, "db") == expected
         server.write("db", "retyped,client=b v=4.5 4")
+
+
+@needs("2.7.12", "2.9.1")
+def test_fields_that_a_misread_log_has_left_only_in_memory_are_no_loss(tmp_path):
+    with Influxd2(tmp_path / "influxd", "2.7.12") as server:
+        with closing(server.client()) as client:
+            influxdb2_api.create_policy(client, influxdb2_fixture.set_up(client), "db", "autogen")
+        server.write("db", FIRST)
+        server.query("DELETE FROM retyped", "db")
+        server.write("db", "retyped v=2i 2")
+        server.restart()
+        server.query("DELETE FROM retyped", "db")  # truncates the log
+        server.write("db", "later v=3 3")
+        expected = server.query("SELECT count(v) FROM load", "db")
+        require_trial(server, Change2(server, tmp_path / "backup"), tmp_path)
+
+        stop_cleanly(server)
+        server.start()
+        assert expected
+        assert server.query("SELECT count(v) FROM load", "db") == expected

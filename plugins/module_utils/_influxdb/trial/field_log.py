@@ -52,9 +52,12 @@ VALUE_TYPES = {1: encoding.FLOAT, 2: encoding.INTEGER, 3: encoding.STRING, 4: en
 """The type of the stored values, by the number that the index has for it (influxql.DataType)."""
 
 
-def merge_logs(dirs):
-    # type: (Dict[str, str]) -> None
-    """Merge each shard's log into its index. dirs: the clone's "data" and "wal"."""
+def merge_logs(dirs, adds_unlogged=False):
+    # type: (Dict[str, str], bool) -> None
+    """Merge each shard's log into its index. dirs: the clone's "data" and "wal".
+
+    adds_unlogged: also add the stored fields that neither file has. That reads every key of these shards.
+    """
     for path in shards.find(dirs["data"]):
         index_path = os.path.join(dirs["data"], path, INDEX)
         log_path = os.path.join(dirs["data"], path, LOG)
@@ -65,6 +68,8 @@ def merge_logs(dirs):
             possibly_deleted = _replay(log_entries(os.path.dirname(log_path)), measurements)
             if possibly_deleted:
                 _remove_empty_fields(measurements, possibly_deleted, dirs, path)
+            if adds_unlogged:
+                _add_unlogged_fields(measurements, dirs, path)
             _write_index(index_path, measurements, files.ownership(log_path))
         except (ValueError, LookupError, TypeError):
             # The live server will replace the damaged files from its memory. The trial server has to rebuild them.
@@ -106,6 +111,31 @@ def _remove_empty_fields(measurements, names, dirs, path):
                 # If both types have values, the live server has misread this log at its start, and uses the first.
                 kept.setdefault(field[NAME], encoded_field)
         measurements[name] = list(kept.values())
+
+
+def _add_unlogged_fields(measurements, dirs, path):
+    # type: (Fields, Dict[str, str], str) -> None
+    """Add the fields that have values but no definition.
+
+    A server that has misread its log at its start truncates it at the next change, and keeps those fields only in memory.
+    """
+    type_numbers = {value_type: number for number, value_type in VALUE_TYPES.items()}
+    known = set()  # type: Set[Tuple[bytes, bytes]]
+    for measurement, encoded_fields in measurements.items():
+        known.update((measurement, _decoded(field)[NAME]) for field in encoded_fields)
+    try:
+        with parsing(path), shards.Shard(dirs, path) as shard:
+            for key, parts in shard.columns():
+                series, _separator, field = key.partition(keys.SEPARATOR)
+                measurement, _tags = keys.parse_series(keys.measurement_of(series))
+                if (measurement, field) in known:
+                    continue
+                for value_type in column.value_types(parts):
+                    encoded_type = bytes(bytearray([TYPE << 3, type_numbers[value_type]]))
+                    measurements.setdefault(measurement, []).append(_encoded(NAME, field) + encoded_type)
+                    known.add((measurement, field))
+    except (FleetError, EnvironmentError):  # the trial then reports the other fields as lost
+        return
 
 
 def _stored_types(names, dirs, path):

@@ -173,7 +173,7 @@ class Worker(object):
         self._read_live(served, "confirming a difference")
         server = self._new_server(binary)
         no_caches = Caches(self._live, self._dirs["wal"], shards=())  # only the first round compares them
-        self._clone(server, binary, served.unneeded_shards(), no_caches)
+        self._clone(server, binary, served.unneeded_shards(), no_caches, is_later_round=True)
         started = self._start(server)
         with self._using(server, started["url"]) as params:
             served.compare(connect(params))
@@ -241,8 +241,8 @@ class Worker(object):
         )
         subscriptions.check(self._live, binary, self._status["version"], self._outcome)
 
-    def _clone(self, server, binary, unneeded, caches):
-        # type: (Any, str, Set[str], Caches) -> Clone
+    def _clone(self, server, binary, unneeded, caches, is_later_round=False):
+        # type: (Any, str, Set[str], Caches, bool) -> Clone
         """Give the server the data of the live one, converted or downgraded as the real change would do."""
         self._report(phase="snapshot")
         dirs = server.v1_dirs if self._params["conversion"] else server.dirs
@@ -252,7 +252,8 @@ class Worker(object):
         if self._params["conversion"]:
             names = self._convert(server, binary)
             return Clone(dirs, converted=(server.dirs, names))
-        field_log.merge_logs(dirs)
+        # A later round has only the shards that are in question, so it can afford to read their keys.
+        field_log.merge_logs(dirs, adds_unlogged=is_later_round)
         clone.downgrade(self._dirs, dirs, self._params, os.path.dirname(binary))
         return Clone(dirs, converted=None)
 
