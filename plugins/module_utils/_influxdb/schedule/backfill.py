@@ -132,7 +132,7 @@ class Backfill(object):
         for moment in sorted(times, reverse=True):
             obstacle = self._obstacle(job, moment, backfills, failures)
             if obstacle:
-                outcomes[moment] = obstacle if self._was_lost(job, moment) else NOT_MISSING
+                outcomes[moment] = self._uncompared(job, moment, obstacle)
                 continue
             try:
                 outcomes[moment] = self._fill(job, moment)
@@ -142,6 +142,17 @@ class Backfill(object):
             if outcomes[moment] == BACKFILLED:
                 backfills += 1
         return outcomes
+
+    def _uncompared(self, job, moment, obstacle):
+        # type: (Job, int, str) -> str
+        """Return the outcome of a run that an obstacle keeps from being compared."""
+        if self._was_lost(job, moment):
+            return obstacle
+        start = moment + job.offset
+        came_early = any(outage.up < start <= outage.resent for outage in self._gap.outages)
+        if came_early and job.obstacle and job.targets and self._policy.enabled:
+            return "ran, but may lack points that writers resent later"
+        return NOT_MISSING
 
     def _obstacle(self, job, moment, backfills, failures):
         # type: (Job, int, int, int) -> str

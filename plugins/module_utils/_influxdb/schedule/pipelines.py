@@ -81,7 +81,7 @@ class Pipeline(object):
         if name in ROW_STEPS:
             self._require_pure(list(arguments.values()))
         elif name not in PARAMETERS:
-            raise FleetError("it uses {0}()".format(called(call)))
+            raise FleetError("it has a step {0}()".format(called(call)))
         elif not set(arguments).issubset(PARAMETERS[name]):
             raise FleetError("it uses further parameters of {0}()".format(name))
         if name == "aggregateWindow":

@@ -31,6 +31,9 @@ def key(name, seconds):
     return Key("out", name, (), "v", NOON + seconds)
 
 
+EARLY = "3 runs for 00:20Z to 00:40Z (ran, but may lack points that writers resent later)"
+
+
 class Sum(Job):
     """Each run computes 10.0. held: what the target holds, by seconds after NOON."""
 
@@ -92,9 +95,13 @@ def test_no_stored_value_is_replaced(tmpdir):
 @pytest.mark.parametrize(
     "attributes,options,expected",
     [
-        ({"obstacle": "it sends"}, {}, "a: 1 run for 00:10Z (it sends)"),
-        ({"obstacle": "it sends", "outcomes": {NOON: False}}, {}, "a: 2 runs for 00:00Z to 00:10Z (it sends)"),
-        ({"obstacle": "it sends", "outcomes": {NOON + 10: True}}, {}, ""),
+        ({"obstacle": "it sends"}, {}, "a: 1 run for 00:10Z (it sends); " + EARLY),
+        (
+            {"obstacle": "it sends", "outcomes": {NOON: False}},
+            {},
+            "a: 2 runs for 00:00Z to 00:10Z (it sends); " + EARLY,
+        ),
+        ({"obstacle": "it sends", "outcomes": {NOON + 10: True}}, {}, "a: " + EARLY),
         ({"obstacle": "unusual", "fills_own_gaps": True}, {}, ""),
         ({"preview": lambda _moment: {}}, {}, ""),
         ({"source": "a"}, {}, "a: 1 run for 00:10Z (it may read its own output)"),
