@@ -119,7 +119,7 @@ def is_backfill_pending(node: Facts) -> bool:
 
 def backfill_of_queries(facts: Facts) -> Iterator[str]:
     if is_enabled(facts, "influxdb_catch_up"):
-        yield "Backfills values that continuous queries miss in the downtime (influxdb_catch_up)"
+        yield "Backfills values that continuous queries miss because of the change (influxdb_catch_up)"
 
 
 def compaction_guard(node: Facts, shards: Facts, starting_version: str) -> Iterator[str]:

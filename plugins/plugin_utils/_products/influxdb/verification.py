@@ -91,7 +91,7 @@ def problem_findings(check: Facts) -> list[Finding]:
 
     if unserved := check["unserved"]:
         message = f"The running version does not serve all stored data correctly: {first_few(unserved)}"
-        remedy = "check the server's log, and rebuild the index of these shards if the data is wanted"
+        remedy = "check the server's log, and rebuild the index of these shards if the data is wanted (docs/influxdb_indexes.md)"
         findings.append(finding("data-unserved", "warning", message, remedy))
 
     if buckets := check.get("unqueried"):
