@@ -128,24 +128,14 @@ def _take(params, run_command, clock):
     # type: (Dict[str, Any], Callable[[List[str]], Any], Callable[[], float]) -> Dict[str, Any]
     """Take a backup of the requested kind, and return the result of verify()."""
     dest = params["dest"]
-
-    def run_influxd(*options):
-        # type: (str) -> None
-        argv = [params["program"], "backup"] + list(options) + ["-host", params["host"], dest]
-        execute(argv, params["timeout"], run_command)
-
     make_empty(dest)
+    execute(backup_command(params), params["timeout"], run_command)
     if params.get("only_database"):
-        run_influxd("-portable", "-db", os_path(params["only_database"]))
         _reduce_metadata(dest, params["only_database"])
-    elif params["kind"] == "portable":
-        run_influxd("-portable")
-    else:
-        run_influxd()  # without -database or -portable, only the metastore
     if params["kind"] == "legacy":
         metastore = read_legacy(dest, sorted(_listed(dest)), with_shards=False).metastore
         for database in _remaining_databases(params, metastore):
-            run_influxd("-database", os_path(database))
+            execute(backup_command(params, database), params["timeout"], run_command)
     return verify(params, clock())
 
 
@@ -183,6 +173,20 @@ def _reduce_metadata(dest, database):
     replace(path, b"".join(encode(number, value) for number, value in sorted(values.items())))
     manifest["meta"]["size"] = len(reduced)
     write_json(os.path.splitext(path)[0] + ".manifest", manifest)
+
+
+def backup_command(params, legacy_database=None):
+    # type: (Dict[str, Any], Optional[str]) -> List[str]
+    """Return the first command of a backup, or the one for a database of a legacy backup."""
+    # Without -database or -portable, influxd backs up only the metastore.
+    command = [params["program"], "backup"]
+    if params["kind"] == "portable":
+        command.append("-portable")
+    if params.get("only_database"):
+        command += ["-db", os_path(params["only_database"])]
+    if legacy_database is not None:
+        command += ["-database", os_path(legacy_database)]
+    return command + ["-host", params["host"], params["dest"]]
 
 
 def execute(argv, timeout, run_command, expected="a backup", remedy=REMEDY, stall_timeout=3600):

@@ -12,7 +12,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.metadata import version_tuple
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import commands, execute
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import backup_command, execute
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb import session as couchdb
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import session as influxdb
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.legacy import (
@@ -65,9 +65,10 @@ def test_influxdb(release):
 def test_binaries_of_influxdb(release):
     """What the module for backups runs was run, and an exit code of 0 means that there is a backup."""
     recording = Recording.read(path_of("influxdb", release))
-    params = {"program": "influxd", "host": "HOST", "databases": ["metrics"]}
+    params = {"program": "influxd", "host": "HOST"}
     for kind, folder in (("metadata", "meta"), ("legacy", "backup"), ("portable", "portable")):
-        for argv in commands(dict(params, kind=kind, dest="FOLDER/" + folder)):
+        for database in [None, "metrics"] if kind == "legacy" else [None]:
+            argv = backup_command(dict(params, kind=kind, dest="FOLDER/" + folder), database)
             if kind == "portable" and version_tuple(release) < [1, 5, 0]:
                 with pytest.raises(FleetError, match="failed"):
                     execute(argv, 1, lambda argv: recording.run_command(argv[4:]))
@@ -75,7 +76,7 @@ def test_binaries_of_influxdb(release):
                 execute(argv, 1, lambda argv: recording.run_command(argv[4:]))
     left = [name for program in recording.programs for name in program["files"]]
     assert "FOLDER/meta/meta.00" in left and "FOLDER/backup/metrics.keep.00001.00" in left
-    [argv] = commands(dict(params, kind="metadata", dest="FOLDER/none"))
+    argv = backup_command(dict(params, kind="metadata", dest="FOLDER/none"))
     with pytest.raises(FleetError, match="EOF"):
         execute(argv[:2] + ["-database", "nosuch"] + argv[2:], 1, lambda argv: recording.run_command(argv[4:]))
 
