@@ -54,6 +54,7 @@ def releases(product):
 
 def question(method, path, query, user="", body="", node=""):
     """A question as it stands in a recording. user: the name only, as passwords are in no recording; node: which of several was asked."""
+    query.pop("dbfleet", None)  # only marks the request in the server's log
     asked = collections.OrderedDict([("ask", u"{0} {1}".format(method, path))])
     try:
         body = json.loads(body)
