@@ -51,6 +51,7 @@ WRITES = {
     "moves the shards": r"^move /var/lib/influxdb/(data|wal)/",
     "with the snapshot": STORAGE,
     "from raft.db to meta.db": r"^run .*influxd restore -metadir|^chown /var/lib/influxdb/meta",
+    "Edits the image in": r"^write /srv/influxdb/compose.yml$",
     "Gives the data to the user": r"^chown /srv/",
     # InfluxDB 2
     "Rewrites the bolt file": r"^write /var/lib/influxdb/influxd\.(bolt|sqlite)$",
