@@ -43,6 +43,8 @@ bind-address = "{rpc}"
 [meta]
   dir = "{meta}"
 [data]
+  # copy-shard copies no files here, so a flush on only one node would make the replicas differ in size.
+  cache-snapshot-write-cold-duration = "24h"
   dir = "{data}"
   wal-dir = "{wal}"
 [http]
