@@ -18,6 +18,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import threading
 import time
 from collections import Counter
 from multiprocessing.pool import ThreadPool
@@ -344,6 +345,7 @@ class Rebalance(object):
         copied = []  # type: List[Step]
         errors = []  # type: List[FleetError]
         deadline = self._clock() + ROUND
+        counting = threading.Lock()
 
         def copy(step):
             # type: (Step) -> None
@@ -359,10 +361,11 @@ class Rebalance(object):
                 return
             copied.append(step)
             self._changed = True
-            self._shard_tally.advance(1)
-            self._byte_tally.advance(size)
-            if self._free_space:
-                self._free_space[step.destination] -= size
+            with counting:
+                self._shard_tally.advance(1)
+                self._byte_tally.advance(size)
+                if self._free_space:
+                    self._free_space[step.destination] -= size
 
         pool = ThreadPool(self._params["copies"])
         try:
@@ -371,7 +374,8 @@ class Rebalance(object):
             while not is_done:
                 copying.wait(PROGRESS_INTERVAL)
                 is_done = copying.ready()
-                self._report()
+                with counting:
+                    self._report()
             copying.get()  # raises what a thread has raised
         finally:
             pool.terminate()
