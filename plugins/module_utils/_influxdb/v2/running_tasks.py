@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import os
 import time
 
 from ansible.module_utils.common.text.converters import to_native
@@ -23,6 +24,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 RUNS = b"taskRunsv1"
 POLL = 0.05
+PAGE_BYTES = 4096
+"""A smaller file is no bolt file, but the placeholder of a conversion from 1.x."""
 
 
 def unfinished_runs(bolt_path):
@@ -41,14 +44,26 @@ def unfinished_runs(bolt_path):
 def await_pause(bolt_path, seconds, now=time.time, sleep=time.sleep):
     # type: (str, float, Callable[[], float], Callable[[float], None]) -> bool
     """Wait until no run is under way or about to start. Return False if the time is up before."""
+    if not os.path.isfile(bolt_path) or os.path.getsize(bolt_path) < PAGE_BYTES:  # 1.x has no tasks
+        return True
     deadline = now() + seconds
     while now() < deadline:
-        try:
-            is_busy = any(scheduled <= now() for _task_id, scheduled in unfinished_runs(bolt_path))
-        except FleetError:  # 1.x has no bolt file
-            return True
-        # Runs start at whole seconds, and the signal needs some time to arrive.
-        if not is_busy and 0.1 < now() % 1 < 0.6:
+        # The clock is read twice, because a large file takes time.
+        if _is_between_starts(now()) and _is_idle(bolt_path, now()) and _is_between_starts(now()):
             return True
         sleep(POLL)
     return False
+
+
+def _is_between_starts(moment):
+    # type: (float) -> bool
+    """Runs start at whole seconds, and the signal needs some time to arrive."""
+    return 0.1 < moment % 1 < 0.6
+
+
+def _is_idle(bolt_path, moment):
+    # type: (str, float) -> bool
+    try:
+        return all(scheduled > moment for _task_id, scheduled in unfinished_runs(bolt_path))
+    except FleetError:  # a busy server can reuse a page while it is read
+        return False
