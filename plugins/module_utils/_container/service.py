@@ -96,7 +96,7 @@ class _ContainerService(object):
         return State(running=is_running, failed=False, restarting=is_restarting, pid=pid, starting=False)
 
     def _prepare_stop(self):
-        # type: () -> Callable[[], None]
+        # type: () -> Callable[..., None]
         """Compare the definition with the container, and return the function that stops it."""
         raise NotImplementedError
 
@@ -110,9 +110,10 @@ class _ContainerService(object):
         """Return the function that stops the server with SIGINT, and then the container as usual."""
         usual_stop = self._prepare_stop()
         if _stops_with_sigint(self._container.inspect(), clean_stop.process.pid):
-            return usual_stop
+            return functools.partial(usual_stop, while_stopping=clean_stop.await_exit)
         # Both engines suspend the restart policy of a container that was sent a signal, here a harmless one. SIGINT
         # goes to the server itself, because the first process may drop it or turn it into SIGTERM.
+        # If this fails, the container restarts after its clean stop, and the usual stop ends it.
         self._container.engine.attempt(["kill", "--signal", "CONT", self._container.name])
 
         def stop():
@@ -123,18 +124,19 @@ class _ContainerService(object):
 
         return stop
 
-    def _stop_with(self, argv, environ=None):
-        # type: (List[str], Optional[Dict[str, str]]) -> None
+    def _stop_with(self, argv, environ=None, while_stopping=lambda: None):
+        # type: (List[str], Optional[Dict[str, str]], Callable[[], None]) -> None
         """Run a stop command, and set was_killed if it kills the server. Raises FleetError if it fails or hangs."""
-        described = self._container.inspect()
         server = self._container.server()
         position = self._log.position()
         # A stop command succeeds also if it kills the server, so wait prints the container's exit code into the log.
         waiting = None
-        if server:
+        if server:  # otherwise, querying the engine would be downtime
+            described = self._container.inspect()
             waiting = launch(self._container.engine.command(["wait", described["Id"]]), self._log.path)
 
         stopping = launch(argv, self._log.path, environ)
+        while_stopping()
         if server and _swallows_stop_signal(pid_of(described), server.pid):
             if finish(stopping, SIGNAL_SECONDS) is None:
                 send_signal(server, signal.SIGTERM)
@@ -155,10 +157,12 @@ class _ContainerService(object):
             code = finish(stopping, RESTART_POLL_SECONDS)
             if code is not None:
                 return code
+            if server and procfs.alive(server):
+                continue
             # A container that has just restarted drops the signal in its entry point. With restart: always and an
             # explicit stop signal, Docker restarts it after a clean stop.
             restarted = self._container.server()
-            if restarted and restarted != server:
+            if restarted:
                 send_signal(restarted, signal.SIGTERM)
         return None
 
@@ -199,7 +203,7 @@ class EngineService(_ContainerService, Sysv):
         return self._container_state()._replace(pid=0)
 
     def _prepare_stop(self):
-        # type: () -> Callable[[], None]
+        # type: () -> Callable[..., None]
         definition = self._packages.definition
         definition.require_compared()
         return functools.partial(self._stop_with, definition.stop_command(int(STOP_LIMIT)), definition.environ)
@@ -231,7 +235,7 @@ class UnitService(_ContainerService, Systemd):
         return state
 
     def _prepare_stop(self):
-        # type: () -> Callable[[], None]
+        # type: () -> Callable[..., None]
         """Return the function that stops the unit. The units that require it keep running."""
         self._packages.definition.require_compared()
         self._unit.allow_stops()

@@ -145,17 +145,16 @@ def test_a_unit_stops_without_those_that_require_it(tmpdir, commands, monkeypatc
 
 
 @pytest.mark.parametrize(
-    "kind,stop_signal,expected",
+    "kind,expected",
     [
-        (service.EngineService, "", ["compare", "kill --signal CONT db", "SIGINT", "exited"]),
-        (service.UnitService, "", ["no restart", "compare", "kill --signal CONT db", "SIGINT", "exited"]),
-        (service.EngineService, "SIGINT", ["compare"]),
+        (service.EngineService, ["compare", "kill --signal CONT db", "SIGINT", "exited"]),
+        (service.UnitService, ["no restart", "compare", "kill --signal CONT db", "SIGINT", "exited"]),
     ],
 )
-def test_a_clean_stop_precedes_the_usual_one_and_causes_no_restart(tmpdir, commands, kind, stop_signal, expected):
+def test_a_clean_stop_precedes_the_usual_one_and_causes_no_restart(tmpdir, commands, kind, expected):
     container = SimulatedContainer(tmpdir)
     container.process = None
-    container.inspect = lambda: description(StopSignal=stop_signal)
+    container.inspect = lambda: description(StopSignal="")
     container.engine.attempt = lambda arguments: commands.append(" ".join(arguments))
     server = service_of(kind, container, commands)
     server._unit = Fake(allow_stops=lambda: None, add_stop_settings=lambda _settings: commands.append("no restart"))
@@ -164,6 +163,16 @@ def test_a_clean_stop_precedes_the_usual_one_and_causes_no_restart(tmpdir, comma
     server.prepare_clean_stop(clean_stop)()
     assert commands[:-1] == expected
     assert "stop" in commands[-1]
+
+
+def test_a_container_that_stops_with_sigint_gets_only_the_time_limit(tmpdir, commands):
+    container = SimulatedContainer(tmpdir)
+    container.process = None
+    container.inspect = lambda: description(StopSignal="SIGINT")
+    clean_stop = Fake(process=Fake(pid=NO_PID), await_exit=lambda: commands.append("limit"))
+    service_of(service.EngineService, container, commands).prepare_clean_stop(clean_stop)()
+    _compare, stop, limit = commands
+    assert ("stop" in stop, limit) == (True, "limit")
 
 
 def test_a_server_that_starts_during_the_stop_gets_the_signal(tmpdir, commands, monkeypatch):
