@@ -22,19 +22,12 @@ import os
 from ..._errors import FleetError
 from ..._host.paths import path_text
 from ..formats.meta_file import fields
-from ..storage.field_index import INDEX, content, log_entries
+from ..storage.field_index import FIELD, INDEX, MAGIC, NAME, TYPE, content, log_entries
 
 try:
     from typing import Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
-
-MAGIC_LENGTH = 4
-
-# The protobuf field numbers (tsdb/internal/fieldsindex.proto). A change has the layout of a measurement with one field.
-NAME = 1
-FIELD = 2
-TYPE = 2
 
 Field = collections.namedtuple("Field", ["measurement", "name"])
 
@@ -45,7 +38,7 @@ def types_by_field(shard_dirs):
     types = collections.defaultdict(set)
     seen = set()  # type: Set[bytes]
     for directory in shard_dirs:
-        index = content(os.path.join(directory, INDEX))[MAGIC_LENGTH:]
+        index = content(os.path.join(directory, INDEX))[len(MAGIC) :]
         for field, value_type in _definitions([index] + log_entries(directory), directory, seen):
             types[field].add(value_type)
     return types

@@ -28,6 +28,14 @@ except ImportError:  # Python 2.7 on the node has no typing
 INDEX = "fields.idx"
 LOG = "fields.idxl"
 ENTRY_LENGTH = struct.Struct("<Q")
+MAGIC = b"\0\6\1\3"
+
+# The protobuf field numbers (tsdb/internal/fieldsindex.proto)
+MEASUREMENTS = 1  # of the index
+NAME = 1  # of a measurement and of a field. In a change, that of the measurement.
+FIELD = 2  # of a measurement and of a change
+TYPE = 2  # of a field
+CHANGE_TYPE = 3
 
 
 def remove(shard_dir, data_dir):

@@ -19,6 +19,7 @@ from ..snapshot.mirror import Mirror
 from ..swap.swap_hooks import reindex_for
 from ..v2 import store
 from ..v2.downgrade import earlier_store, revert
+from ..v2.running_tasks import RUNS
 
 try:
     from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
@@ -64,7 +65,7 @@ def clone_bolt(source, target, params):
     content = store.Store(source, whole=True)
     owner = files.ownership(source)
     # Task runs resume in spite of no-tasks.
-    for bucket in (store.SCRAPERS, b"taskRunsv1"):
+    for bucket in (store.SCRAPERS, RUNS):
         content.root.get(bucket, {}).clear()
     if params["earlier_bolt"]:
         revert(content, earlier_store(os_path(params["earlier_bolt"])), params["token"])

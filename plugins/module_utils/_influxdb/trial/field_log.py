@@ -25,7 +25,7 @@ from ..formats import column, encoding, keys
 from ..formats import shard as shards
 from ..formats.errors import parsing
 from ..formats.meta_file import content_of, fields
-from ..storage.field_index import INDEX, LOG, log_entries
+from ..storage.field_index import CHANGE_TYPE, FIELD, INDEX, LOG, MAGIC, MEASUREMENTS, NAME, TYPE, log_entries
 
 try:
     from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
@@ -33,15 +33,6 @@ try:
     Fields = Dict[bytes, List[bytes]]  # the encoded fields by measurement, oldest first. A name can recur.
 except ImportError:  # Python 2.7 on the node has no typing
     pass
-
-MAGIC = b"\0\6\1\3"
-
-# The protobuf field numbers (tsdb/internal/fieldsindex.proto)
-MEASUREMENTS = 1  # of the index
-NAME = 1  # of a measurement and of a field. In a change, that of the measurement.
-FIELD = 2  # of a measurement and of a change
-TYPE = 2  # of a field
-CHANGE_TYPE = 3
 
 DELETE_MEASUREMENT = 1
 """A type of change. The other one adds a field."""
