@@ -13,6 +13,7 @@ import engines
 import influxdb2_fleet
 import pytest
 import test_cloudant_db as couchdb
+import test_cloudant_lb as balancers
 import test_influxdb_enterprise as enterprise
 import test_influxdb_join as join
 import test_influxdb_legacy as legacy
@@ -20,6 +21,7 @@ import test_new_cluster as new_cluster
 from announced_writes import Audit, require_intact_bolt_files
 from conftest import BAD
 from influxdb2_fleet import NODE
+from test_cloudant_local import local  # noqa: F401 (a fixture)
 from test_influxdb_to_enterprise import server  # noqa: F401 (a fixture)
 from test_metastore import RECORDED, settle
 from test_new_cluster import move  # noqa: F401 (a fixture)
@@ -120,6 +122,20 @@ def couchdb_migration(_fleet, request):
     yield one.run(**new_cluster.OFF, **new_cluster.FINISH), ["_replicator documents"]
 
 
+def cloudant_local(_fleet, request):
+    one = request.getfixturevalue("local")("--nodes", "1", "--balancers", "0")
+    yield [one]
+    yield one.run(), []
+
+
+def haproxy(fleet, _request):
+    one = balancers.start(fleet)
+    one.playbook = "cloudant_lb"
+    yield [one]
+    yield one.run(), []
+    yield roll_back(one), []
+
+
 KINDS = [
     influxdb_1,
     metastore,
@@ -132,6 +148,8 @@ KINDS = [
     influxdb_join,
     couchdb_cluster,
     couchdb_migration,
+    cloudant_local,
+    haproxy,
 ]
 
 

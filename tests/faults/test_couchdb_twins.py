@@ -19,7 +19,7 @@ from dataclasses import dataclass
 import pytest
 from test_cloudant_db import OK, Cluster, Start
 from test_couchdb_lockout import needs
-from test_couchdb_service import FIRST, LAST, passed, roll_back, sign_up, upgrade
+from test_couchdb_service import FIRST, LAST, MIDDLE, passed, roll_back, sign_up, upgrade
 
 from dbfleet_lab.clients import pouchdb
 from dbfleet_lab.clients.couchdb_api import PORT
@@ -88,12 +88,16 @@ def twin(fleet: Start, nodes: int) -> Iterator[Twin]:
         yield started
 
 
-@pytest.mark.parametrize("nodes", [1, 3], ids=["single", "cluster"])
-def test_clients_fare_no_worse_than_in_a_plain_restart(fleet: Start, nodes: int) -> None:
+@pytest.mark.parametrize(
+    ("nodes", "new"),
+    [(1, LAST), (3, LAST), pytest.param(1, MIDDLE, marks=needs(MIDDLE))],
+    ids=["single", "cluster", "middle"],
+)
+def test_clients_fare_no_worse_than_in_a_plain_restart(fleet: Start, nodes: int, new: str) -> None:
     with twin(fleet, nodes) as undisturbed, twin(fleet, nodes) as restarted, twin(fleet, nodes) as ours:
-        for version in (LAST, FIRST):
+        for version in (new, FIRST):
             ours.send("write")
-            run = upgrade(ours.cluster, LAST) if version == LAST else roll_back(ours.cluster)
+            run = upgrade(ours.cluster, new) if version == new else roll_back(ours.cluster)
             passed(ours.cluster, run, version)
             harmed = ours.harmed()
             restarted.send("write")

@@ -17,7 +17,7 @@ import urllib.parse
 
 LOG = os.environ.get("LAB_WRITES", "/run/lab-writes")
 DATABASE_FILES = re.compile(
-    r"(/var/lib/(influxdb|couchdb)|/etc/influxdb|/opt/(influxdb/shared|couchdb)|/srv/influxdb)/"
+    r"(/var/lib/(influxdb|couchdb)|/etc/(influxdb|haproxy)|/opt/(influxdb/shared|couchdb|cloudant)|/srv/(influxdb|cloudant))/"
 )
 REQUEST_LINE = re.compile(rb"([A-Z]+) (/\S*) HTTP/1")
 BODY_BYTES = 100_000
