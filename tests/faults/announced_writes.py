@@ -82,7 +82,8 @@ WRITES = {
     "compacts _replicator": r"^POST [^/]+/_replicator/_compact",
 }
 """By the words in a plan, the writes that they announce."""
-DISPOSABLE = r"\.dbfleet-|" + PACKAGE_DEFAULTS
+DISPOSABLE = r"\.dbfleet-|/compose\.yml$|" + PACKAGE_DEFAULTS
+"""Files that need no copy. In a Compose file only the image changes, which test_containers.py checks."""
 
 
 class Audit:
@@ -116,7 +117,7 @@ class Audit:
         assert any(action == "GET" for action, _subject, _digest in events), "nothing was recorded"
 
         used, unannounced = compare(events, announcements(run))
-        assert (unannounced, destroyed) == ([], [])
+        assert (unannounced, destroyed) == ([], []), (unannounced, destroyed)
         return used
 
 

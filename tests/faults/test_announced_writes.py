@@ -123,7 +123,7 @@ def couchdb_migration(_fleet, request):
 
 
 def cloudant_local(_fleet, request):
-    one = request.getfixturevalue("local")("--nodes", "1", "--balancers", "0")
+    one = request.getfixturevalue("local")("--nodes", "2")
     yield [one]
     yield one.run(), []
 

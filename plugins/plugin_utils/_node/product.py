@@ -106,10 +106,12 @@ def if_rolled_back(lines: Iterable[str]) -> Iterator[str]:
         yield f"A rollback {line[0].lower()}{line[1:]}"
 
 
-def _container_footprint(container: Facts) -> Iterator[str]:
+def _container_footprint(container: Facts, has_target: bool) -> Iterator[str]:
     selection = container["selection"]
     for path in container["edits"]:
         yield f"Edits the image in {path}"
+    if selection["files"] and not has_target:  # the file that a rollback edits is chosen with the old image
+        yield f"Edits the image in {' or '.join(selection['files'])}"
     yield f"Replaces the container {selection['name']} in a detached process, and removes no volume"
     yield "Gives the data to the user of the image that starts, if that is another one"
     yield f"Runs temporary containers, and keeps a copy of the configuration in {selection['root']}"
@@ -130,7 +132,8 @@ def package_footprint(facts: Facts) -> Iterator[str]:
 def swap_footprint(facts: Facts) -> Iterator[str]:
     """Yield the part of package_footprint() that a rollback has too."""
     if facts.get("fleet_runtime"):
-        yield from _container_footprint(facts["fleet_runtime"])
+        packages = facts.get("fleet_packages") or {}
+        yield from _container_footprint(facts["fleet_runtime"], has_target=bool(packages.get("new")))
         return
     installation = facts.get("fleet_installation") or {}
     yield "Runs the change as a detached process, with temporary drop-ins in /run/systemd; a slow start adds one to /etc/systemd"

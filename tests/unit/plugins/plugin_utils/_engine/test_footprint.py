@@ -125,3 +125,10 @@ def test_what_every_plan_has_takes_one_line_and_stays_whole_in_the_report():
     pages = files.rendered(build({}, made.to_dict(), [{"name": "a"}]))
     for text in (table(made), pages[files.HTML], pages[files.MARKDOWN]):
         assert "A single node" in text and "Starts test servers" in text and "tsi1 indexes written by 1.3" in text
+
+
+def test_the_rollback_of_a_container_announces_the_edit_of_its_definition():
+    container = {"edits": [], "selection": {"name": "db", "root": "/run/db", "files": ["/srv/compose.yml"]}}
+    last = {"id": "influxdb-1.8.10-1.12.4", "source": "1.8.10", "target": "1.12.4"}
+    facts = {**FACTS, "fleet_runtime": container, "fleet_kept": {"last": last}}
+    assert "Edits the image in /srv/compose.yml" in footprint(facts, "rollback")
