@@ -64,12 +64,15 @@ class ActionModule(ControllerAction):
             html = None if self.task.check_mode else str(directory / files.HTML)
             lines = [summary(report, html, bool(arguments["plan"])), *decisions(report, arguments["accept"])]
             console.show("\n".join(lines))
+        # A run writes such a report before every wave, and publishes none of them.
+        is_interim = report["run"]["unfinished"] and arguments["plan"]
         return {
             "changed": False,  # no node changes
             "quiet": arguments["quiet"],
             "ok": report["ok"],
+            "outcome": report["outcome"],
             "verdict": report["verdict"],
-            "artifact": artifact(report, arguments["plan"]),
+            "artifact": {} if is_interim else artifact(report, arguments["plan"]),
             "report": str(json_path),
             "html": str(directory / files.HTML),
             "markdown": str(directory / files.MARKDOWN),

@@ -69,7 +69,7 @@ class CallbackModule(Callback):
         self._has_other_plays = False  # a play with the default output has run
         self._is_reported = False  # the current play has printed the run's summary
         self._is_report_pending = False  # the last report was quiet, so the summary is still to come
-        self._rescued: list[Event] = []  # the failures since the last report that a rescue section has handled
+        self._rescued: list[Event] = []  # the failures since the last summary that a rescue section has handled
         self._screen: Screen | None = None  # the status lines, only on a terminal
         self._print = self.display.display
         self._main_pid = os.getpid()
@@ -164,7 +164,8 @@ class CallbackModule(Callback):
         if "quiet" in event.result:  # the result of fleet_report
             self._is_report_pending = bool(event.result.get("quiet"))
             self._is_reported = not self._is_report_pending
-            self._rescued.clear()
+            if self._is_reported:
+                self._rescued.clear()
         if event.task.action == "ansible.builtin.debug":
             self._print_debug_message(event)
 

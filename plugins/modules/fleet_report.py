@@ -36,6 +36,7 @@ options:
         task and the version of this collection.
       - C(path) (string) is the requested upgrade path.
       - C(check) and C(plan_only) (booleans) mark a dry run, in which planned nodes need no outcome.
+      - C(unfinished) (boolean) marks the report of a run that is still under way. RV(ok) is then false.
     type: dict
   plan:
     description:
@@ -114,6 +115,13 @@ ok:
   returned: success
   type: bool
   sample: true
+outcome:
+  description: The result in one word. See C(docs/report.md) of this collection.
+  returned: success
+  type: str
+  choices: [complete, planned, paused, partial, refused, failed, unfinished]
+  sample: complete
+  version_added: 0.5.0
 verdict:
   description: The verdict in a sentence, or a few short ones.
   returned: success
@@ -124,7 +132,9 @@ quiet:
   returned: success
   type: bool
 artifact:
-  description: C(ok), C(verdict), and the C(plan) and C(report) as zlib-compressed JSON in Base64, for M(ansible.builtin.set_stats).
+  description:
+    - C(ok), C(outcome), C(verdict), and the C(plan) and C(report) as zlib-compressed JSON in Base64, for M(ansible.builtin.set_stats).
+    - Empty for an unfinished O(run) with a O(plan).
   returned: success
   type: dict
 report:

@@ -41,6 +41,12 @@ _SEVERITY_TITLES = {
     "warning": "Warnings",
     "info": "Information",
 }
+# In a plan that goes on without its refused nodes.
+_LEFT_OUT_TITLES = {
+    **_SEVERITY_TITLES,
+    "error": "Errors: each keeps its node out of the run",
+    "blocker": "Blockers: each keeps its node out of the run unless its id is in fleet_accept",
+}
 
 
 def table(plan: Plan, with_reason: bool = True, is_compact: bool = False) -> str:
@@ -53,10 +59,13 @@ def table(plan: Plan, with_reason: bool = True, is_compact: bool = False) -> str
     space = snapshot_space({node.name: node.snapshot_bytes for node in plan.nodes})
     if space:
         lines += _paragraph(f"Snapshot space: {space}.")
+    titles = _SEVERITY_TITLES
+    if plan.verdict != REFUSED and any(finding.stops for finding in plan.findings):
+        titles = _LEFT_OUT_TITLES
     for severity in SEVERITIES:
         findings = [finding for finding in plan.findings if finding.severity == severity]
         if findings:
-            lines += ["", _SEVERITY_TITLES[severity], *_finding_lines(findings)]
+            lines += ["", titles[severity], *_finding_lines(findings)]
     lines += _side_effect_lines(plan.nodes)
     if plan.notes:
         lines += ["", "Notes", *_bullets(plan.notes)]
@@ -99,9 +108,10 @@ def _node_table(plan: Plan) -> list[str]:
     widths = _column_widths([_HEADER, *rows])
     rule = ["-" * width for width in widths]
     lines = [_line(_HEADER, widths), _line(rule, widths)]
+    explained = {finding.node for finding in plan.findings if finding.severity in ("error", "blocker")}
     for node, row in zip(plan.nodes, rows, strict=True):
         lines.append(_line(row, widths))
-        if node.reason and node.state != REFUSED:  # a finding explains every refusal
+        if node.reason and not (node.state == REFUSED and node.name in explained):
             lines += _wrapped(node.reason, "    ", "    ")
     if any(node.one_way for node in plan.nodes):
         lines.append("* has a step that cannot be undone")

@@ -44,6 +44,8 @@ class _Context:
         changed = [node for node in nodes if node["status"] == "failed" and status.was_changed(node)]
         lost = [node for node in nodes if node["status"] in ("unreachable", "unknown")]
         self.rollback_step = f"Not rolled back. {_CHECK_FIRST} To roll back: {_command('rollback', changed)}"
+        relapsed = [node for node in nodes if node["status"] == "relapsed"]
+        self.relapse_step = f"To roll back instead: {_command('rollback', relapsed)}"
         self.recover_step = f"To restore the old version instead: {_command('recover', lost)}"
 
         # The nodes for which others are held back, each as "name (status)".
@@ -53,7 +55,8 @@ class _Context:
             if node["status"] not in status.FAILURES:
                 continue
             failure = f"{node['name']} ({fmt.STATUS_LABELS[node['status']]})"
-            self.failures.append(failure)
+            if node["planned"] != "refused":  # the plan went on without such a node
+                self.failures.append(failure)
             if node["cluster"]:
                 self.failures_by_cluster.setdefault(node["cluster"], []).append(failure)
 
@@ -62,6 +65,9 @@ def advice(run: Facts, plan: Facts | None, nodes: Sequence[NodeReport]) -> list[
     """Return the next steps as {nodes, status, steps}, the most urgent first."""
     if status.is_provisional(plan, nodes):
         return [_general_entry([_UNFINISHED, AGAIN])]
+    if run["unfinished"]:
+        failed = [node for node in nodes if node["status"] in status.FAILURES and node["status"] != "unknown"]
+        return [_general_entry([_UNFINISHED, AGAIN]), *_node_entries(run, plan, failed)]
 
     run_steps = _run_steps(run, plan, nodes)
     warning = disk_warning(nodes)
@@ -212,13 +218,25 @@ def _failed(node: NodeReport, context: _Context) -> list[str]:
     return [first_step, _backup_location(node, context), f"Fix the cause. {AGAIN}"]
 
 
+def _relapsed(node: NodeReport, context: _Context) -> list[str]:
+    steps = [
+        f"It was healthy after its change, and has been left as it is. {_CHECK_FIRST}",
+        "Find the cause in the service's log, fix it, and start the service.",
+        f"When the node is healthy, run {_RUN_AGAIN}",
+    ]
+    if not context.is_rollback and not node["one_way"] and not node["moves"]:
+        steps.append(context.relapse_step)
+    return steps
+
+
 def _rolled_back(node: NodeReport, context: _Context) -> list[str]:
     return [f"Serving {node['from'] or 'the old version'} again. Fix the cause.", AGAIN]
 
 
 def _unverified(node: NodeReport, context: _Context) -> list[str]:
     if node["data"] == "same":
-        return ["The node serves all its data. Fix what its details report about the service or the package.", AGAIN]
+        serves = "The node serves." if node["accepted_loss"] else "The node serves all its data."
+        return [f"{serves} Fix what its details report about the service or the package.", AGAIN]
     if node["data"] == "differs":
         return [
             "The node serves, but its data differs. Review the differences in its details.",
@@ -273,6 +291,8 @@ def _refused(node: NodeReport, context: _Context) -> list[str]:
     remedies = _remedies(node["findings"])
     if remedies:
         return [*remedies, AGAIN]
+    if (node["reason"] or "").startswith("Left out with its cluster"):
+        return ["Not changed, because another node of its cluster was refused. Fix that node.", AGAIN]
     return ["Not changed. Fix the cause.", AGAIN]
 
 
@@ -289,6 +309,7 @@ def _waiting(node: NodeReport, context: _Context) -> list[str]:
 _STEPS_BY_STATUS: dict[str, Callable[[NodeReport, _Context], list[str]]] = {
     "rollback_failed": _rollback_failed,
     "failed": _failed,
+    "relapsed": _relapsed,
     "unreachable": _lost,
     "unknown": _lost,
     "rollback_unverified": _unverified,

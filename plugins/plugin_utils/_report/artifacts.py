@@ -34,7 +34,13 @@ def artifact(report: Mapping[str, Any], plan: Any) -> dict[str, Any]:
     """Return the artifact of a job."""
     # The verdict stays readable, so it must not look like a template.
     verdict = report["verdict"].replace("{", "(").replace("}", ")")
-    return {"ok": report["ok"], "verdict": verdict, "plan": _pack(plan), "report": _pack(report)}
+    return {
+        "ok": report["ok"],
+        "outcome": report["outcome"],
+        "verdict": verdict,
+        "plan": _pack(plan),
+        "report": _pack(report),
+    }
 
 
 def _pack(value: Any) -> str:

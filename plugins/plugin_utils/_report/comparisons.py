@@ -62,6 +62,8 @@ def data(node: Facts) -> str:
     # Older reports hold the upgrade's comparison where the rollback made none.
     if node["data"] == "differs" and node["status"] == "rolled_back" and objection(node["fingerprint"]):
         return text.replace("differs", "differed on the new version", 1)
+    if node["data"] == "same" and node["accepted_loss"]:
+        return f"{text.replace('verified', 'compared')}, {fmt.names(node['accepted_loss'])} accepted"
     return text
 
 

@@ -42,6 +42,7 @@ _STATUS_STYLES = {
     "rollback_unverified": _Style("rolled back, not verified", "bad", "back"),
     "unreachable": _Style("unreachable", "bad", "ask"),
     "unknown": _Style("unknown", "bad", "ask"),
+    "relapsed": _Style("relapsed", "bad", "bad"),
     "failed": _Style("failed", "bad", "bad"),
     "rollback_failed": _Style("rollback failed", "bad", "bad"),
 }

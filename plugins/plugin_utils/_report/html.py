@@ -133,6 +133,8 @@ def banner(report: Report) -> Banner:
         return _banner_of_success(report)
     if is_provisional(report["plan"], report["nodes"]):
         return Banner(word="No result yet", tone="warn", icon="ask")
+    if report["outcome"] == "unfinished":
+        return Banner(word="Not finished", tone="warn", icon="wait")
     if is_refused(report["plan"]):
         return Banner(word="Refused", tone="warn", icon="stop")
     if not report["nodes"]:

@@ -13,6 +13,7 @@ import xml.etree.ElementTree as ET
 from collections.abc import Sequence
 
 from .._records import Facts
+from . import comparisons
 from . import formatting as fmt
 from .records import NodeReport, Report
 from .status import GOOD, WAITING
@@ -97,6 +98,8 @@ def _outcome_case(node: NodeReport, classname: str) -> ET.Element:
         _mark_skipped(case, message)
     elif status not in GOOD:
         _mark_failed(case, status, message)
+    if node["accepted_loss"]:
+        ET.SubElement(case, "system-out").text = f"Data: {comparisons.data(node)}"
     return case
 
 

@@ -6,7 +6,7 @@
 
 A node that is in several reports gets its result from the run that ended last, but a dry run never replaces a real one.
 If any node has a real result, those that were only planned become "unknown": no job reported their upgrade. Statuses,
-verdict and advice are then recomputed.
+verdict and advice are then recomputed. The result is unfinished if any node's result comes from an unfinished run.
 
 The merge is refused if a slice is missing, if a report has no nodes, or if the remaining plans differ in direction.
 It cannot notice a missing job that was not a slice.
@@ -45,9 +45,11 @@ def merge(reports: Sequence[Report]) -> Report:
             parts.append(_reduced_to(names, report))
 
     run = _merged_run([part["run"] for part in parts])
+    run = {**run, "unfinished": any(part["outcome"] == "unfinished" for part in parts)}
     nodes = []
     for part in parts:
-        nodes += [_with_outcome(node, run["plan_only"]) for node in part["nodes"]]
+        may_be_planned = run["plan_only"] or part["run"]["unfinished"]
+        nodes += [_with_outcome(node, may_be_planned) for node in part["nodes"]]
     plan = _merged_plan([part["plan"] for part in parts if part["plan"]])
     return build(run, plan, nodes)
 
@@ -92,9 +94,9 @@ def _plan_reduced_to(names: set[str], plan: Facts) -> Facts:
     return {**plan, "nodes": entries, "waves": waves, "findings": findings}
 
 
-def _with_outcome(node: Facts, is_merge_dry: bool) -> Facts:
+def _with_outcome(node: Facts, may_be_planned: bool) -> Facts:
     """Return a node with an outcome, so that the merged report keeps a status that followed from the job's own plan."""
-    if node["status"] == "planned" and not is_merge_dry:
+    if node["status"] == "planned" and not may_be_planned:
         return {**node, "outcome": {"status": "unknown", "reason": "It was planned, but no job reported its upgrade"}}
     if node["outcome"]:
         return node

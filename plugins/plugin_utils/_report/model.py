@@ -21,11 +21,12 @@ from ...module_utils._errors import FleetError
 from ...module_utils._verdict import coverage
 from .._records import Facts
 from .._versions import revisions_of
-from . import normalize, not_checked
+from . import accepted_loss, normalize, not_checked
 from .advice import advice
 from .clients import problems as client_problems
 from .handback import handback
 from .records import NodeReport, Report
+from .run_outcome import run_outcome
 from .sanitize import to_builtin, without_secrets
 from .status import (
     STATUSES,
@@ -51,7 +52,8 @@ def build(run: Any, plan: Any, nodes: Any) -> Report:
     results = _node_reports(the_run, the_plan, normalize.read_nodes(inputs["nodes"]))
     return {
         "schema": SCHEMA,
-        "ok": is_ok(the_plan, results),
+        "ok": is_ok(the_run, the_plan, results),
+        "outcome": run_outcome(the_run, the_plan, results),
         "verdict": verdict(the_run, the_plan, results),
         "run": {**the_run, "seconds": _duration(the_run)},
         "totals": _totals(results),
@@ -158,6 +160,10 @@ def _evidence_by_node(plan: Facts | None, reported: Sequence[Facts]) -> dict[str
 
 def _node_report(node: Facts, planned: Facts, run: Facts, plan: Facts | None) -> NodeReport:
     """Combine a node's evidence, plan entry and status."""
+    findings = _findings(node, plan)
+    loss = accepted_loss.finding_ids(findings)
+    if loss:
+        node = accepted_loss.with_caveats(node)
     result = derive_status(node, planned, plan, is_dry(run))
     return {
         "name": node["name"],
@@ -176,6 +182,7 @@ def _node_report(node: Facts, planned: Facts, run: Facts, plan: Facts | None) ->
         "reason": result.reason,
         "downtime": _downtime(node),
         "data": coverage(node["fingerprint"]),
+        "accepted_loss": loss,
         "outcome": node["outcome"],
         "fingerprint": node["fingerprint"],
         "upgrade_fingerprint": node["upgrade_fingerprint"],
@@ -188,7 +195,7 @@ def _node_report(node: Facts, planned: Facts, run: Facts, plan: Facts | None) ->
         "handback": node["handback"],
         "swap": node["swap"],
         "timeline": node["timeline"],
-        "findings": _findings(node, plan),
+        "findings": findings,
     }
 
 

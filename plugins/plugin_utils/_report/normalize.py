@@ -260,6 +260,7 @@ read_run = record(
         "path": text,
         "check": flag,
         "plan_only": flag,
+        "unfinished": flag,
         "slice": text,
     }
 )

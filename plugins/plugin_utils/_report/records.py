@@ -29,6 +29,7 @@ NodeReport = TypedDict(
         "reason": str | None,
         "downtime": float | None,
         "data": str,
+        "accepted_loss": list[str],
         "outcome": Outcome | None,
         "fingerprint": Verification | None,
         "upgrade_fingerprint": Verification | None,
@@ -51,6 +52,7 @@ class Report(TypedDict):
 
     schema: int
     ok: bool
+    outcome: str
     verdict: str
     run: Facts
     totals: Facts

@@ -26,6 +26,7 @@ WAITING = ("planned", "later", "waiting")
 BAD = (
     "rollback_failed",
     "failed",
+    "relapsed",
     "unreachable",
     "unknown",
     "rollback_unverified",
@@ -37,6 +38,8 @@ BAD = (
 STATUSES = (*BAD, *WAITING, *GOOD)
 # A held node only waits for a node with one of these.
 FAILURES = tuple(status for status in BAD if status != "held")
+# A node with one of these took no part in its wave.
+NOT_STARTED = ("refused", "held", "planned", "later")
 
 # A node that entered one of these phases counts as changed.
 _CHANGING_PHASES = ("upgrade", "verify", "rollback")
@@ -91,8 +94,25 @@ def was_changed(node: Facts) -> bool:
     return any(entry["phase"] in _CHANGING_PHASES for entry in _entered_phases(node))
 
 
+def may_have_changed(node: Facts) -> bool:
+    """Return whether the report must not say that a node is unchanged."""
+    return node["status"] in ("done", "relapsed", "unknown") or was_changed(node)
+
+
+def took_its_turn(node: Facts) -> bool:
+    """Return whether a node took part in its wave."""
+    return bool(node["wave"]) and node["status"] not in NOT_STARTED and node["phase"] != "stage"
+
+
+def started_waves(nodes: Sequence[Facts]) -> set[int]:
+    """Return the numbers of the waves that ran, or are under way."""
+    return {node["wave"] for node in nodes if took_its_turn(node)}
+
+
 def is_fully_verified(node: Facts) -> bool:
     """Return whether all of a node's data was verified by content: not a part of it, its counts or its metadata."""
+    if node["accepted_loss"]:
+        return False
     return bool(node["data"] == "same" and depth(node["fingerprint"]) == "content")
 
 

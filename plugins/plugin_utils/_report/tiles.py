@@ -15,7 +15,7 @@ from .._records import Facts
 from . import comparisons
 from . import formatting as fmt
 from .records import NodeReport, Report
-from .status import is_fully_verified, is_rollback, stops, was_changed
+from .status import is_fully_verified, is_rollback, started_waves, stops, was_changed
 
 
 class Tile(NamedTuple):
@@ -37,6 +37,8 @@ def tiles(report: Report) -> list[Tile]:
 
 def _has_changes(report: Report) -> bool:
     totals = report["totals"]
+    if started_waves(report["nodes"]):
+        return True
     if totals["status"].get("done") or totals["longest_downtime"] is not None:
         return True
     return any(was_changed(node) for node in report["nodes"])
@@ -57,7 +59,7 @@ def _nodes_to_change(plan: Facts) -> list[Facts]:
 def _planned_tile(plan: Facts) -> Tile:
     term = "To roll back" if is_rollback(plan) else "To upgrade"
     share = f"{len(_nodes_to_change(plan))} of {len(plan['nodes'])}"
-    return Tile(term, share, f"in {plural(len(plan['waves']), 'wave')}")
+    return Tile(term, share, f"{plural(len(plan['waves']), 'wave')} planned")
 
 
 def _findings_tile(plan: Facts) -> Tile:
@@ -83,7 +85,12 @@ def _done_tile(report: Report) -> Tile:
     plan = report["plan"]
     note = ""
     if plan and plan["waves"]:
-        note = f"in {plural(len(plan['waves']), 'wave')}"
+        started = len(started_waves(report["nodes"]))
+        planned = len([wave for wave in plan["waves"] if wave])
+        if started == planned:
+            note = f"in {plural(planned, 'wave')}"
+        else:
+            note = f"{started} of {plural(planned, 'wave')} started"
     return Tile(_action(report).capitalize(), f"{len(done)} of {report['totals']['nodes']}", note)
 
 

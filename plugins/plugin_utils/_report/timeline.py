@@ -21,6 +21,7 @@ from .._records import Facts
 from . import formatting as fmt
 from .normalize import HOOKS, PHASES
 from .records import NodeReport, Report
+from .status import took_its_turn
 
 # Tick intervals in seconds.
 _TICKS = (0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14400, 21600, 43200, 86400)
@@ -245,7 +246,8 @@ def _wave_bands(nodes: Sequence[NodeReport], axis: Axis, height: float) -> list[
     for wave, members in groupby(nodes, key=lambda node: node["wave"]):
         phases = []
         for node in members:
-            phases += [entry for entry in timed_phases(node) if entry["phase"] in _WAVE_PHASES]
+            if took_its_turn(node):
+                phases += [entry for entry in timed_phases(node) if entry["phase"] in _WAVE_PHASES]
         if wave and phases:
             left = axis.x(min(start_time(entry) for entry in phases))
             right = axis.x(max(_end_time(entry, axis) for entry in phases))

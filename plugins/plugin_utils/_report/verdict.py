@@ -4,7 +4,7 @@
 
 """Builds the verdict at the top of a report, from the statuses that status.py has derived.
 
-A run is ok only if it has a plan that was not refused, at least one node, and no node with a bad status. Nodes that
+A run is ok only if it finished, with a plan that was not refused, at least one node, and no bad status. Nodes that
 are planned, postponed or waiting for the operator do not spoil it, so "ok" does not mean that every node is upgraded.
 
 The sentence claims only what was verified. It says "passed data verification" only of nodes whose whole content was
@@ -46,6 +46,7 @@ _RUNS = _Phrase("runs", "run")
 _FAILURES = {
     "rollback_failed": _Phrase("failed and could not be rolled back", "failed and could not be rolled back"),
     "failed": _Phrase("failed", "failed"),
+    "relapsed": _Phrase("did not stay healthy after its change", "did not stay healthy after their change"),
     "unreachable": _Phrase("could not be reached", "could not be reached"),
     "unknown": _Phrase("is in an unknown state", "are in an unknown state"),
     "rollback_unverified": _Phrase("was rolled back and serves", "were rolled back and serve"),
@@ -66,6 +67,7 @@ _NODE_CLAIMS = {
 }
 _DATA_CLAIMS = {
     "restored": "the data is that of the restored snapshot, without the changes made since the upgrade",
+    "loss": "damaged or lost data was accepted, and the comparison of the rest found no difference",
     "counts": "the number of values is unchanged (the values themselves were not compared)",
     "servers": "the backend servers are up as before",
     "other": "the comparison found no difference",
@@ -79,8 +81,10 @@ _UNVERIFIED = {"differs": "differs", "partly": "was only partly compared", "not_
 PARTIAL_PREFIX = re.compile(r"^The data was (only partly|not) compared\. ?")
 
 
-def is_ok(plan: Facts | None, nodes: Nodes) -> bool:
+def is_ok(run: Facts, plan: Facts | None, nodes: Nodes) -> bool:
     """Return whether every node has positive evidence of its planned result."""
+    if run["unfinished"]:
+        return False
     if not nodes or plan is None or plan["verdict"] not in ("go", "nothing"):
         return False
     return all(node["status"] in (*status.GOOD, *status.WAITING) for node in nodes)
@@ -90,7 +94,9 @@ def verdict(run: Facts, plan: Facts | None, nodes: Nodes) -> str:
     """Return the verdict on a run as one sentence, or a few short ones."""
     if status.is_provisional(plan, nodes):
         return f"The state of {_names(nodes)} is unknown{_because(nodes[0]['reason'])}"
-    if not any(_may_have_changed(node) for node in nodes):
+    if run["unfinished"]:
+        return _unfinished(nodes, status.is_rollback(plan))
+    if not any(status.may_have_changed(node) for node in nodes):
         if plan is None:
             return "No plan could be made, so nothing was changed" + _because(_worst_reason(nodes))
         if status.is_refused(plan):
@@ -102,16 +108,12 @@ def verdict(run: Facts, plan: Facts | None, nodes: Nodes) -> str:
     is_rollback = status.is_rollback(plan)
     if status.is_dry(run) and not _with_status(nodes, "done"):
         preview = _preview(run, nodes, is_rollback)
-        if is_ok(plan, nodes):
+        if is_ok(run, plan, nodes):
             return f"{preview}."
         return _failure(preview, nodes, is_rollback)
-    if is_ok(plan, nodes):
+    if is_ok(run, plan, nodes):
         return _success(nodes, is_rollback)
     return _failure(_progress(nodes, is_rollback), nodes, is_rollback)
-
-
-def _may_have_changed(node: NodeReport) -> bool:
-    return node["status"] in ("done", "unknown") or status.was_changed(node)
 
 
 def _worst_reason(nodes: Nodes) -> str | None:
@@ -268,6 +270,8 @@ def _claim(node: NodeReport) -> str:
     comparison = node["fingerprint"]
     if not comparison or node["data"] == "not_compared":
         return "responds"
+    if node["accepted_loss"] and node["data"] == "same":
+        return "restored" if comparison["method"] == RESTORED else "loss"
     if status.is_fully_verified(node):
         return "restored" if comparison["method"] == RESTORED else "verified"
     claim = depth(comparison) if node["data"] == "same" else node["data"]
@@ -333,6 +337,9 @@ def _progress(nodes: Nodes, is_rollback: bool) -> str:
         action += " and verified"
     done = _with_status(nodes, "done")
     clauses = [f"{len(done)} of {plural(len(nodes), 'node')} {action}"]
+    with_loss = [node for node in done if node["accepted_loss"]]
+    if with_loss:
+        clauses.append(f"{len(with_loss)} of them with accepted damage or loss")
 
     unchanged = _with_status(nodes, "nothing")
     if unchanged and is_rollback:
@@ -343,6 +350,16 @@ def _progress(nodes: Nodes, is_rollback: bool) -> str:
     if postponed:
         clauses.append(f"{len(postponed)} postponed{_by_deadline(postponed)}")
     return ", ".join(clauses)
+
+
+def _unfinished(nodes: Nodes, is_rollback: bool) -> str:
+    """Return the verdict on a run that is still active, or was killed: how far it got."""
+    progress = _progress(nodes, is_rollback)
+    not_started = _with_status(nodes, "planned")
+    if not_started:
+        progress += f", {len(not_started)} not started"
+    clauses = [progress, *_failure_clauses(nodes, is_rollback)]
+    return f"The run has not finished: {'; '.join(clauses)}."
 
 
 def _failure(opening: str, nodes: Nodes, is_rollback: bool) -> str:
@@ -361,12 +378,17 @@ def _failure(opening: str, nodes: Nodes, is_rollback: bool) -> str:
     if not failed and len(held) == 1:
         return f"{opening}; {_failure_with_reason(held[0], is_rollback)}"
 
-    clauses = [opening]
+    return "; ".join([opening, *_failure_clauses(nodes, is_rollback)]) + "."
+
+
+def _failure_clauses(nodes: Nodes, is_rollback: bool) -> list[str]:
+    """Return a clause for each bad status that a node has."""
+    clauses = []
     for bad_status in status.BAD:
         group = _with_status(nodes, bad_status)
         if group:
             clauses.append(_failure_clause(group, is_rollback))
-    return "; ".join(clauses) + "."
+    return clauses
 
 
 def _failure_with_reason(node: NodeReport, is_rollback: bool) -> str:

@@ -100,7 +100,7 @@ def test_a_refused_or_unfinished_job_fails_the_merged_report(plan):
 
 
 def test_an_artifact_contains_no_template():
-    original = {"ok": False, "verdict": "database {{ 1 + 1 }} {% raw %}"}
+    original = {"ok": False, "outcome": "failed", "verdict": "database {{ 1 + 1 }} {% raw %}"}
     packed = artifacts.artifact(original, {})
     assert not any("{" in str(value) for value in packed.values())
     assert json.loads(artifacts.unpack(packed, "report")) == original
