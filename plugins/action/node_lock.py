@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Identifies this run's process, and decides whether another run's lock is stale.
+"""Identifies this run's process, has its locks renewed, and decides whether another run's lock is stale.
 
 A lock of this controller is stale exactly if its process has ended, and is never broken while that runs. The process of
 another controller cannot be seen. Its lock is stale once it has been inactive for ttl seconds, and break_lock takes it
@@ -13,6 +13,7 @@ take the lock from a third run that came in between.
 from __future__ import annotations
 
 import getpass
+import math
 import os
 import platform
 import subprocess
@@ -23,8 +24,10 @@ from typing import Any
 from ..module_utils._errors import FleetError
 from ..module_utils._host import procfs
 from ..module_utils._host.lock import ARGUMENTS, holder
+from ..plugin_utils._ansible import keeper
 from ..plugin_utils._ansible.action import Action
 from ..plugin_utils._ansible.follower import playbook_pid
+from ..plugin_utils._node import lock_commands
 from ..plugin_utils._records import Result
 
 MODULE = "dbfleet.upgrade.node_lock"
@@ -34,9 +37,25 @@ CONTROLLER_KEYS = ("host", "boot_id", "namespace")
 
 class ActionModule(Action):
     def _run(self) -> Result:
-        """Call the module, and call it again to take over a lock that is stale."""
+        """Acquire or release the lock, and start or stop its renewal."""
         args = self._validate(ARGUMENTS)
         args.update(controller=identity(), user=user(), takeover_from=None)
+        if self.task.check_mode or self.task.delegate_to:
+            return self._call_with_takeover(args)
+
+        host = self.task_vars["inventory_hostname"]
+        renewal = lock_commands.renewal(args["state_dir"], args["run_id"])
+        if args["state"] == "free":
+            keeper.forget(host, renewal)  # first, so that the lock expires if it cannot be released
+            return self._call(MODULE, args)
+        result = self._call_with_takeover(args)
+        if result.get("lock"):
+            playbook = args["controller"]
+            keeper.keep(self, host, renewal, lambda: start_of(playbook["pid"]) == playbook["pid_started"])
+        return result
+
+    def _call_with_takeover(self, args: Result) -> Result:
+        """Call the module, and call it again to take over a lock that is stale."""
         result = self._call(MODULE, dict(args, break_lock=False))
         if result.get("reason") != "lock-held":
             return result
@@ -68,11 +87,15 @@ def require_stale(lock: dict[str, Any], age: float, args: dict[str, Any], start:
         return
     if args["break_lock"]:
         return
-    if lock.get("unreadable") or age < args["ttl"]:
+    break_it = "repeat this command with -e fleet_break_lock=true"
+    if lock.get("unreadable"):
+        raise FleetError(f"The node is locked by {holder(lock)}", expected, f"if no other run is active, {break_it}")
+    remaining = math.ceil(args["ttl"] - age)
+    if remaining > 0:
         raise FleetError(
-            f"The node is locked by {holder(lock)}, which was last active {age:.0f} s ago",
-            f"{expected}, or none for {args['ttl']} s from a run of another controller",
-            "wait for that run to end; if you know that it is dead, run the playbook dbfleet.upgrade.recover or set fleet_break_lock=true",
+            f"The node is locked by {holder(lock)}, which was last active {age:.0f} s ago."
+            f" The lock expires in {remaining} s unless that run renews it",
+            remedy=f"run again once the lock is released or has expired. If you know that its run is dead, {break_it}",
         )
 
 

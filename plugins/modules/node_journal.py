@@ -56,6 +56,11 @@ options:
         description: Its result, in one line.
         type: str
         default: ''
+  locked:
+    description: Whether this run has locked the node. If so, the task fails and writes nothing unless the run still holds the lock.
+    type: bool
+    default: false
+    version_added: 0.5.0
   write:
     description: V(false) displays the line and updates the timeline without connecting to the node.
     type: bool
@@ -96,6 +101,10 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+reason:
+  description: V(lock-lost) if the run no longer holds the node's lock.
+  type: str
+  returned: failure
 entry:
   description:
     - The line, with C(time) (seconds since 1970 by the node's clock), C(run_id), C(event) (started, ended or note), C(phase), C(status)
@@ -141,8 +150,8 @@ def write(options, now, check_mode):
     state_dir = options["state_dir"]
     run_id = options["run_id"]
     is_phase_start = options["state"] == "started"
-    if is_phase_start:
-        lock.require_held(state_dir, run_id)
+    if is_phase_start or options["locked"]:
+        lock.require_held(state_dir, run_id, must_exist=options["locked"])
 
     entries = []
     former = options["former"]

@@ -17,7 +17,9 @@ description:
   - Acquires, renews or releases the lock file in the node's state directory. The file records the run, its target version, its start
     time and its process on the controller.
   - A killed run leaves a stale lock, and possibly an unfinished change. A run with the same target takes the lock over and resumes. A
-    run with another target is refused.
+    run with another target is refused if the journal shows that the killed run began to change the node and did not finish.
+  - A background process on the controller renews the lock every four minutes, until it is released or C(ansible-playbook) ends. The lock
+    of a delegated task is not renewed.
   - A lock from the same controller is stale once its process has exited. A lock from another controller is stale O(ttl) seconds after
     its last renewal or journal entry, by the node's clock.
   - A run is identified by its id and its process, so two processes with the same id do not share a lock.
@@ -60,7 +62,7 @@ options:
 attributes:
   action:
     support: full
-    description: The action plugin identifies the run's process and checks whether an existing lock is stale.
+    description: The action plugin identifies the run's process, checks whether an existing lock is stale, and starts the renewals.
   async:
     support: none
     description: Not supported.
@@ -98,7 +100,7 @@ former:
   type: dict
   returned: success
 reason:
-  description: V(lock-held) if another run holds the lock; V(lock-target) if a stale lock has another target.
+  description: V(lock-held) if another run holds the lock; V(lock-target) if an unfinished run had another target.
   type: str
   returned: failure
 held_by:
@@ -109,6 +111,11 @@ age:
   description: Seconds since the other run's last heartbeat, by the node's clock.
   type: float
   returned: if reason is lock-held
+unfinished:
+  description: Whether the other run has begun to change the node and not finished.
+  type: bool
+  returned: if reason is lock-held
+  version_added: 0.5.0
 """
 
 import time

@@ -34,6 +34,7 @@ ARGUMENTS = {
         "type": "dict",
         "options": {"phase": {"type": "str", "required": True}, "detail": {"type": "str", "default": ""}},
     },
+    "locked": {"type": "bool", "default": False},
     "write": {"type": "bool", "default": True},
 }  # type: Dict[str, Dict[str, Any]]
 

@@ -5,8 +5,9 @@
 """The lock that allows one run per node: a file in the state directory that describes the run that holds it.
 
 acquire() and release() read and change that file under an flock of the state directory, so two runs cannot both get
-the lock. It never expires by itself. Another run gets it only by naming the run that it takes over from, and only with
-the same target or none, unless it sets break_lock. A damaged file counts as the lock of a run whose id is "".
+the lock. It never expires by itself. Another run gets it only by naming the run that it takes over from. If that run has
+left its work on the node unfinished, it also needs the same target, or none, or break_lock.
+A damaged file counts as the lock of a run whose id is "".
 
 The node cannot see whether the holder still runs. A refusal has the age of its last heartbeat, and the controller
 decides whether the lock is stale.
@@ -27,6 +28,7 @@ from .._errors import FleetError
 from . import links
 from .job import try_flock, wait_until
 from .journal import NAME as JOURNAL
+from .journal import read_journal
 from .store import write_json
 
 try:
@@ -39,13 +41,17 @@ FORMER_CACHE = "bytecode"
 """Version 0.3.0 keeps compiled modules here while it holds the lock, so a killed run leaves them."""
 GUARD_SECONDS = 10
 """How long to wait for the flock of the state directory."""
+TTL = 900
+"""Seconds without a heartbeat after which the lock of another controller is stale."""
+LAST_PHASES = ("verify", "rollback", "after_node", "on_failure", "always")
+"""The phases and hooks with which a run's work on a node can end."""
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "state": {"type": "str", "choices": ["held", "free"], "default": "held"},
     "run_id": {"type": "str", "required": True},
     "target": {"type": "str"},
     "path": {"type": "str"},
-    "ttl": {"type": "int", "default": 900},
+    "ttl": {"type": "int", "default": TTL},
     "break_lock": {"type": "bool", "default": False},
     "takeover_from": {"type": "str"},
     "controller": {"type": "dict"},
@@ -93,6 +99,15 @@ def last_heartbeat(state_dir, lock):
     return max(renewed, journal_written)
 
 
+def is_unfinished(state_dir, lock):
+    # type: (str, Dict[str, Any]) -> bool
+    """Return whether the holder has begun to change the node and not finished, or took over from such a run."""
+    for entry in reversed(read_journal(os.path.join(state_dir, JOURNAL))):
+        if entry.get("run_id") == lock["run_id"]:
+            return entry.get("status") != "ok" or entry.get("phase") not in LAST_PHASES
+    return bool(lock.get("resumes") or lock.get("unreadable"))
+
+
 def is_ours(lock, claim):
     # type: (Dict[str, Any], Dict[str, Any]) -> bool
     """Return whether the lock has the claim's run id and process. Run ids alone need not be unique."""
@@ -118,16 +133,25 @@ def acquire(state_dir, claim, now, takeover_from=None, break_lock=False, check_m
     return result
 
 
-def require_held(state_dir, run_id):
-    # type: (str, str) -> None
-    """Raise FleetError if another run has taken the lock, for example with break_lock."""
+def require_held(state_dir, run_id, must_exist=False):
+    # type: (str, str, bool) -> None
+    """Raise FleetError if another run has taken the lock. must_exist: this run took one, so its absence is a loss."""
     lock = read(state_dir)
-    if lock is not None and lock["run_id"] != run_id:
-        raise FleetError(
-            "The lock of the node was taken by {0}".format(holder(lock)),
-            "the lock that this run took",
-            "wait for that run to end, and run again",
-        )
+    if lock is None:
+        if must_exist:
+            raise loss("removed, perhaps by a run that took it over")
+    elif lock["run_id"] != run_id:
+        raise loss("taken by {0}".format(holder(lock)))
+
+
+def loss(cause):
+    # type: (str) -> FleetError
+    """Return the error of a run that no longer holds its lock."""
+    return FleetError(
+        "The lock of the node was {0}. This run does nothing more there".format(cause),
+        remedy="wait for any other run to end, and run again",
+        reason="lock-lost",
+    )
 
 
 def release(state_dir, claim, check_mode=False):
@@ -162,23 +186,26 @@ def _acquisition(lock, state_dir, claim, now, takeover_from, break_lock):
         return _result(changed=True, lock=new_lock)
     if is_ours(lock, claim):
         new_lock["acquired"] = lock["acquired"]
-        return _result(changed=False, lock=new_lock)
+        return _result(changed=False, lock=dict(lock, **new_lock))
+    unfinished = is_unfinished(state_dir, lock)
     if takeover_from is None or lock["run_id"] != takeover_from:
         age = max(0.0, now - last_heartbeat(state_dir, lock))
-        raise _refusal(lock, age)
+        raise _refusal(lock, age, unfinished)
 
     if claim.get("target") is None:
         # A run without a target continues that of the run before it.
         new_lock["target"] = lock.get("target")
         new_lock["path"] = claim.get("path") or lock.get("path")
     has_same_target = new_lock["target"] == lock.get("target")
-    if not has_same_target and not break_lock:
-        raise _other_target(lock, claim)
+    if unfinished:
+        if not has_same_target and not break_lock:
+            raise _other_target(lock, claim)
+        new_lock["resumes"] = True
     return _result(changed=True, lock=new_lock, resumed=has_same_target, former=lock)
 
 
-def _refusal(lock, age):
-    # type: (Dict[str, Any], float) -> FleetError
+def _refusal(lock, age, unfinished):
+    # type: (Dict[str, Any], float, bool) -> FleetError
     return FleetError(
         "The node is locked by {0}".format(holder(lock)),
         "no other run on this node",
@@ -186,6 +213,7 @@ def _refusal(lock, age):
         reason="lock-held",
         held_by=lock,
         age=round(age, 1),
+        unfinished=unfinished,
     )
 
 
@@ -196,7 +224,7 @@ def _other_target(lock, claim):
             holder(lock), claim["target"]
         ),
         "the same target, {0}: only that run can be resumed".format(lock.get("target")),
-        "finish with the former target, or run the playbook dbfleet.upgrade.recover, "
+        "repeat that run, or run the playbook dbfleet.upgrade.recover, "
         "or set fleet_break_lock=true once you have checked the node yourself",
         reason="lock-target",
         held_by=lock,

@@ -11,6 +11,7 @@ Most are what Ansible gives every action plugin. The others are needed because A
 
     apply module_defaults to a module that an action calls    Play._action_groups
     connect to a delegate from within an action               WorkerProcess._play_context, the VariableManager's names
+    connect to other hosts with become, to renew their locks  the TaskExecutor's names, Display.set_queue, Task._uuid
     share one temporary directory among a step's modules      _make_tmp_path, _cleanup_remote_tmp
     hide a file's content from the SSH plugin's -vvv output   _connection._play_context
     get the ssh command line with the user's options          Connection._build_command
@@ -46,15 +47,19 @@ OF_ACTION = (
     "_make_tmp_path",
     "_play_context.set_task_and_variable_override",
     "_shared_loader_obj",
-    "_task",
+    "_task._uuid",
     "_templar.copy_with_new_env",
     "_transfer_file",
 )
 OF_MODULES = (
     "ansible.context:CLIARGS",
+    "ansible.constants:DEFAULT_LOCAL_TMP",
+    "ansible.executor.task_executor:TaskExecutor._get_connection",
+    "ansible.executor.task_executor:TaskExecutor._set_connection_options",
     "ansible.inventory.manager:InventoryManager.subset",
     "ansible.plugins.connection.ssh:Connection._build_command",
     "ansible.plugins.loader:module_loader.find_plugin_with_context",
+    "ansible.utils.display:Display.set_queue",
     "ansible.vars.manager:VariableManager.get_delegated_vars_and_hostname",
 )
 SINCE_2_21 = (

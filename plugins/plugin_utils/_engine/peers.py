@@ -17,6 +17,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from ...module_utils._errors import FleetError
+from ...module_utils._host.lock import TTL
 from .._inputs.values import as_list
 from .._node.changes import is_over
 from .._node.checks import blocking_findings, finding
@@ -71,7 +72,7 @@ def peer_findings(locks: Sequence[Facts], infos: Sequence[Facts], direction: str
     for lock, info in zip(locks, infos, strict=True):
         peer = lock["item"]
         name = peer["name"]
-        if lock.get("reason") == "lock-held":
+        if _is_busy(lock):
             message = f"{name}, a member of the same cluster, is locked by run {lock['held_by']['run_id']}"
             remedy = (
                 f"Wait for that run to end. If it is dead, include {name} in this run, or set fleet_break_lock=true"
@@ -85,9 +86,18 @@ def peer_findings(locks: Sequence[Facts], infos: Sequence[Facts], direction: str
     return findings
 
 
+def _is_busy(lock: Facts) -> bool:
+    """Return whether another run may take a peer down, or has done so."""
+    if lock.get("reason") != "lock-held":
+        return False
+    # Nobody takes over a peer's lock, so a silent run that still lives would continue a change that it has begun.
+    # Before it begins one, it sees our locks.
+    return bool(lock["unfinished"] or lock["age"] < TTL)
+
+
 def _problem(lock: Facts, info: Facts) -> str:
     """Return why a peer is unhealthy, as the end of a sentence; or ""."""
-    if "lock" not in lock:
+    if "lock" not in lock and "held_by" not in lock:
         return f"could not be checked: {reason(lock).rstrip('.')}"
     if "node" not in info:
         return f"could not be checked: {reason(info).rstrip('.')}"

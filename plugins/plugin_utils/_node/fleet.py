@@ -99,6 +99,7 @@ class Fleet(Scope):
     state_info = Fact[Result]({})  # the result of node_state_info
     plan_node = Fact[Result]({})  # from, to, backup_id, state; describes the upgrade also during its rollback
     lock = Fact[Result]({})
+    lock_lost = Fact("")  # how; the run then leaves the node alone
     ready = Fact(False)
     entered = Fact(False)
     phase_entered = Fact("")

@@ -7,7 +7,7 @@
   dbfleet.upgrade.node_lock:
     state_dir: "{{ item.state_dir }}"
     run_id: "{{ __fleet_run.id }}"
-    # A long backup does not renew the lock, so silence must not count as the end of another controller's run.
+    # Report expired locks too. The last step ignores them, unless their run was changing the peer.
     ttl: 1000000000
     break_lock: "{{ fleet_break_lock | bool }}"
   delegate_to: "{{ item.name }}"

@@ -25,6 +25,7 @@ from ..hooks import after_hook_failure, hooks_finished
 from ..outcome import failure, node_objection, rollback_outcome
 from .handback import hand_back, record_baseline
 from .journal import announce, journal, journal_failure
+from .locks import lock_gate
 
 _HOOK_FAILED = "The after_node hook failed"
 
@@ -38,6 +39,8 @@ def enter(fleet: Fleet) -> None:
     # Detection has verified the nodes that are not planned.
     awaited = [name for name in fleet.plan_node["after"] if name in fleet.run.planned]
     fleet.outcome = waves.held({"after": awaited}, fleet.host.hostvars, fleet.run.wave_timing["late"])
+    if not fleet.outcome:
+        fleet.outcome = lock_gate(fleet)
     if fleet.direction != "upgrade" and not fleet.outcome:
         fleet.phase_entered = "rollback"
 
@@ -116,6 +119,8 @@ def record_failure(fleet: Fleet) -> None:
 def _is_rollback_due(fleet: Fleet, failed: Outcome) -> bool:
     if failed["status"] != "failed":  # an incomplete comparison is no reason for a second restart
         return False
+    if fleet.lock_lost:
+        return False
     if not fleet.swap:  # the node has not changed
         return False
     return fleet.rollback == "auto" and not fleet.safe_state
@@ -188,5 +193,5 @@ def record_hook_failure(fleet: Fleet) -> None:
 
 def finish_hooks(fleet: Fleet) -> None:
     """Remove the marker that makes the next run repeat the hooks, unless it has to."""
-    if hooks_finished(fleet.outcome, fleet.hooks_failed):
+    if hooks_finished(fleet.outcome, fleet.hooks_failed) and not fleet.lock_lost:
         fleet.host.remove(f"{fleet.state_dir}/hooks-pending")

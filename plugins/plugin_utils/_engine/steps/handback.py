@@ -115,6 +115,8 @@ def record_baseline(fleet: Fleet) -> None:
 
 def hand_back(fleet: Fleet) -> None:
     """Conclude a node that has its outcome, and set the report's section on it."""
+    if fleet.lock_lost:
+        return
     node = node_record(fleet)
     status = fleet.outcome["status"]
     if not installs(fleet):

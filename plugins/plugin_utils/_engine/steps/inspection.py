@@ -33,6 +33,7 @@ from ..peers import peer_findings, peer_gate, peers_to_check
 from ..products import INSTALLATIONS, inspection_options
 from . import container, handback, host_checks
 from .journal import announce
+from .locks import lock_gate
 from .restart import check_start
 
 PROBE = (
@@ -158,7 +159,7 @@ def judge_peers(fleet: Fleet) -> None:
     infos = fleet.variables["__fleet_peer_states"]["results"]
     findings = peer_findings(locks, infos, fleet.direction)
     if fleet.entered:
-        fleet.outcome = peer_gate(findings, fleet.accept)
+        fleet.outcome = lock_gate(fleet) or peer_gate(findings, fleet.accept)  # again, after the soak time
     else:
         fleet.findings += findings
 

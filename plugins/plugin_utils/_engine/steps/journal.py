@@ -13,6 +13,7 @@ from ansible.errors import AnsibleConnectionFailure
 from ....module_utils._errors import FleetError
 from ..._node.fleet import Fleet
 from ..._records import Facts
+from .locks import record_loss
 
 
 def announce(fleet: Fleet, phase: str, state: str, detail: str | None = None) -> None:
@@ -21,9 +22,17 @@ def announce(fleet: Fleet, phase: str, state: str, detail: str | None = None) ->
 
 
 def journal(fleet: Fleet, phase: str, state: str, detail: str, former: Facts | None = None) -> Facts:
-    """Record an event on the node too. former ends the previous phase in the same call."""
+    """Record an event on the node too. former ends the previous phase in the same call. Fails if the lock is lost."""
     event = {"phase": phase, "state": state, "detail": detail, "former": former}
-    return fleet.host.call("node_journal", state_dir=fleet.state_dir, run_id=fleet.run.id, **event)
+    is_locked = bool(fleet.lock)
+    try:
+        return fleet.host.call(
+            "node_journal", state_dir=fleet.state_dir, run_id=fleet.run.id, locked=is_locked, **event
+        )
+    except FleetError as error:
+        if error.facts.get("reason") == "lock-lost":
+            record_loss(fleet, str(error))
+        raise
 
 
 def journal_failure(fleet: Fleet, phase: str, detail: str) -> None:

@@ -26,6 +26,7 @@ from .. import waves
 from .container import check_image
 from .handback import hand_back, node_record
 from .journal import announce
+from .locks import lost_lock
 
 
 def lock(fleet: Fleet) -> None:
@@ -54,6 +55,8 @@ def lock(fleet: Fleet) -> None:
 
 def finish_stage(fleet: Fleet) -> None:
     """Mark the node as ready, unless staging has found a blocker. Conclude a node that has nothing to change."""
+    if fleet.plan_node["state"] == "nothing":  # it passes no gate
+        fail_on(lost_lock(fleet))
     if fleet.plan_node["state"] == "upgrade":
         check_image(fleet)
         fail_on(". ".join(blocker_messages(fleet.findings, fleet.accept)))

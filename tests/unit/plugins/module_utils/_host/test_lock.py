@@ -13,7 +13,7 @@ import stat
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import lock
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal, lock
 
 
 def claim(run_id="r1", target="1.4.3", pid=7):
@@ -91,8 +91,30 @@ def test_takeover_of_a_released_lock_acquires_it(folder):
     assert (result["resumed"], result["former"]) == (False, None)
 
 
-def test_another_target_needs_break_lock(folder):
+def record(folder, run_id, phase, state):
+    journal.append(os.path.join(folder, journal.NAME), journal.entry(run_id, phase, state, "", {}, 100.0))
+
+
+@pytest.mark.parametrize("entry", [("r0", "backup", "failed"), ("r1", "verify", "ok"), ("r1", "always", "ok")])
+def test_a_node_that_a_dead_run_left_alone_or_finished_accepts_another_target(folder, entry):
     lock.acquire(folder, claim(), 100.0)
+    record(folder, *entry)
+    assert not refused(folder, claim("r2"), 200.0).facts["unfinished"]
+    assert lock.acquire(folder, claim("r2", "1.8.10"), 200.0, takeover_from="r1")["lock"]["target"] == "1.8.10"
+
+
+def test_a_change_stays_unfinished_if_the_run_that_took_over_dies_too(folder):
+    lock.acquire(folder, claim(), 100.0)
+    record(folder, "r1", "upgrade", "started")
+    lock.acquire(folder, claim("r2"), 200.0, takeover_from="r1")
+    lock.acquire(folder, claim("r2"), 250.0)
+    assert refused(folder, claim("r3"), 300.0).facts["unfinished"]
+
+
+@pytest.mark.parametrize("entry", [("before_node", "ok"), ("verify", "started"), ("rollback", "failed")])
+def test_another_target_needs_break_lock(folder, entry):
+    lock.acquire(folder, claim(), 100.0)
+    record(folder, "r1", *entry)
     error = refused(folder, claim("r2", "1.8.10", 8), 200.0, takeover_from="r1")
     assert error.facts["reason"] == "lock-target"
     assert "1.8.10" in str(error)

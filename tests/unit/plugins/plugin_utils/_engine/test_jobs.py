@@ -56,6 +56,10 @@ def test_only_peers_that_the_pattern_matches_must_be_healthy():
         peers.outside_peers(["a1"], HOSTS, {**selection, "awx_sliced": True})
 
 
+def locked(age, unfinished=False):
+    return {"reason": "lock-held", "held_by": {"run_id": "r"}, "age": age, "unfinished": unfinished}
+
+
 def state(processes=(1,), swap=None):
     balancer = {"service": {"exists": True, "name": "haproxy"}, "processes": [2]}
     return {
@@ -71,7 +75,10 @@ def state(processes=(1,), swap=None):
         ({"lock": {}}, state(processes=[]), ["upgrade"]),
         ({"lock": {}}, state(swap={"finished": False}), ["upgrade"]),
         ({"unreachable": True}, state(), ["upgrade"]),
-        ({"reason": "lock-held", "held_by": {"run_id": "r"}}, state(), ["upgrade", "rollback"]),
+        (locked(899), state(), ["upgrade", "rollback"]),
+        (locked(900), state(), []),
+        (locked(900), state(processes=[]), ["upgrade"]),
+        (locked(900, unfinished=True), state(), ["upgrade", "rollback"]),
     ],
 )
 def test_a_busy_peer_holds_any_change_and_an_unhealthy_one_an_upgrade(lock, found, held):
