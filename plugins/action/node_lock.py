@@ -46,7 +46,9 @@ class ActionModule(Action):
         host = self.task_vars["inventory_hostname"]
         renewal = lock_commands.renewal(args["state_dir"], args["run_id"])
         if args["state"] == "free":
-            keeper.forget(host, renewal)  # first, so that the lock expires if it cannot be released
+            error = keeper.forget(host, renewal)  # first, so that the lock expires if it cannot be released
+            if error and not self.task.no_log:
+                self.display.warning(f"The lock of {host} could not be renewed: {error}")
             return self._call(MODULE, args)
         result = self._call_with_takeover(args)
         if result.get("lock"):

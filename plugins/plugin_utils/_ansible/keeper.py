@@ -8,8 +8,8 @@ Each lock is a file in a directory below Ansible's local temporary directory. Th
 forks the keeper, which ends when the directory is empty or ansible-playbook has ended.
 
 Renewals are spread evenly over INTERVAL, and none waits for another, so dead hosts delay nobody. Each runs in a
-short-lived process, because a connection plugin cannot be interrupted otherwise. A failed renewal is not reported:
-the next round repeats it, and a run checks its lock before each change.
+short-lived process, because a connection plugin cannot be interrupted otherwise. The keeper has no output, so it saves
+the error of a renewal for the task that releases the lock.
 """
 
 from __future__ import annotations
@@ -48,10 +48,19 @@ def keep(action: Base, host: str, command: str, is_run_alive: Callable[[], bool]
         _detach(keeper.run)
 
 
-def forget(host: str, command: str) -> None:
-    """Stop repeating a command on a host."""
+def forget(host: str, command: str) -> str:
+    """Stop repeating a command on a host. Return its last error, or "" if it has succeeded since."""
+    error = ""
     for directory in Path(C.DEFAULT_LOCAL_TMP).glob(f"{PREFIX}*"):
-        _entry(directory, host, command).unlink(missing_ok=True)
+        entry = _entry(directory, host, command)
+        with suppress(FileNotFoundError):
+            entry.unlink()
+            error = _error_file(entry).read_text(encoding="utf-8")
+    return error
+
+
+def _error_file(entry: Path) -> Path:
+    return Path(C.DEFAULT_LOCAL_TMP, f"dbfleet-renewal-{entry.name}")
 
 
 def _entry(directory: Path, host: str, command: str) -> Path:
@@ -82,7 +91,12 @@ class Renewals:
         def renew() -> None:
             os.setsid()
             host, command = json.loads(entry.read_bytes())
-            self._run(host, command)
+            try:
+                self._run(host, command)
+            except Exception as error:  # any plugin can be involved
+                _error_file(entry).write_text(str(error), encoding="utf-8")
+            else:
+                _error_file(entry).unlink(missing_ok=True)
 
         with suppress(OSError):  # a shortage of memory or processes must not end the keeper
             self._started_by_pid[fork(renew)] = time.monotonic()

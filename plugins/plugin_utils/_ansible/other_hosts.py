@@ -13,11 +13,12 @@ from typing import Any
 
 from ansible.executor.task_executor import TaskExecutor
 
+from ...module_utils._errors import FleetError
 from .action import Base
 
 
 def run_on(action: Base, name: str, command: str) -> None:
-    """Run a command without Python, and leave no connection open."""
+    """Run a command without Python, and leave no connection open. Raises an error if it fails."""
     connection, context = _connect(action, name)
     if connection.transport == "ssh":
         # Use the run's shared connection if there is one. A new one would linger, for each host of the fleet.
@@ -26,14 +27,18 @@ def run_on(action: Base, name: str, command: str) -> None:
     on_host._connection = connection
     on_host._play_context = context
     try:
-        on_host.shell(command)
+        result = on_host.shell(command)
     finally:
         connection.close()
+    if result["rc"]:
+        raise FleetError(f"exit code {result['rc']} {result['stdout']} {result['stderr']}".strip())
 
 
 def _connect(action: Base, name: str) -> tuple[Any, Any]:
     """Return the connection and the play context that Ansible would give the action's task on a host."""
-    task = action._task
+    task = copy.copy(action._task)
+    # Newer versions of ansible-core overwrite this keyword with the plugin of the action's own host.
+    task.connection = task.get_play().connection
     manager = task.get_variable_manager()
     host = manager._inventory.get_host(name)
     # Without these lists, Ansible would match the play's host patterns again.

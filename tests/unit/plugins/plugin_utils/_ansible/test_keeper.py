@@ -69,3 +69,18 @@ def test_a_renewal_that_hangs_is_killed_with_its_command(directory):
         assert output.readline() == b"started\n"
         renewals.reap(timeout=0)
         assert output.read() == b""
+
+
+def refuse(_host, _command):
+    raise OSError("No route")
+
+
+@pytest.mark.parametrize(("attempts", "error"), [([refuse], "No route"), ([refuse, print], "")])
+def test_the_release_learns_whether_the_last_renewal_failed(directory, attempts, error):
+    keeper._register(directory, "a", "renew")
+    for attempt in attempts:
+        renewals = keeper.Renewals(attempt)
+        renewals.start(next(directory.iterdir()))
+        [pid] = renewals._started_by_pid
+        os.waitpid(pid, 0)
+    assert keeper.forget("a", "renew") == error
