@@ -19,6 +19,7 @@ BASE = {
     "_evidence",
     "_limits",
     "_node_state",
+    "_platforms",
     "_records",
     "_release",
     "_text",

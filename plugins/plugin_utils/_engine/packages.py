@@ -11,8 +11,9 @@ from typing import Any
 
 from ...module_utils._errors import FleetError
 from .._inputs.values import FROM_PACKAGE
-from .._node.sources import package_sources
+from .._node.sources import Source, package_sources
 from .._plan.paths import PATHS
+from .._platforms import runs_on
 from .._records import Facts, HostVars
 from .settings import requested
 
@@ -44,12 +45,33 @@ def _requests_of(host: str, settings: Facts, path: str) -> list[dict[str, Any]]:
         raise FleetError(f"fleet_package is not set for {host}", remedy="pass -e fleet_package=PATH_OR_URL")
 
     requests = []
-    for source in targets.values():
-        version = "" if is_migration else _expected_version(host, settings, source)
-        requests.append({"package": source, "version": version})
-    for source in rollback_packages.values():
-        requests.append({"package": source, "version": ""})
+    for source in targets:
+        version = "" if is_migration else _expected_version(host, settings, source.options)
+        requests.append(_request(source, version))
+    for source in rollback_packages:
+        requests.append(_request(source, ""))
     return requests
+
+
+def _request(source: Source, version: str) -> dict[str, Any]:
+    request = {"package": source.options, "version": version}
+    if source.arch:
+        request["arch"] = source.arch
+    return request
+
+
+def architecture_errors(results: Sequence[Facts]) -> list[str]:
+    """Return an error for each result of fleet_package that was given under another architecture than its own."""
+    errors = []
+    for result in results:
+        expected = result["item"].get("arch")
+        actual = result.get("arch")
+        if expected and actual and not runs_on(actual, expected):
+            errors.append(
+                f"The package {result['name']} {result['version']} under {expected} is built for {actual}."
+                " What to do: correct fleet_package or fleet_rollback_package."
+            )
+    return errors
 
 
 def _expected_version(host: str, settings: Facts, source: Facts) -> str:

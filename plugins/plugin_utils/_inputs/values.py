@@ -18,11 +18,13 @@ import yaml
 from ansible.module_utils.common.validation import check_type_dict
 
 from ...module_utils._errors import FleetError
+from .._platforms import ARCHITECTURES, FORMATS, dpkg_arch, is_platform
 
 FROM_PACKAGE = "from-package"
 """The requested target of a host that leaves fleet_target_version undefined."""
 
 _PACKAGE_OPTIONS = re.compile(r"\{|(file|url|image|repository|sha256|checksum|signature|signing_key)=")
+_SEVERAL_PACKAGES = "{amd64: PACKAGE, arm64: PACKAGE}, {deb: PACKAGE, rpm: PACKAGE}, or one of these inside the other"
 
 
 def as_list(value: Any) -> list[Any]:
@@ -74,22 +76,37 @@ def _malformed(kind: str) -> FleetError:
 def package_source(value: Any, checksum: str = "") -> dict[str, Any]:
     """Return the dictionary form of fleet_package, given that form, a path or a URL.
 
-    That is either the options of one package, or such options under each of the keys deb and rpm.
+    That is either the options of one package, or a dictionary of these forms by package format or by architecture.
     """
     source = _as_options(value)
     if not source:
         return source
-    if set(source) <= {"deb", "rpm"}:
-        if checksum and len(source) > 1:
-            raise FleetError("One checksum was given for two packages", remedy="Set checksum under deb and under rpm")
-        return {kind: package_source(entry, checksum) for kind, entry in source.items()}
+    if any(is_platform(key) for key in source):
+        return _by_platform(source, checksum)
     if checksum:
         return {**source, "checksum": checksum}
     return source
 
 
+def _by_platform(source: Mapping[str, Any], checksum: str) -> dict[str, Any]:
+    keys = ", ".join(str(key) for key in source)
+    if not set(source).issubset(FORMATS) and not set(source).issubset(ARCHITECTURES):
+        raise FleetError(f"A package setting has the keys {keys}", _SEVERAL_PACKAGES)
+    if len({dpkg_arch(key) for key in source}) < len(source):
+        raise FleetError(f"A package setting names an architecture twice: {keys}", _SEVERAL_PACKAGES)
+    is_digest = checksum and "://" not in checksum
+    if is_digest and len(source) > 1:
+        raise FleetError(
+            "One checksum was given for several packages",
+            remedy=f"Set checksum under each of {keys}, or give a file that lists them all, as ALGORITHM:URL",
+        )
+    return {key: package_source(entry, checksum) for key, entry in source.items()}
+
+
 def _as_options(value: Any) -> dict[str, Any]:
     """Return a package's options, given a dictionary, its text, a URL or a path."""
+    if value and isinstance(value, list):
+        raise FleetError("A package setting is a list", _SEVERAL_PACKAGES)
     if not isinstance(value, str) or not value.strip():
         return as_dict(value)
     text = value.strip()

@@ -6,22 +6,48 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Any
+import re
+from collections.abc import Iterator, Sequence
+from typing import Any, NamedTuple
 
 from ...module_utils._errors import FleetError
 from .._inputs.values import package_source
+from .._platforms import ARCHITECTURES, FORMATS, dpkg_arch, is_platform
 from .._records import Facts
 
-_ANY_FORMAT = ""
+PLATFORM_PROBE = (
+    # dpkg comes first, because a 64-bit kernel can run a 32-bit system.
+    'echo "arch=$(dpkg --print-architecture 2>/dev/null || uname -m)"; '
+    "! rpm -q --whatprovides rpm >/dev/null 2>&1 || echo packages=rpm"
+)
+"""Prints the node's architecture, and whether rpm manages its packages."""
+_ARCH = re.compile(r"^arch=(\w+)", re.MULTILINE)
 
 
-def package_sources(settings: Facts, name: str) -> Facts:
-    """Return the packages of one setting by format (deb, rpm), or its single package under the key _ANY_FORMAT."""
+class Source(NamedTuple):
+    """The options of one package, and the nodes that it is for. An empty format or arch stands for any."""
+
+    options: Facts
+    format: str = ""
+    arch: str = ""
+
+
+def package_sources(settings: Facts, name: str) -> list[Source]:
+    """Return the packages of one setting."""
     package = package_source(settings[name], settings.get(f"{name}_checksum", ""))
-    if set(package) <= {"deb", "rpm"}:  # also if there is no package
-        return package
-    return {_ANY_FORMAT: package}
+    if not package:
+        return []
+    return list(_single_packages(Source(package)))
+
+
+def _single_packages(source: Source) -> Iterator[Source]:
+    if not any(is_platform(key) for key in source.options):
+        yield source
+    for key, options in source.options.items():
+        if key in FORMATS:
+            yield from _single_packages(Source(options, key, source.arch))
+        elif key in ARCHITECTURES:
+            yield from _single_packages(Source(options, source.format, dpkg_arch(key)))
 
 
 def packages_of(results: Sequence[Facts], settings: Facts, probe: str) -> dict[str, dict[str, Any]]:
@@ -29,28 +55,45 @@ def packages_of(results: Sequence[Facts], settings: Facts, probe: str) -> dict[s
 
     results are those of fleet_package for the whole run. probe is the output of the connection probe.
     """
-    if "machine=" not in probe:  # the node was not reached
+    is_reached = "machine=" in probe
+    if not is_reached or not results:
         return {"new": {}, "old": {}}
-    node_format = "rpm" if "packages=rpm" in probe else "deb"
     return {
-        "new": _package_of(results, settings, "package", node_format),
-        "old": _package_of(results, settings, "rollback_package", node_format),
+        "new": _package_of(results, settings, "package", probe),
+        "old": _package_of(results, settings, "rollback_package", probe),
     }
 
 
-def _package_of(results: Sequence[Facts], settings: Facts, name: str, node_format: str) -> dict[str, Any]:
-    """Return the result of fleet_package for one setting, or {}. Raises FleetError if it lacks the node's format."""
+def _package_of(results: Sequence[Facts], settings: Facts, name: str, probe: str) -> dict[str, Any]:
+    """Return the result of fleet_package for one setting, or {}."""
     sources = package_sources(settings, name)
-    fits_node = node_format in sources or _ANY_FORMAT in sources
-    if results and sources and not fits_node:
+    if not sources:
+        return {}
+    source = _select(sources, name, probe)
+    for result in results:
+        if result["item"]["package"] == source.options:
+            # These two keys hold the URL.
+            return {key: value for key, value in result.items() if key not in ("item", "invocation")}
+    return {}
+
+
+def _select(sources: Sequence[Source], name: str, probe: str) -> Source:
+    """Return the package for the node's format and architecture. Raises FleetError if there is none."""
+    node_format = "rpm" if "packages=rpm" in probe else "deb"
+    of_format = [source for source in sources if source.format in ("", node_format)]
+    if not of_format:
         raise FleetError(
             f"fleet_{name} has no {node_format} package, which this node needs",
             "a package for each kind of node: {deb: {file: ...}, rpm: {file: ...}}",
             f"add {node_format} to it",
         )
-    source = sources.get(node_format, sources.get(_ANY_FORMAT))
-    for result in results:
-        if result["item"]["package"] == source:
-            # These two keys hold the URL.
-            return {key: value for key, value in result.items() if key not in ("item", "invocation")}
-    return {}
+    match = _ARCH.search(probe)
+    arch = dpkg_arch(match[1]) if match else "an unknown architecture"
+    for source in of_format:
+        if source.arch in ("", arch):
+            return source
+    raise FleetError(
+        f"fleet_{name} has no package for {arch} ({node_format}), which this node needs",
+        remedy=f"add one to fleet_{name}, or exclude the node",
+        reason="package-arch",
+    )

@@ -14,6 +14,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from ...module_utils._errors import FleetError
+from .._platforms import runs_on
 from .._versions import same
 from .catalogue import finding_ids
 from .model import (
@@ -25,15 +26,6 @@ from .resolve import untested
 from .verdict import names
 
 _PACKAGE_MANAGERS = ("dpkg", "rpm", "archive", "image")
-# dpkg's names for the architectures of uname and rpm.
-_ARCHITECTURES = {
-    "noarch": "all",
-    "x86_64": "amd64",
-    "aarch64": "arm64",
-    "i386": "i386",
-    "i686": "i386",
-    "armv7l": "armhf",
-}
 
 
 def check_names(nodes: Iterable[Node]) -> None:
@@ -125,21 +117,14 @@ def package_findings(node: Node, path: Path) -> Iterable[Finding]:
     if package.version and not same(package.version, node.target_version):
         message = f"The package holds version {package.version}, and the target is {node.target_version}"
         yield _package_error(node, "package-version", message)
-    if package.arch and node.arch and not _runs_on(package.arch, node.arch):
+    if package.arch and node.arch and not runs_on(package.arch, node.arch):
         message = f"The package is built for {package.arch}, and the node is {node.arch}"
-        yield _package_error(node, "package-arch", message)
+        remedy = "Give fleet_package a package for each architecture: {amd64: PACKAGE, arm64: PACKAGE}"
+        yield Finding(node.name, "package-arch", "error", message, remedy)
 
 
 def _package_error(node: Node, finding_id: str, message: str) -> Finding:
     return Finding(node.name, finding_id, "error", message, "Set fleet_package to the correct package")
-
-
-def _runs_on(package_arch: str, node_arch: str) -> bool:
-    return _dpkg_arch(package_arch) in ("all", _dpkg_arch(node_arch))
-
-
-def _dpkg_arch(name: str) -> str:
-    return _ARCHITECTURES.get(name, name)
 
 
 def unknown_accepts(nodes: Sequence[Node], findings: Sequence[Finding]) -> list[Finding]:

@@ -25,10 +25,13 @@ argument_specs:
         description:
           - The package or binary archive of the target version, as a path on the controller or a URL.
           - Or a dictionary with C(file), C(url), C(repository) or C(image), as described in M(dbfleet.upgrade.fleet_package).
-          - For a mixed fleet, a dictionary with one of these forms under each of C(deb) and C(rpm).
+          - For a mixed fleet, a dictionary with one of these forms under each of C(deb) and C(rpm), or under each architecture, such as C(amd64)
+            and C(arm64). Either dictionary can be inside the other.
         type: raw
       fleet_package_checksum:
-        description: The checksum of O(fleet_package), as C(ALGORITHM:DIGEST) or C(ALGORITHM:URL). Required for an C(http) URL.
+        description:
+          - The checksum of O(fleet_package), as C(ALGORITHM:DIGEST) or C(ALGORITHM:URL). Required for an C(http) URL.
+          - For several packages, give the URL of a file that lists them all, or set C(checksum) for each package instead.
         type: str
         default: ""
       fleet_rollback_package:

@@ -23,6 +23,7 @@ from ..._steps.errors import reason
 from ..._steps.scope import flag
 from .. import waves
 from ..detection import plan_nodes
+from ..packages import architecture_errors
 from ..spelling import spelling_warning
 from ..start import refusal, start
 
@@ -126,6 +127,7 @@ def _read_package(fleet: Fleet, request: Facts) -> Result:
 def _package_errors(results: list[Result]) -> str:
     """Return why packages could not be read, each reason once; or ""."""
     errors = [reason(result) for result in results if "source" not in result]
+    errors += architecture_errors(results)
     return " ".join(dict.fromkeys(errors))
 
 

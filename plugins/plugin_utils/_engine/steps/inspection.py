@@ -21,7 +21,7 @@ from ..._node import containers
 from ..._node.checks import blocker_messages, of_signatures, without_restart_advice
 from ..._node.fleet import Fleet
 from ..._node.installation import of_conffiles
-from ..._node.sources import packages_of
+from ..._node.sources import PLATFORM_PROBE, packages_of
 from ..._node.state import with_state
 from ..._plan.resolve import role_for
 from ..._records import Result
@@ -40,7 +40,7 @@ PROBE = (
     # Cloned virtual machines share their machine-id, so the boot id is used. Containers share that with their host, so
     # the root inode is added.
     'echo "machine=$(cat /proc/sys/kernel/random/boot_id):$(stat -c %d:%i /)"; '
-    "rpm -q --whatprovides rpm >/dev/null 2>&1 && echo packages=rpm; "
+    f"{PLATFORM_PROBE}; "
     "test ! -e {0}/lock || echo locked; test ! -e {0}/hooks-pending || echo hooks-pending"
 )
 _HOOK_UNFINISHED = hook_failure("The preflight hook did not finish: it lost a connection, or ended the play")

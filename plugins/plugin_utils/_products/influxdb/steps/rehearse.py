@@ -13,7 +13,7 @@ from .....module_utils._errors import FleetError
 from ...._ansible import console
 from ...._node import containers, images
 from ...._node.gates import fail_on, require_no_blockers
-from ...._node.sources import packages_of
+from ...._node.sources import PLATFORM_PROBE, packages_of
 from ...._node.state import with_state
 from ...._plan.resolve import role_for
 from ...._records import Result
@@ -29,8 +29,7 @@ from ..trial_queries import input_findings
 from .detection import read_repository_package
 from .trial import run_trial, trial_id
 
-PROBE = 'echo "machine=$(uname -m)"; ! rpm -q --whatprovides rpm >/dev/null 2>&1 || echo packages=rpm'
-"""Prints the node's architecture, and whether rpm manages its packages."""
+PROBE = f"echo machine=reached; {PLATFORM_PROBE}"
 
 
 def select_package(db: InfluxDB) -> None:

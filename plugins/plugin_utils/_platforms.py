@@ -1,0 +1,32 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The package formats and architectures by which fleet_package can be divided."""
+
+from __future__ import annotations
+
+FORMATS = ("deb", "rpm")
+
+# dpkg's names for the architectures of uname and rpm.
+_DPKG_NAMES = {
+    "x86_64": "amd64",
+    "aarch64": "arm64",
+    "i686": "i386",
+    "armv7l": "armhf",
+    "armv7hl": "armhf",
+    "ppc64le": "ppc64el",
+}
+ARCHITECTURES = frozenset({*_DPKG_NAMES, *_DPKG_NAMES.values(), "armel", "riscv64", "s390x"})
+
+
+def is_platform(key: str) -> bool:
+    return key in FORMATS or key in ARCHITECTURES
+
+
+def dpkg_arch(name: str) -> str:
+    return _DPKG_NAMES.get(name, name)
+
+
+def runs_on(package_arch: str, node_arch: str) -> bool:
+    return dpkg_arch(package_arch) in ("all", "noarch", dpkg_arch(node_arch))
