@@ -255,8 +255,8 @@ overlay-space:
   action: Enlarge the upper layer's file system, or move the data off the overlay.
 package-arch:
   severity: error
-  meaning: The package is for another architecture.
-  action: Set `fleet_package` to a matching package.
+  meaning: The package is for another architecture, or none was given for the node's.
+  action: Give a package for [each architecture](../packages.md#mixed-fleets).
 package-compression:
   severity: error
   meaning: The node's dpkg cannot decompress the package or the rollback package, typically because it predates zstd.

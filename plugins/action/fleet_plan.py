@@ -13,18 +13,18 @@ from typing import Any
 
 from ansible import constants as C
 
-from ..module_utils import _limits
 from ..module_utils._errors import FleetError
 from ..module_utils._host.files import replacing
 from ..plugin_utils._ansible import console
 from ..plugin_utils._ansible.action import ControllerAction
 from ..plugin_utils._inputs.files import find_file
-from ..plugin_utils._plan.model import DIRECTIONS, FORWARD, REFUSED, Plan, read_plan
+from ..plugin_utils._plan.loading import load_artifact, load_file
+from ..plugin_utils._plan.model import DIRECTIONS, FORWARD, REFUSED, Plan
 from ..plugin_utils._plan.planner import make_plan
+from ..plugin_utils._plan.review import bind_nodes
 from ..plugin_utils._plan.saved import plan_differences
 from ..plugin_utils._plan.table import table
 from ..plugin_utils._records import Result
-from ..plugin_utils._report.artifacts import unpack
 from ..plugin_utils._report.sanitize import to_builtin
 
 ARGUMENTS: dict[str, Any] = {
@@ -46,6 +46,7 @@ ARGUMENTS: dict[str, Any] = {
     "artifact": {"type": "dict"},
     "dest": {"type": "path"},
 }
+_MAX_DIFFERENCES = 10
 
 
 class ActionModule(ControllerAction):
@@ -54,14 +55,20 @@ class ActionModule(ControllerAction):
     def _run(self) -> Result:
         """Build, print and save the plan, and return the task's result."""
         arguments = to_builtin(self._validate(ARGUMENTS))
-        plan = make_plan(arguments["nodes"], arguments["options"])
+        approved_plans = []
         saved = arguments["saved"]
         if saved:
             saved = find_file(saved)
-            plan = _require_match(_load(saved), plan)
+            approved_plans.append(load_file(saved))
         if arguments["artifact"] is not None:
-            document = json.loads(unpack(arguments["artifact"], "plan"))
-            plan = _require_match(read_plan(document), plan)
+            approved_plans.append(load_artifact(arguments["artifact"]))
+
+        nodes = arguments["nodes"]
+        for approved in approved_plans:
+            nodes = bind_nodes(nodes, approved)
+        plan = make_plan(nodes, arguments["options"])
+        for approved in approved_plans:
+            plan = _require_match(approved, plan)
         is_compact = C.DEFAULT_STDOUT_CALLBACK == "dbfleet.upgrade.fleet" and not self.display.verbosity
         # The summary explains a refusal.
         console.show(table(plan, with_reason=plan.verdict != REFUSED, is_compact=is_compact))
@@ -83,19 +90,10 @@ def _require_match(saved: Plan, plan: Plan) -> Plan:
     differences = plan_differences(saved, plan)
     if not differences:
         return plan
+    if len(differences) > _MAX_DIFFERENCES:
+        differences = [*differences[:_MAX_DIFFERENCES], f"and {len(differences) - _MAX_DIFFERENCES} more"]
     reason = f"The saved plan no longer matches the fleet: {'; '.join(differences)}."
     return replace(plan, waves=(), verdict=REFUSED, verdict_reason=reason)
-
-
-def _load(path: str) -> Plan:
-    try:
-        return read_plan(json.loads(_limits.DOCUMENT.read(path)))
-    except (OSError, ValueError, RecursionError) as error:
-        raise FleetError(
-            f"The saved plan {path} cannot be read: {error}",
-            "a plan.json of an earlier run",
-            "Check the path in fleet_plan",
-        ) from error
 
 
 def _is_same_file(saved: str | None, dest: str) -> bool:

@@ -141,10 +141,13 @@ def _is_number(value):
 
 def accepted_ids(accept):
     # type: (Any) -> List[str]
-    """Return the ids in fleet_accept, which -e on the command line passes as one string."""
+    """Return the entries of fleet_accept, which -e on the command line passes as one string.
+
+    ID@HOST stays whole, so it accepts nothing until the controller has resolved it for a host.
+    """
     is_text = hasattr(accept, "split")
     if is_text:
-        return re.findall(r"[\w-]+", accept)
+        return re.findall(r"[^\s,;\[\]'\"]+", accept)
     return list(accept or ())
 
 

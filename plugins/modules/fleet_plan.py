@@ -46,6 +46,7 @@ options:
         and C(target). A change with C(one_way=true) is finished instead of undone.
       - C(path) (string) selects a path by id if the role has several for the same versions.
       - C(moved) (boolean) is true if the node's data was already migrated. C(hooks) maps hook names to task files.
+      - C(excluded) (string) is a reason to leave the node unchanged, without stopping the run.
       - C(reachable) (boolean, required), and C(reason) (string) why it is not.
     type: list
     elements: dict
@@ -91,8 +92,10 @@ options:
     type: dict
   saved:
     description:
-      - The plan.json of an earlier run. The new plan is refused if its nodes, versions, packages, hooks, holds or order differ.
-      - Nodes that have since reached their target are ignored.
+      - The plan.json of an earlier run. The new plan is refused if it has a new node, or if its settings, versions, packages, hooks, holds,
+        canaries or order within a cluster differ.
+      - Nodes that are absent, are refused or have reached their target are ignored. A node that the saved plan refused is not changed.
+      - A node's C(accept) applies only to those of its C(findings) that the saved plan showed as accepted, with the same subjects.
     type: path
   dest:
     description: Where to write the plan as JSON. Not written in check mode, nor over O(saved).

@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ..module_utils._verdict import accepted_ids
+from ._inputs.accept import ids_for, read_entries
 from ._inputs.values import as_list
 from ._node.gates import fail_on
 from ._records import Facts, Result
@@ -30,7 +30,7 @@ class Cleanup(Scope):
     remove_newer_data = Setting(flag)
     data_dirs = Setting(as_list)
     state_dir = Setting(text, "fleet_state_dir", STATE_DIR)
-    accept = Setting(accepted_ids, "fleet_accept", [])
+    accept_entries = Setting(read_entries, "fleet_accept", [])
 
     survey = Fact[Result]({})  # results of node_cleanup
     result = Fact[Result]({})
@@ -42,7 +42,7 @@ class Cleanup(Scope):
             "state_dir": self.state_dir,
             "data_dirs": self.data_dirs,
             "remove_newer_data": self.remove_newer_data,
-            "accept": self.accept,
+            "accept": ids_for(self.accept_entries, [self.host.name]),
         }
 
 
@@ -52,10 +52,11 @@ def measure(cleanup: Cleanup) -> Facts:
     host_in_check_mode = host if host.check_mode else host.dry_run
     cleanup.survey = host_in_check_mode.attempt("node_cleanup", **cleanup.options)
     state_dirs = _peer_state_dirs(cleanup)
+    accepted = {peer: ids_for(cleanup.accept_entries, [peer]) for peer in state_dirs}
     lines = []
     if host.check_mode and "removed" in cleanup.survey:
         lines = cleanup_listing(cleanup.survey, is_dry_run=True)
-    return {"lines": lines, "options": cleanup.options, "state_dirs": state_dirs}
+    return {"lines": lines, "options": cleanup.options, "state_dirs": state_dirs, "accepted": accepted}
 
 
 def _peer_state_dirs(cleanup: Cleanup) -> dict[str, str]:

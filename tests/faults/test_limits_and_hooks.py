@@ -107,7 +107,7 @@ def test_a_preflight_hook_adds_findings_in_both_directions(fleet, tmp_path):
     one.variables["ansible_become_flags"] = "-H -S -n -i"
     one.sh("influx1", "touch /etc/change-freeze; echo 'Defaults requiretty' >> /etc/sudoers.d/lab")
     check = one.run("--check")
-    option = "-e fleet_accept=change-freeze"
+    option = "-e fleet_accept=change-freeze@influx1"
     assert check.code and f"\n  {option}\n" in check.text, check.text
     one.sh("influx1", "test ! -e /var/lib/dbfleet")
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from .._node.fleet import Fleet
 from .._node.packages import stage_installer
 from .._steps.scope import Role
-from .steps import change, controller, inspection, report, restart, stage
+from .steps import change, controller, inspection, report, restart, review, stage
 from .usage import check_usage
 
 FLEET = Role(
@@ -19,6 +19,8 @@ FLEET = Role(
         controller.collect_settings,
         controller.check_spelling,
         controller.start_run,
+        review.check_accept,
+        review.read_saved_plan,
         controller.plan,
         controller.queue,
         controller.start_wave,

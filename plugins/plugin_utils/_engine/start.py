@@ -15,7 +15,7 @@ from .._report.artifacts import job_name
 from .hooks import hook_files
 from .packages import packages
 from .peers import outside_peers
-from .settings import deadline_time, require_current, settings, soak_seconds
+from .settings import deadline_time, requested, require_current, settings, soak_seconds
 
 
 def start(run: Facts, hostvars: HostVars, selection: Facts) -> dict[str, Any]:
@@ -69,6 +69,9 @@ def _read_input(result: dict[str, Any], run: Facts, hostvars: HostVars, selectio
         slice_hosts = set(in_slice(selection["matched"], hostvars, str(run_settings["slice"])))
         result["hosts"] = [host for host in result["hosts"] if host in slice_hosts]
     hosts = result["hosts"]
+    for host in hosts:
+        if error := requested(host, hostvars).get("accept_error"):
+            raise FleetError(error)
 
     if direction == "upgrade":
         run_settings["soak_time"] = soak_seconds(run_settings["soak_time"])

@@ -16,7 +16,7 @@ from functools import cached_property
 
 from ...module_utils._errors import FleetError
 from ...module_utils._runtime.layout import Layout
-from ...module_utils._verdict import accepted_ids
+from .._inputs.accept import ids_for, read_entries
 from .._records import Facts, Finding, NodeState, NodeSummary, Outcome, Recovery, Result, Verification
 from .._steps.scope import Fact, Scope, Setting, flag, raw, text
 
@@ -32,6 +32,7 @@ class Run(Scope):
     settings = Fact[Result]()
     selected_hosts = Fact[list[str]]()
     packages_read = Fact[Result]()  # results: those of fleet_package
+    saved_blockers = Fact("")  # see _engine/steps/review.py
     input_error = Fact[str]()
     planning = Fact[Result]()  # the result of fleet_plan
     planned = Fact[list[str]]()  # the nodes to change, to verify or to unlock
@@ -64,7 +65,7 @@ class Fleet(Scope):
     status_strict = Setting(flag)
     cluster = Setting(text)
     rank = Setting(int)
-    accept = Setting(accepted_ids)
+    accept_entries = Setting(read_entries, "fleet_accept", [])
     rollback = Setting(text)
     state_dir = Setting(text)
     cache_dir = Setting(text)
@@ -83,6 +84,8 @@ class Fleet(Scope):
 
     # Set by the engine:
     request = Fact[Result]({})  # the host's settings, where other hosts can read them
+    reviewed = Fact[dict[str, list[str]]]({})  # the messages of the node's blockers in the saved plan, by id
+    withheld = Fact[list[str]]([])  # the ids that the saved plan does not let fleet_accept accept on this node
     role = Fact("")
     machine = Fact("")
     runtime = Fact[Result]({})  # the result of node_container; {} for a server on the host
@@ -156,6 +159,11 @@ class Fleet(Scope):
         if not run_info:  # a user's playbook may call a role's detect without starting a run
             return "upgrade"
         return str(run_info["direction"])
+
+    @property
+    def accept(self) -> list[str]:
+        """The ids of the blockers that are accepted on this node."""
+        return [id_ for id_ in ids_for(self.accept_entries, [self.host.name]) if id_ not in self.withheld]
 
     @property
     def binary(self) -> str | None:

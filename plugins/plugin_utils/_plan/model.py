@@ -152,6 +152,7 @@ class Node:
     footprint: tuple[str, ...] = ()
     idle_footprint: tuple[str, ...] = ()  # if the node keeps its version
     hold: str = ""  # held or due, if fleet_hold applies
+    excluded: str = ""  # why the run must not change it
 
 
 def _read_hooks(data: Reader | None) -> tuple[Hook, ...]:
@@ -202,6 +203,7 @@ def read_node(entry: Any) -> Node:
         footprint=tuple(data.texts("footprint")),
         idle_footprint=tuple(data.texts("idle_footprint")),
         hold=data.text("hold"),
+        excluded=data.text("excluded"),
         reachable=data.flag("reachable"),
         reason=data.text("reason"),
     )

@@ -58,6 +58,7 @@ from .resolve import (
     resolve,
     revision_path,
 )
+from .review import refuse_excluded
 from .rollback import (
     plan_rollback,
     refuse_without_backup,
@@ -90,7 +91,7 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
     findings: list[Finding] = []
     for node in fleet:
         node_plan = _plan_node(node, settings, paths)
-        planned.append(node_plan.entry)
+        planned.append(refuse_excluded(node_plan.entry, node))
         findings += node.findings
         findings += node_plan.new_findings
 

@@ -4,15 +4,18 @@
 
 """Compares a saved plan with the current one, so that a run does only what was reviewed.
 
-The plans must agree in their settings, their nodes and their order, and for each node in its cluster, versions, path,
-package, hooks and hold. A saved plan that was refused always differs. Progress is no difference: a node may have
-reached its target since, and the others may then move to earlier waves.
+The plans must agree in their settings, their canaries and the order within each cluster, and for each node in its
+cluster, versions, path, package, hooks and hold. A saved plan that was refused always differs, and so does a new node.
 
-Findings, notes and side effects are not compared. Hooks are compared by file name, not by content.
+Progress is no difference, and a part of the plan may run: a node may have reached its target, be refused, or be absent.
+The others may then move to other waves.
+
+review.py compares the findings. Notes and side effects are not compared, and hooks only by file name.
 """
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Iterable
 
 from .._versions import same
@@ -28,30 +31,37 @@ from .verdict import names
 
 
 def plan_differences(saved: Plan, current: Plan) -> list[str]:
-    """List the differences between the plans, ignoring nodes that have since reached their target."""
+    """List what the current plan would do differently from the saved one."""
     before = {node.name: node for node in saved.nodes}
-    now = {node.name: node for node in current.nodes}
     differences = list(_different_settings(saved, current))
-    for name in before:
-        if name not in now:
-            differences.append(f"{name} was in the saved plan and is not in the fleet any more")
-    for name in now:
-        if name not in before:
-            differences.append(f"{name} is in the fleet and was not in the saved plan")
-
-    in_both = [name for name in before if name in now]
-    finished = {name for name in in_both if _has_reached_target(before[name], now[name])}
-    for name in in_both:
-        differences += _different_goal(before[name], now[name])
-        if name not in finished:
-            differences += _different_work(before[name], now[name])
+    has_progress = False
+    for node in current.nodes:
+        if node.name not in before:
+            differences.append(f"{node.name} is in the fleet and was not in the saved plan")
+            continue
+        saved_node = before[node.name]
+        if _is_left_out(saved_node, node):
+            continue
+        differences += _different_goal(saved_node, node)
+        if _has_reached_target(saved_node, node):
+            has_progress = True
+        else:
+            differences += _different_work(saved_node, node)
     if differences:
         return differences
 
-    # From here on, both plans have the same nodes.
-    if finished:
-        return _different_order(saved, current, finished)
-    return _different_waves(saved, current)
+    pending = {node.name for node in current.nodes if node.state in (UPGRADE, LATER)}
+    differences += _different_order(saved, current, pending)
+    differences += _absent_predecessors(saved, current, pending)
+    if not has_progress:
+        differences += _different_canaries(saved, current, pending)
+    return differences
+
+
+def _is_left_out(before: PlannedNode, now: PlannedNode) -> bool:
+    if now.state == REFUSED:
+        return True
+    return before.state == REFUSED and now.state == NOTHING
 
 
 def _has_reached_target(before: PlannedNode, now: PlannedNode) -> bool:
@@ -113,30 +123,38 @@ def _path_label(node: PlannedNode) -> str:
     return f"no path ({node.state})"
 
 
-def _different_waves(saved: Plan, current: Plan) -> list[str]:
-    """Compare the waves of plans in which no node has finished."""
-    current_waves = {node.name: node.wave for node in current.nodes}
-    moved = [node.name for node in saved.nodes if current_waves[node.name] != node.wave]
-    if not moved:
-        return []
-    return [f"The waves changed for {names(moved)}"]
+def _different_canaries(saved: Plan, current: Plan, pending: set[str]) -> Iterable[str]:
+    """Compare the canaries, unless one is left out: another node then takes its place."""
+    before = [node.name for node in saved.nodes if node.wave == 1]
+    now = [node.name for node in current.nodes if node.wave == 1]
+    if saved.canary and pending.issuperset(before) and set(before) != set(now):
+        yield f"The canaries changed from {names(before)} to {names(now)}"
 
 
-def _different_order(saved: Plan, current: Plan, finished: set[str]) -> list[str]:
-    """Compare the order within each cluster. The waves may differ, because nodes have finished."""
-    before = _predecessors(saved, finished)
-    now = _predecessors(current, finished)
-    reordered = [node.name for node in current.nodes if node.wave and before[node.name] != now[node.name]]
-    if not reordered:
-        return []
-    return [f"The order of the nodes changed for {names(reordered)}"]
+def _different_order(saved: Plan, current: Plan, pending: set[str]) -> Iterable[str]:
+    before = _positions(saved, pending)
+    now = _positions(current, pending)
+    if reordered := [name for name in now if before[name] != now[name]]:
+        yield f"The order of the nodes changed for {names(reordered)}"
 
 
-def _predecessors(plan: Plan, finished: set[str]) -> dict[str, set[str]]:
-    """Return, for each node, the unfinished nodes of its own cluster that it waits for."""
-    cluster_of = {node.name: node.cluster for node in plan.nodes}
-    predecessors = {}
-    for node in plan.nodes:
-        in_own_cluster = {name for name in node.after if cluster_of.get(name) == node.cluster}
-        predecessors[node.name] = in_own_cluster - finished
-    return predecessors
+def _positions(plan: Plan, pending: set[str]) -> dict[str, int]:
+    """Return, for each pending node, how many pending members of its cluster go before it."""
+    nodes = [node for node in plan.nodes if node.name in pending]
+    waves_by_cluster: dict[str, list[int]] = {}
+    for node in sorted(nodes, key=lambda entry: entry.wave):
+        waves_by_cluster.setdefault(node.cluster, []).append(node.wave)
+    return {node.name: bisect_left(waves_by_cluster[node.cluster], node.wave) for node in nodes}
+
+
+def _absent_predecessors(saved: Plan, current: Plan, pending: set[str]) -> Iterable[str]:
+    """Yield the absent nodes that a pending member of their cluster would overtake. Nothing shows that they are done."""
+    present = {node.name for node in current.nodes}
+    in_order = sorted(saved.nodes, key=lambda entry: entry.wave)
+    last_by_cluster = {node.cluster: node for node in in_order if node.name in pending}
+    for node in in_order:
+        if node.name in present or node.state not in (UPGRADE, LATER):
+            continue
+        last = last_by_cluster.get(node.cluster)
+        if last and node.wave <= last.wave:
+            yield f"{last.name} must not go before {node.name}, so select {node.name} too, even if it is done"

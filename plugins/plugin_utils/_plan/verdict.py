@@ -47,17 +47,19 @@ def decide(planned: Sequence[PlannedNode], findings: Sequence[Finding], options:
         ids = ", ".join(sorted({finding.id for finding in stopping}))
         return Decision(REFUSED, f"Preflight failed on {hosts} ({ids}).")
     if all(node.state == REFUSED for node in planned):
-        return Decision(REFUSED, _why_all_refused(planned, stopping))
+        return Decision(REFUSED, _why_all_refused(planned, findings, options))
     if not any(node.state == UPGRADE for node in planned):
         return Decision(NOTHING, _why_nothing_to_do(planned, options))
     return Decision(GO, _describe_run(planned, options))
 
 
-def _why_all_refused(planned: Sequence[PlannedNode], stopping: Sequence[Finding]) -> str:
-    if all(finding.id == "node-unreachable" for finding in stopping):
+def _why_all_refused(planned: Sequence[PlannedNode], findings: Sequence[Finding], options: Options) -> str:
+    unreachable = {finding.node for finding in findings if finding.id == "node-unreachable"}
+    if len(unreachable) == len(planned):
         return "None of the nodes can be reached."
     first = planned[0]
-    return f"None of the nodes can be rolled back: {first.reason.rstrip('.')} ({first.name})."
+    operation = "upgraded" if options.direction == FORWARD else "rolled back"
+    return f"None of the nodes can be {operation}: {first.reason.rstrip('.')} ({first.name})."
 
 
 def _why_nothing_to_do(planned: Sequence[PlannedNode], options: Options) -> str:

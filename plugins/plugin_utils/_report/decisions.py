@@ -10,29 +10,109 @@ import shlex
 from collections.abc import Iterator, Sequence
 
 from . import formatting as fmt
-from .records import Report
+from .records import NodeReport, Report
 from .status import is_dry, stops
+
+NOT_REVIEWED = "The saved plan did not show this"
+"""In the remedy of a blocker that fleet_accept alone cannot accept."""
+_MAX_ENTRIES = 12
+"""The number of ID@HOST entries that an option may have."""
 
 
 def decisions(report: Report, accept: Sequence[str]) -> Iterator[str]:
-    """Yield the lines. accept holds the ids in any node's fleet_accept."""
+    """Yield the lines. accept holds the entries of fleet_accept."""
     errors = _stopping_findings(report, "error")
+    accepted = _accepted_entries(report, set(accept))
     blockers = _stopping_findings(report, "blocker")
-    accepted = _accepted_ids(report).union(accept)
+    for finding_id, name in _accepted_elsewhere(report, _ids(accepted)):
+        blockers.setdefault(finding_id, []).append(name)
     if errors:
         yield ""
         yield f"Cannot be accepted, and must be fixed: {_with_nodes(errors)}."
     if blockers:
-        subject = "these and what is already accepted" if accepted else "these"
         yield ""
         yield f"Fix or accept: {_with_nodes(blockers)}."
-        yield f"To accept {subject} on every node, add:"
-        # What is accepted must be repeated, because -e replaces it.
-        yield _accept_option(accepted.union(blockers))
+        if _needs_new_plan(report):
+            yield "Accepting needs a new review: replace fleet_plan with -e fleet_plan_only=true."
+        yield from _offers(blockers, accepted)
     elif accepted and is_dry(report["run"]):
         yield ""
+        yield from _already_accepted(accepted)
+    if count := _skippable_nodes(report):
+        yield "To go on without the refused nodes and their clusters, add:"
+        yield f"  -e fleet_skip_refused={count}"
+
+
+def _accepted_elsewhere(report: Report, ids: set[str]) -> Iterator[tuple[str, str]]:
+    """Yield the id and the node of each failure whose remedy is an id that fleet_accept has already.
+
+    A saved plan keeps that id from the node, unless the entry names the node. The module that failed cannot know that.
+    """
+    for node in report["nodes"]:
+        for finding_id in ids:
+            if f" {finding_id} to fleet_accept" in (node["reason"] or ""):
+                yield finding_id, node["name"]
+
+
+def _offers(blockers: dict[str, list[str]], accepted: set[str]) -> Iterator[str]:
+    """Yield the options that accept the blockers. They repeat what is accepted, because -e replaces it."""
+    new_entries: set[str] = set()
+    for finding_id, nodes in blockers.items():
+        new_entries.update(f"{finding_id}@{node}" for node in nodes)
+    entries = accepted | new_entries
+    if _is_short(entries):
+        yield "To accept these on those nodes only, add:"
+        yield _accept_option(entries)
+        return
+    subject = "these and what is already accepted" if accepted else "these"
+    yield f"To accept these on some nodes only, list each in fleet_accept, as in {min(new_entries)}."
+    yield f"To accept {subject} on every node, add:"
+    yield _accept_option(_ids(entries))
+
+
+def _already_accepted(entries: set[str]) -> Iterator[str]:
+    if _is_short(entries):
         yield "Already accepted:"
-        yield _accept_option(accepted)
+        yield _accept_option(entries)
+    else:
+        yield f"Already accepted, on some or all nodes: {', '.join(sorted(_ids(entries)))}."
+
+
+def _is_short(entries: set[str]) -> bool:
+    return sum("@" in entry for entry in entries) <= _MAX_ENTRIES
+
+
+def _ids(entries: set[str]) -> set[str]:
+    return {entry.partition("@")[0] for entry in entries}
+
+
+def _needs_new_plan(report: Report) -> bool:
+    for node in report["nodes"]:
+        if any(NOT_REVIEWED in (finding["remedy"] or "") for finding in node["findings"]):
+            return True
+    return False
+
+
+def _skippable_nodes(report: Report) -> int:
+    """Return the number of refused nodes if they hold up the upgrade of other clusters, and otherwise 0."""
+    plan = report["plan"]
+    if not plan or plan["direction"] != "upgrade":
+        return 0
+    if any(finding["id"] == "node-relapsed" and stops(finding) for finding in plan["findings"]):  # never left out
+        return 0
+    unchanged = {node["name"] for node in plan["nodes"] if node["state"] == "nothing"}
+    refused = [node for node in report["nodes"] if _is_refused_itself(node)]
+    clusters = {node["cluster"] for node in refused}
+    others = [node for node in report["nodes"] if node["cluster"] not in clusters and node["name"] not in unchanged]
+    if others and all(node["status"] in ("refused", "held") for node in others):
+        return len(refused)
+    return 0
+
+
+def _is_refused_itself(node: NodeReport) -> bool:
+    if node["status"] == "refused" and node["phase"] == "stage":
+        return True
+    return any(stops(finding) and finding["id"] != "cluster-incomplete" for finding in node["findings"])
 
 
 def _stopping_findings(report: Report, severity: str) -> dict[str, list[str]]:
@@ -47,13 +127,13 @@ def _stopping_findings(report: Report, severity: str) -> dict[str, list[str]]:
     return nodes_by_id
 
 
-def _accepted_ids(report: Report) -> set[str]:
-    ids = set()
+def _accepted_entries(report: Report, given: set[str]) -> set[str]:
+    entries = set(given)
     for node in report["nodes"]:
         for finding in node["findings"]:
-            if finding["id"] and finding["accepted"]:
-                ids.add(finding["id"])
-    return ids
+            if finding["id"] and finding["accepted"] and finding["id"] not in given:
+                entries.add(f"{finding['id']}@{node['name']}")
+    return entries
 
 
 def _with_nodes(nodes_by_id: dict[str, list[str]]) -> str:
@@ -65,6 +145,6 @@ def _with_nodes(nodes_by_id: dict[str, list[str]]) -> str:
     return ", ".join(parts)
 
 
-def _accept_option(ids: set[str]) -> str:
-    assignment = "fleet_accept=" + ",".join(sorted(ids))
+def _accept_option(entries: set[str]) -> str:
+    assignment = "fleet_accept=" + ",".join(sorted(entries))
     return f"  -e {shlex.quote(assignment)}"

@@ -1,4 +1,8 @@
 ---
+- name: Validate fleet_accept
+  dbfleet.upgrade.fleet_step: {step: fleet.check_accept}
+  any_errors_fatal: true
+
 - name: Measure what earlier changes left
   dbfleet.upgrade.fleet_step: {step: cleanup.measure}
   register: __cleanup_measured
@@ -11,7 +15,7 @@
     state_dir: "{{ __cleanup_measured.state_dirs[item] }}"
     data_dirs: "{{ __cleanup_measured.options.data_dirs }}"
     remove_newer_data: "{{ cleanup_remove_newer_data }}"
-    accept: "{{ __cleanup_measured.options.accept }}"
+    accept: "{{ __cleanup_measured.accepted[item] }}"
   delegate_to: "{{ item }}"
   loop: "{{ __cleanup_measured.state_dirs | list }}"
   check_mode: true

@@ -74,7 +74,9 @@ argument_specs:
         type: int
         default: 0
       fleet_accept:
-        description: Ids of the blockers to accept. The report lists them.
+        description:
+          - The blockers to accept, each as C(ID@HOST) for one host of the inventory, or as C(ID) for every host. The report lists them.
+          - With O(fleet_plan), a blocker of the preflight is accepted only if that plan showed it.
         type: list
         elements: str
         default: []
@@ -97,7 +99,9 @@ argument_specs:
         type: int
         default: 0
       fleet_plan:
-        description: Path of a saved plan.json, or V(artifact) for the plan job's artifact. The run is refused if the fleet no longer matches that plan.
+        description:
+          - Path of a saved plan.json, or V(artifact) for the plan job's artifact. The run is refused if the fleet no longer matches that plan.
+          - A part of the plan can run. A node that the plan left out stays out, and one with a blocker that the plan did not show is refused.
         type: str
         default: ""
       fleet_plan_only:

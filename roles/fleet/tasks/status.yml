@@ -2,6 +2,10 @@
 - name: Collect the node's settings
   ansible.builtin.import_tasks: settings.yml
 
+- name: Validate fleet_accept
+  dbfleet.upgrade.fleet_step: {step: fleet.check_accept}
+  any_errors_fatal: true
+
 - name: Start the run
   ansible.builtin.import_tasks: start.yml
 

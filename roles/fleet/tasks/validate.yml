@@ -7,6 +7,12 @@
 - name: Validate the input
   ansible.builtin.import_tasks: start.yml
 
+- name: Read any saved plan
+  dbfleet.upgrade.fleet_step: {step: fleet.read_saved_plan}
+  run_once: true
+  delegate_to: localhost
+  delegate_facts: true
+
 - name: Report a refusal, or that the run has not finished
   dbfleet.upgrade.fleet_step: {step: fleet.report_start}
   run_once: true

@@ -1,4 +1,8 @@
 ---
+- name: Validate fleet_accept
+  dbfleet.upgrade.fleet_step: {step: fleet.check_accept}
+  any_errors_fatal: true
+
 - name: Measure free disk space
   ansible.builtin.command:
     argv: [df, -P, -k, "{{ influxdb_rebalance_data_dir }}"]

@@ -26,6 +26,7 @@ from ..detection import plan_nodes
 from ..packages import architecture_errors
 from ..spelling import spelling_warning
 from ..start import refusal, start
+from . import review
 
 HOST_SETTINGS = (
     "target_version",
@@ -33,7 +34,6 @@ HOST_SETTINGS = (
     "rollback_package",
     "package_checksum",
     "rollback_package_checksum",
-    "accept",
     "cluster_members",
 )
 SCHEDULE = ("canary", "wave_limit", "pause_after", "soak_time", "deadline")
@@ -47,6 +47,7 @@ def collect_settings(fleet: Fleet) -> None:
     fleet.reset()
     fleet.role = "" if fleet.path == "auto" else fleet.path
     request = {name: variables[f"fleet_{name}"] for name in HOST_SETTINGS}
+    request.update(review.accept_settings(fleet))
     request["hold"] = fleet.hold
     request["joins"] = variables.get("influxdb_to_enterprise_method") == "join"
     request["hooks"] = {name: variables[f"fleet_hook_{name}"] for name in HOOKS}
@@ -105,8 +106,7 @@ def _selection(fleet: Fleet) -> Facts:
         "group": group,
         "named": "fleet_hosts" in variables or is_limited,
         "default_group": "" if "fleet_hosts" in variables else playbook_group(variables),
-        # AWX runs the slices of a job as a workflow that has the job template's name.
-        "awx_sliced": variables.get("awx_workflow_job_name") == variables.get("awx_job_template_name", ""),
+        "awx_sliced": review.is_awx_sliced(variables),
         "report_dir": fleet.report_dir,
         "previous_run": _latest_run_id(fleet),
     }
@@ -160,7 +160,7 @@ def _call_planner(fleet: Fleet) -> Result:
     saved_file = None
     artifact = None
     if settings["plan"] == "artifact":
-        artifact = fleet.variables.get(run.start["job"], {})
+        artifact = review.plan_artifact(fleet)
     elif settings["plan"]:
         saved_file = settings["plan"]
     dest = f"{settings['report_dir']}/plan.json"

@@ -31,7 +31,7 @@ from ..hook_findings import hook_failure, read_findings
 from ..packages import moves
 from ..peers import peer_findings, peer_gate, peers_to_check
 from ..products import INSTALLATIONS, inspection_options
-from . import container, handback, host_checks
+from . import container, handback, host_checks, review
 from .journal import announce
 from .locks import lock_gate
 from .restart import check_start
@@ -48,6 +48,7 @@ _HOOK_UNFINISHED = hook_failure("The preflight hook did not finish: it lost a co
 
 def connect(fleet: Fleet) -> None:
     """Identify the machine and its product, and select its packages, hooks and peers."""
+    review.bind_to_saved_plan(fleet)
     run_start = fleet.run.start
     probe_result = _probe(fleet)
     probe = probe_result["stdout"]
@@ -159,6 +160,7 @@ def judge_peers(fleet: Fleet) -> None:
     infos = fleet.variables["__fleet_peer_states"]["results"]
     findings = peer_findings(locks, infos, fleet.direction)
     if fleet.entered:
+        findings = review.bind_late_findings(fleet, findings)
         fleet.outcome = lock_gate(fleet) or peer_gate(findings, fleet.accept)  # again, after the soak time
     else:
         fleet.findings += findings

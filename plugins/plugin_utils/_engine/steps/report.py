@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 from ....module_utils._errors import FleetError
-from ....module_utils._verdict import accepted_ids
 from ..._inputs.values import as_list
 from ..._node.fleet import Fleet
 from ..._records import Facts
@@ -15,6 +14,7 @@ from ..._status.node import node_status, objections
 from ..._steps.scope import flag
 from ..results import report_nodes, unfinished_nodes
 from ..start import refusal
+from .review import given_entries
 
 
 def report_start(fleet: Fleet) -> Facts:
@@ -40,7 +40,7 @@ def _report(fleet: Fleet, plan: Facts) -> Facts:
         nodes = unfinished_nodes(run.selected_hosts)
     accepted = []
     if plan.get("nodes"):
-        accepted = _accepted_by_any_host(fleet)
+        accepted = given_entries(fleet)
     result = fleet.host.call(
         "fleet_report",
         dest=run.settings["report_dir"],
@@ -51,15 +51,6 @@ def _report(fleet: Fleet, plan: Facts) -> Facts:
         quiet=not plan,
     )
     return {**result, **_artifact(run.start["job"], result["artifact"])}
-
-
-def _accepted_by_any_host(fleet: Fleet) -> list[str]:
-    accepted = set()
-    for name in fleet.run.selected_hosts:
-        settings = fleet.host.hostvars[name].get("fleet_wish") or {}
-        for finding_id in accepted_ids(settings.get("accept")):
-            accepted.add(str(finding_id))
-    return sorted(accepted)
 
 
 def render_report(fleet: Fleet) -> Facts:

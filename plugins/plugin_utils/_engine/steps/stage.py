@@ -27,6 +27,7 @@ from .container import check_image
 from .handback import hand_back, node_record
 from .journal import announce
 from .locks import lost_lock
+from .review import bind_late_findings
 
 
 def lock(fleet: Fleet) -> None:
@@ -59,6 +60,7 @@ def finish_stage(fleet: Fleet) -> None:
         fail_on(lost_lock(fleet))
     if fleet.plan_node["state"] == "upgrade":
         check_image(fleet)
+        fleet.findings = bind_late_findings(fleet, fleet.findings)
         fail_on(". ".join(blocker_messages(fleet.findings, fleet.accept)))
         announce(fleet, "stage", "ok", fleet.staged_detail)
     elif adopts(fleet):

@@ -83,6 +83,9 @@ def problem_findings(check: Facts) -> list[Finding]:
     findings = []
     if damage := check["damage"]:
         message = f"A restart would expose damage: {first_few(damage)}"
+        # A saved plan accepts what its messages name, so no shard may hide among the rest.
+        if len(damage) > SHOWN and (damaged_shards := check["baseline"]["damaged"]):
+            message += f". All damaged shards: {', '.join(damaged_shards)}"
         remedy = (
             "do not restart the server. Save the data by query while it is still served, or restore the file from a backup."
             " To continue without the damaged data, add data-damaged to fleet_accept"

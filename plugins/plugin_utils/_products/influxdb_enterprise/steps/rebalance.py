@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from .....module_utils._errors import FleetError
+from ...._inputs.accept import ids_for, read_entries
 from ...._records import Facts, Result
 from ...._steps.host import Host
 from ...._steps.scope import Fact, Role, Scope, Setting, flag, raw, text
@@ -32,7 +33,7 @@ class Rebalance(Scope):
     ssl = Setting(flag)
     method = Setting(text)
     cluster = Setting(text, "fleet_cluster", "")
-    accept = Setting(rebalancing.accepted, "fleet_accept", [])
+    accept_entries = Setting(read_entries, "fleet_accept", [])
     delegate = Setting(text, "influxdb_enterprise_delegate", "localhost")
     validate_certs = Setting(raw, "influxdb_enterprise_validate_certs", True)  # the modules reject an invalid value
     ca_path = Setting(text, "influxdb_enterprise_ca_path", "")
@@ -77,7 +78,7 @@ def _rebalance(db: Rebalance, host: Host) -> None:
         room=rebalancing.usable_space(db.cluster_info, db.hosts, host.hostvars),
         remove=db.remove,
         compare=db.compare,
-        accept=db.accept,
+        accept=rebalancing.accepted(ids_for(db.accept_entries, db.hosts)),
         truncate=db.truncate,
         copies=db.copies,
         wait=db.wait,

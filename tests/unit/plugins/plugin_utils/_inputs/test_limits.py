@@ -21,7 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import fil
 @pytest.mark.parametrize(
     ("read", "limit"),
     [
-        (fleet_plan._load, _limits.DOCUMENT),
+        (fleet_plan.load_file, _limits.DOCUMENT),
         (lambda path: files.read(Path(path)), _limits.DOCUMENT),
         (_node_info.file, _limits.CONFIGURATION),
         (host.read, _limits.CONFIGURATION),
@@ -39,7 +39,7 @@ def test_deep_nesting_is_refused(tmp_path):
     path = tmp_path / "deep.json"
     path.write_text("[" * 500000)
     with pytest.raises(FleetError, match="cannot be read"):
-        fleet_plan._load(str(path))
+        fleet_plan.load_file(str(path))
     with pytest.raises(FleetError, match="not JSON"):
         model.load(files.read(path), "report.json")
 

@@ -38,5 +38,5 @@ def test_package_sources():
     url = "https://example.com/a.rpm?b=c"
     assert package_source({"deb": "a=b c.deb", "rpm": url}) == {"deb": {"file": "a=b c.deb"}, "rpm": {"url": url}}
     assert package_source(url, "md5:0") == {"url": url, "checksum": "md5:0"}
-    with pytest.raises(FleetError, match="two packages"):
+    with pytest.raises(FleetError, match="several packages"):
         package_source({"deb": "a", "rpm": "b"}, "md5:0")

@@ -681,17 +681,11 @@ def test_a_pause_that_is_over_matches() -> None:
 @pytest.mark.parametrize(
     ("nodes", "wishes", "expected"),
     [
-        (THREE_CLUSTERS[:-1], {}, "c1 was in the saved plan and is not in the fleet any more"),
+        (THREE_CLUSTERS[1:], {}, "a3 must not go before a1"),
         ([*THREE_CLUSTERS, node("d1")], {}, "d1 is in the fleet and was not in the saved plan"),
         (changed("a2", version="1.3.8"), {}, "a2 ran 1.3.9 and runs 1.3.8"),
         (changed("a2", cluster="b"), {}, "a2 was in the cluster a and is in b"),
-        (changed("a2", version="1.12.4"), {}, "a2 changed from the path influxdb to no path (refused)"),
-        (
-            changed("a2", reachable=False, version=""),
-            {"accept": ["node-unreachable"]},
-            "a2 ran 1.3.9 and runs an unknown version",
-        ),
-        (changed("a1", rank=5), {}, "The waves changed for a1, a2, a3"),
+        (changed("a1", rank=5), {}, "The order of the nodes changed for a1, a2, a3"),
         (THREE_CLUSTERS, {"target_version": "1.8.10"}, "a1 changed from 1.4.3 to 1.8.10"),
         (changed("a2", target_version="1.8.10"), {}, "a2 changed from 1.4.3 to 1.8.10"),
         (THREE_CLUSTERS, {"direction": "rollback"}, "The direction was upgrade and is rollback"),
@@ -722,9 +716,10 @@ def test_another_order_is_seen_where_nodes_are_done() -> None:
 
 def test_a_node_that_was_done_from_the_start_does_not_excuse_another_order() -> None:
     done, a, b = node("z", version="1.4.3"), node("a"), node("b")
-    assert plan_differences(plan(done, a, b, wave_limit=1), plan(done, b, a, wave_limit=1)) == [
-        "The waves changed for a, b"
+    assert plan_differences(plan(done, a, b, canary=1), plan(done, b, a, canary=1)) == [
+        "The canaries changed from a to b"
     ]
+    assert plan_differences(plan(a, b, wave_limit=1), plan(b, a, wave_limit=1)) == []
 
 
 def test_a_saved_plan_that_was_refused_does_not_match() -> None:

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.accept import ids_for
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.decisions import decisions
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan.test_planner import node, plan
@@ -20,9 +21,12 @@ def ending(*nodes, check=True, accept=()):
 def test_the_last_line_lets_every_node_pass_and_keeps_what_was_accepted():
     nodes = [node("a", findings=found("x", "y"), accept=["y"]), node("b", findings=found("x", "z"))]
     lines = ending(*nodes, check=False, accept=["values-extra", "y"])
-    assert (lines[0], lines[-1]) == ("Fix or accept: x (a and b), z (b).", "  -e fleet_accept=values-extra,x,y,z")
+    assert (lines[0], lines[-1]) == (
+        "Fix or accept: x (a and b), z (b).",
+        "  -e fleet_accept=values-extra,x@a,x@b,y,z@b",
+    )
     pasted = accepted_ids(lines[-1].partition("=")[2])
-    assert plan(*({**one, "accept": pasted} for one in nodes)).verdict == "go"
+    assert plan(*({**one, "accept": ids_for(pasted, [one["name"]])} for one in nodes)).verdict == "go"
 
 
 def test_an_error_is_named_and_never_offered():
@@ -31,5 +35,26 @@ def test_an_error_is_named_and_never_offered():
 
 def test_only_a_preview_repeats_decisions_that_are_made():
     decided = node("a", findings=found("x"), accept=["x"])
-    assert ending(decided) == ["Already accepted:", "  -e fleet_accept=x"]
+    assert ending(decided) == ["Already accepted:", "  -e fleet_accept=x@a"]
     assert ending(decided, check=False) == ending(node("a", findings=found("x", severity="warning"))) == []
+
+
+def test_the_offer_stays_short_for_a_large_fleet():
+    lines = ending(*(node(f"n{number}", findings=found("x")) for number in range(300)))
+    assert "x@n0" in lines[1]
+    assert lines[-1] == "  -e fleet_accept=x"
+    assert len("".join(lines)) < 300
+
+
+def test_skipping_is_offered_if_it_frees_another_cluster():
+    cluster = [node("a1", "a", findings=found("x", "y")), node("a2", "a")]
+    assert "skip" not in ending(node("a", findings=found("node-relapsed")), node("b"))[-1]
+    for check in (True, False):
+        assert ending(*cluster, node("b"), check=check)[-1] == "  -e fleet_skip_refused=1"
+        assert "skip" not in ending(*cluster, node("b", version="1.4.3"), check=check)[-1]
+
+
+def test_a_failure_that_a_bare_id_did_not_excuse_gets_the_entry_that_does():
+    outcome = {"status": "unverified", "reason": "Fix it, or add verification-partial to fleet_accept."}
+    report = build({}, plan(node("b")).to_dict(), [{"name": "b", "outcome": outcome}])
+    assert list(decisions(report, ["verification-partial"]))[-1].endswith(",verification-partial@b")

@@ -1,0 +1,74 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Decides whether a blocker is about nothing more than one that a saved plan showed.
+
+It compares the messages, because they are what the reviewer saw, and all that hooks and earlier releases provide.
+A message is cut into phrases at its punctuation, so each item of a list is one. Quantities and times are left out.
+Every phrase must have been shown. A number that is not known to be a quantity, such as a shard's, is part of its phrase.
+
+Of the subjects that a message only counts ("and 3 more"), it sees that there are more, but not that one replaced another.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+
+_ABOUT_THE_NODE = (
+    "clients-unchecked",
+    "last-balancer",
+    "open-files",
+    "ownership-data",
+    "ownership-meta",
+    "ownership-wal",
+    "rollback-none",
+    "writes-since",
+)
+"""These have one subject per node. The rest of their message is a cause or an example, which changes by itself."""
+
+_NUMBER = r"(?<![^\s(])(?<!shard )\d+(?:[.,]\d+)*"
+_UNITS = (
+    "byte|second|minute|min|hour|h|day|week|time"
+    "|point|value|series|row|document|file|shard|database|request|write|query|queries"
+    "|client|connection|session|job|task|error|alert|message"
+)
+_CLOCK = r"\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:?\d\d)?"
+_QUANTITIES = (
+    rf"(?<![^\s(])(?:\d{{4}}-\d\d-\d\d[T ])?{_CLOCK}(?!:?\w)",
+    r"\b(?:on|since|until) \d{4}-\d\d-\d\d(?!T| \d)",
+    rf"{_NUMBER} of \d[\d,]*",
+    rf"{_NUMBER} ?(?:%|[KMGTP]?i?B\b|m?s\b)",
+    rf"{_NUMBER} (?:{_UNITS})s?\b(?: (?:is|are|has|have)\b)?",
+)
+_QUANTITY = re.compile("|".join(_QUANTITIES), re.IGNORECASE)
+_MORE = re.compile(r";? and (\d+) more\b")
+_LOST_SHARDS = re.compile(r"\((\d+) of \d+\) are missing")
+_PUNCTUATION = re.compile(r"[,;:.](?: |$)")
+
+
+def was_shown(finding_id: str, message: str, shown: Iterable[str]) -> bool:
+    """Return whether a message has no new subject. shown: the saved plan's messages for the same node and id."""
+    return any(_covers(finding_id, earlier, message) for earlier in shown)
+
+
+def _covers(finding_id: str, earlier: str, message: str) -> bool:
+    if finding_id in _ABOUT_THE_NODE:
+        return True
+    if _unnamed_subjects(message) > _unnamed_subjects(earlier):
+        return False
+    return _phrases(finding_id, message) <= _phrases(finding_id, earlier)
+
+
+def _unnamed_subjects(message: str) -> int:
+    counts = _MORE.findall(message) + _LOST_SHARDS.findall(message)
+    return sum(int(count) for count in counts)
+
+
+def _phrases(finding_id: str, message: str) -> set[str]:
+    text = _MORE.sub("", message)
+    text = _QUANTITY.sub("#", text)
+    if finding_id == "weatherreport":  # its counts have no unit
+        text = re.sub(rf"{_NUMBER}(?![\w/-])", "#", text)
+    return set(_PUNCTUATION.split(text)) - {""}

@@ -1,0 +1,138 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""fleet_accept by host, and what a saved plan lets it accept."""
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cleanup import Cleanup
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import review, stage
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocker_messages, finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.artifacts import artifact
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action import test_fleet_plan as action
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
+
+DAMAGED, PARTIAL = "data-damaged", "verification-partial"
+
+
+def blocker(id_, shard=1):
+    return finding(id_, "blocker", f"Shard {shard} is bad", "fix it")
+
+
+def node(name, *findings, **facts):
+    return action.node(
+        name, cluster=name, findings=list(findings), accept=[DAMAGED, PARTIAL, "node-unreachable"], **facts
+    )
+
+
+def save(*nodes, **options):
+    return artifact({"ok": True, "outcome": "", "verdict": ""}, action.run(*nodes, options=options)["plan"])
+
+
+def bound(saved, accept):
+    """Return the host a, in a run of its part of a saved plan."""
+    run = {
+        "fleet_input_error": "",
+        "fleet_settings": {"plan": "artifact"},
+        "fleet_start": {"job": "other"},
+        "fleet_asked_hosts": ["a"],
+    }
+    fleet, _ = scripted(
+        Fleet, run=run, fleet_path="auto", fleet_accept=accept, fleet_artifact_0={}, fleet_artifact_1=saved
+    )
+    fleet.request = review.accept_settings(fleet)
+    review.read_saved_plan(fleet)
+    review.bind_to_saved_plan(fleet)
+    return fleet
+
+
+@pytest.mark.parametrize(
+    "value", ["x@a, y@b.example:22,z", '["x@a", "y@b.example:22", "z"]', ["x@a", "y@b.example:22", "z"]]
+)
+def test_an_entry_applies_to_its_host(value):
+    fleet, _ = scripted(Fleet, others={"b.example:22": {}}, fleet_accept=value)
+    review.check_accept(fleet)
+    assert fleet.accept == Cleanup(fleet.host).options["accept"] == ["x", "z"]
+    assert "y" not in accepted_ids(value)
+
+
+@pytest.mark.parametrize("value", ["x@", "@a", "x @a", "x@a@a", "x@*", "x@c", "x:a", {"x": "a"}, [["x"]]])
+def test_an_invalid_entry_is_an_error(value):
+    with pytest.raises(FleetError, match="fleet_accept has the entry"):
+        review.check_accept(scripted(Fleet, fleet_accept=value)[0])
+
+
+def test_a_slice_of_awx_does_not_know_the_other_hosts():
+    review.check_accept(scripted(Fleet, fleet_accept="x@c", awx_workflow_job_name="j", awx_job_template_name="j")[0])
+
+
+def test_a_host_variable_is_not_widened_to_the_fleet():
+    others = {"b": {"fleet_wish": {"accept_entries": ["x", "y"]}}}
+    fleet, _ = scripted(
+        Fleet, run={"fleet_asked_hosts": ["a", "b"]}, others=others, fleet_wish={"accept_entries": ["x"]}
+    )
+    assert review.given_entries(fleet) == ["x", "y@b"]
+
+
+@pytest.mark.parametrize(("name", "shard", "verdict"), [("a", 1, "go"), ("a", 2, "refused"), ("b", 1, "refused")])
+def test_preflight_accepts_only_what_was_shown(name, shard, verdict):
+    result = action.run(node(name, blocker(DAMAGED, shard)), artifact=save(node("a", blocker(DAMAGED)), node("b")))
+    assert result["verdict"] == verdict
+    assert ("new plan" in result["plan"]["findings"][0]["remedy"]) == (verdict == "refused")
+
+
+@pytest.mark.parametrize(
+    ("shown_on", "entry", "remedy"),
+    [
+        ("", PARTIAL, ""),
+        ("a", PARTIAL, f"{PARTIAL}@a"),
+        ("b", PARTIAL, f"{PARTIAL}@a"),
+        ("a", f"{PARTIAL}@a", ""),
+        ("b", f"{PARTIAL}@a", ""),
+        ("", DAMAGED, "new plan"),
+        ("b", DAMAGED, "new plan"),
+        ("a", f"{DAMAGED}@a", "new plan"),
+    ],
+)
+def test_a_blocker_after_preflight(shown_on, entry, remedy):
+    id_ = entry.partition("@")[0]
+    fleet = bound(save(*(node(name, blocker(id_)) if name == shown_on else node(name) for name in "ab")), entry)
+    findings = review.bind_late_findings(fleet, [blocker(id_, shard=2)])
+    assert remedy in "".join(blocker_messages(findings, fleet.accept))
+    assert fleet.accept == fleet.request["accept"] == ([] if remedy else [id_])
+
+
+def test_a_missing_plan_is_bad_input():
+    assert "No job artifact" in bound(save(node("b")), "").run.input_error
+
+
+def test_the_plan_runs_without_its_lost_canary():
+    saved = save(node("a"), node("b"), canary=1)
+    for nodes in ([node("b")], [node("a", reachable=False, version=""), node("b")]):
+        assert action.run(*nodes, options={"canary": 1}, artifact=saved)["plan"]["waves"] == [["b"]]
+
+
+@pytest.mark.parametrize(("version", "state"), [("1.3.9", "refused"), ("1.4.3", "nothing")])
+def test_a_node_that_the_plan_left_out_is_not_changed(version, state):
+    saved = save(node("a", reachable=False, version=""), node("b"))
+    plan = action.run(node("a", version=version), node("b"), artifact=saved)["plan"]
+    assert (plan["waves"], plan["nodes"][0]["state"]) == ([["b"]], state)
+    assert "left it out" in action.run(node("a"), artifact=saved)["reason"]
+
+
+def test_staging_refuses_another_damaged_shard():
+    fleet = bound(save(node("a", blocker(DAMAGED))), DAMAGED)
+    fleet.plan_node = {"state": "upgrade"}
+    fleet.findings = [blocker(DAMAGED), blocker(DAMAGED, shard=2)]
+    with pytest.raises(FleetError, match="Shard 2 is bad"):
+        stage.finish_stage(fleet)
+
+
+def test_verification_does_not_get_an_id_that_was_for_another_node():
+    assert bound(save(node("a"), node("b", blocker(PARTIAL))), [PARTIAL, DAMAGED, "trial-loss"]).accept == [
+        "trial-loss"
+    ]
