@@ -71,7 +71,9 @@ class ActionModule(ControllerAction):
             plan = _require_match(approved, plan)
         is_compact = C.DEFAULT_STDOUT_CALLBACK == "dbfleet.upgrade.fleet" and not self.display.verbosity
         # The summary explains a refusal.
-        console.show(table(plan, with_reason=plan.verdict != REFUSED, is_compact=is_compact))
+        console.show(
+            table(plan, with_reason=plan.verdict != REFUSED, is_compact=is_compact, may_fold=not self.display.verbosity)
+        )
         dest = arguments["dest"]
         # An approved plan must not be overwritten by the run that applies it.
         if dest and not self.task.check_mode and not _is_same_file(saved, dest):
@@ -81,7 +83,7 @@ class ActionModule(ControllerAction):
             "plan": plan.to_dict(),
             "verdict": plan.verdict,
             "reason": plan.verdict_reason,
-            "table": table(plan),
+            "table": table(plan, may_fold=False),
         }
 
 

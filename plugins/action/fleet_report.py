@@ -48,7 +48,7 @@ class ActionModule(ControllerAction):
 
     def _run(self) -> Result:
         """Write the report, print its summary, and return the task's result."""
-        arguments = to_builtin(self._validate(ARGUMENTS, **RULES))
+        arguments = self._arguments()
         directory = Path(arguments["dest"] or Path(arguments["source"]).parent).absolute()
         if arguments["source"]:  # a saved report is only rendered again
             json_path = Path(arguments["source"]).absolute()
@@ -57,7 +57,7 @@ class ActionModule(ControllerAction):
         else:
             json_path = directory / files.JSON
             report = _build(arguments)
-            texts = {**files.rendered(report), files.JSON: files.dumped(report)}
+            texts = {**files.rendered(report), files.JSON: files.dumped(report, not report["run"]["unfinished"])}
         if not self.task.check_mode:
             files.write(directory, texts)
         if not arguments["quiet"]:
@@ -72,12 +72,23 @@ class ActionModule(ControllerAction):
             "ok": report["ok"],
             "outcome": report["outcome"],
             "verdict": report["verdict"],
-            "artifact": {} if is_interim else artifact(report, arguments["plan"]),
+            "artifact": {} if is_interim else artifact(report, to_builtin(arguments["plan"])),
             "report": str(json_path),
             "html": str(directory / files.HTML),
             "markdown": str(directory / files.MARKDOWN),
             "junit": str(directory / files.JUNIT),
         }
+
+    def _arguments(self) -> Facts:
+        """Return the validated arguments. plan and nodes may be anything, and Ansible's validation would copy them."""
+        given = self.task.args
+        large = {name: given[name] for name in ("plan", "nodes") if name in given}
+        self.task.args = {**given, **dict.fromkeys(large, "")}
+        try:
+            validated = self._validate(ARGUMENTS, **RULES)
+        finally:
+            self.task.args = given
+        return {**to_builtin(validated), **large}
 
 
 def _build(arguments: Facts) -> Report:

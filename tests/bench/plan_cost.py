@@ -7,8 +7,9 @@ import time
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.planner import make_plan
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.saved import plan_differences
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.table import table
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files, fold, sanitize
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._report.fleets import fleet
 
 FINDING = {"id": "example", "severity": "warning", "message": "A warning", "remedy": "None"}
 
@@ -43,10 +44,18 @@ def measure(count, cluster_size, statuses):
     assert plan.verdict == "go" and not plan_differences(plan, plan)
     planned = time.process_time()
     nodes = [result(entry, statuses[number % len(statuses)]) for number, entry in enumerate(plan.nodes)]
-    report = build({"id": "bench"}, plan.to_dict(), nodes)
+    return planned - started, report_cost({"id": "bench"}, plan.to_dict(), nodes)
+
+
+def report_cost(run, plan, nodes):
+    # Ansible runs each task in a new process.
+    for cached in (sanitize.clean, sanitize._names_a_secret, sanitize._mask_text, fold.without_numbers):
+        cached.cache_clear()
+    started = time.process_time()
+    report = build(run, plan, nodes)
     files.rendered(report)
-    files.dumped(report)
-    return planned - started, time.process_time() - planned
+    files.dumped(report, not report["run"]["unfinished"])
+    return time.process_time() - started
 
 
 if __name__ == "__main__":
@@ -62,3 +71,7 @@ if __name__ == "__main__":
         print(
             f"| {title} |", *(f"{big:.2f} s | {big / little:.1f} |" for little, big in zip(small, large, strict=True))
         )
+    recorded = fleet(1000, 10, {})
+    print(f"\nReport of 1,000 copies of a real node: {report_cost(**recorded):.2f} s")
+    recorded["run"]["unfinished"] = True
+    print(f"The same before the run has finished: {report_cost(**recorded):.2f} s")

@@ -9,8 +9,10 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
-from .._report.formatting import image_label, snapshot_space
+from .._report import fold
+from .._report.formatting import cluster, image_label, snapshot_space, wave_sizes, wave_span
 from .model import (
     FORWARD,
     HOLD_DUE,
@@ -49,13 +51,25 @@ _LEFT_OUT_TITLES = {
 }
 
 
-def table(plan: Plan, with_reason: bool = True, is_compact: bool = False) -> str:
-    """Return the plan as text: a row for each node, then the findings by severity, the notes and the verdict."""
+class _Row(NamedTuple):
+    """One node, or several that are planned alike."""
+
+    cells: tuple[str, ...]
+    remarks: list[str]
+
+
+def table(plan: Plan, with_reason: bool = True, is_compact: bool = False, may_fold: bool = True) -> str:
+    """Return the plan as text: the nodes, then the findings by severity, the notes and the verdict."""
+    is_folded = may_fold and fold.is_large(plan.nodes)
     omitted = ""
     if is_compact:
         plan, omitted = without_routine(plan)
 
-    lines = [_title(plan), "", *_node_table(plan)]
+    lines = [_title(plan), "", *_node_table(plan, is_folded)]
+    if is_folded:
+        lines.append("Similar nodes and findings are folded. Use -v to list each.")
+        if plan.waves:
+            lines += _paragraph(f"Order: {wave_sizes(plan.waves)}.")
     space = snapshot_space({node.name: node.snapshot_bytes for node in plan.nodes})
     if space:
         lines += _paragraph(f"Snapshot space: {space}.")
@@ -65,8 +79,8 @@ def table(plan: Plan, with_reason: bool = True, is_compact: bool = False) -> str
     for severity in SEVERITIES:
         findings = [finding for finding in plan.findings if finding.severity == severity]
         if findings:
-            lines += ["", titles[severity], *_finding_lines(findings)]
-    lines += _side_effect_lines(plan.nodes)
+            lines += ["", titles[severity], *_finding_lines(findings, is_folded)]
+    lines += _side_effect_lines(plan.nodes, is_folded)
     if plan.notes:
         lines += ["", "Notes", *_bullets(plan.notes)]
     if omitted:
@@ -103,29 +117,57 @@ def _package_label(package: Package) -> str:
     return f"{package.name} {package.version}".rstrip()
 
 
-def _node_table(plan: Plan) -> list[str]:
-    rows = [_row(node, plan.direction) for node in plan.nodes]
-    widths = _column_widths([_HEADER, *rows])
+def _node_table(plan: Plan, is_folded: bool) -> list[str]:
+    nodes = _without_repeated_reasons(plan)
+    if is_folded:
+        rows = _folded_rows(nodes, plan.direction)
+    else:
+        rows = [_Row(_cells(node, plan.direction), [node.reason]) for node in nodes]
+    widths = _column_widths([_HEADER, *(row.cells for row in rows)])
     rule = ["-" * width for width in widths]
     lines = [_line(_HEADER, widths), _line(rule, widths)]
-    explained = {finding.node for finding in plan.findings if finding.severity in ("error", "blocker")}
-    for node, row in zip(plan.nodes, rows, strict=True):
-        lines.append(_line(row, widths))
-        if node.reason and not (node.state == REFUSED and node.name in explained):
-            lines += _wrapped(node.reason, "    ", "    ")
+    for row in rows:
+        lines.append(_line(row.cells, widths))
+        for remark in row.remarks:
+            lines += _wrapped(remark, "    ", "    ")
     if any(node.one_way for node in plan.nodes):
         lines.append("* has a step that cannot be undone")
     return lines
 
 
-def _row(node: PlannedNode, direction: str) -> tuple[str, ...]:
-    """Return the cells below _HEADER."""
+def _without_repeated_reasons(plan: Plan) -> list[PlannedNode]:
+    """Return the nodes, without the reason of a refusal that a finding explains."""
+    explained = {finding.node for finding in plan.findings if finding.severity in ("error", "blocker")}
+    nodes = []
+    for node in plan.nodes:
+        if node.state == REFUSED and node.name in explained:
+            node = replace(node, reason="")
+        nodes.append(node)
+    return nodes
+
+
+def _folded_rows(nodes: Sequence[PlannedNode], direction: str) -> list[_Row]:
+    by_name = {node.name: node for node in nodes}
+    rows = []
+    for group in fold.plan_entries(node.to_dict() for node in nodes):
+        first = by_name[group.nodes[0]]
+        if len(group.nodes) == 1:
+            rows.append(_Row(_cells(first, direction), [first.reason]))
+            continue
+        together = replace(first, name=f"{len(group.nodes)} nodes", cluster=cluster(group.items) or "-")
+        cells = _cells(together, direction, wave_span(group.items))
+        rows.append(_Row(cells, [_some_names(group.nodes), group.example(first.reason)]))
+    return rows
+
+
+def _cells(node: PlannedNode, direction: str, waves: str = "") -> tuple[str, ...]:
+    """Return the cells below _HEADER. waves replaces the node's own wave."""
     state = _state_label(node, direction)
     if node.one_way:
         state += "*"
-    cluster = "-" if node.cluster == node.name else node.cluster
-    wave = str(node.wave) if node.wave else "-"
-    return (node.name, cluster, node.from_version or "?", node.to_version, node.path or "-", wave, state)
+    cluster_name = "-" if node.cluster == node.name else node.cluster
+    wave = waves or str(node.wave or "-")
+    return (node.name, cluster_name, node.from_version or "?", node.to_version, node.path or "-", wave, state)
 
 
 def _state_label(node: PlannedNode, direction: str) -> str:
@@ -161,16 +203,26 @@ def _fit(cell: str, width: int) -> str:
     return cell[: width - 1] + "~"
 
 
-def _finding_lines(findings: Sequence[Finding]) -> list[str]:
-    """List each distinct finding once, with its nodes."""
+def _distinct_findings(findings: Sequence[Finding], is_folded: bool) -> list[tuple[Finding, str]]:
+    """Return each finding once, with the names of its nodes."""
+    if is_folded:
+        folded = []
+        for group in fold.findings(vars(finding) for finding in findings):
+            first = Finding(**group.first)
+            example = replace(first, message=group.example(first.message))
+            folded.append((example, _some_names(group.nodes)))
+        return folded
     nodes_by_finding: dict[Finding, list[str]] = {}
     for finding in findings:
         nodes_by_finding.setdefault(replace(finding, node=""), []).append(finding.node)
+    return [(finding, names(nodes, _NODES_SHOWN)) for finding, nodes in nodes_by_finding.items()]
 
+
+def _finding_lines(findings: Sequence[Finding], is_folded: bool) -> list[str]:
     lines = []
-    for finding, nodes in nodes_by_finding.items():
+    for finding, nodes in _distinct_findings(findings, is_folded):
         # A finding about the whole run has no node.
-        where = f" ({names(nodes, _NODES_SHOWN)})" if any(nodes) else ""
+        where = f" ({nodes})" if nodes else ""
         accepted = " - accepted" if finding.accepted else ""
         lines += _wrapped(f"{finding.id}{where}: {finding.message}{accepted}", "  ", "    ")
         if finding.remedy and not finding.accepted:
@@ -178,19 +230,21 @@ def _finding_lines(findings: Sequence[Finding]) -> list[str]:
     return lines
 
 
-def _side_effect_lines(nodes: Sequence[PlannedNode]) -> list[str]:
+def _side_effect_lines(nodes: Sequence[PlannedNode], is_folded: bool) -> list[str]:
     """List each side effect once, under the nodes that have it."""
     hosts_by_effect: dict[str, list[str]] = {}
     for node in nodes:
         for effect in _side_effects(node):
             hosts_by_effect.setdefault(effect, []).append(node.name)
+    if is_folded:
+        hosts_by_effect = fold.texts(hosts_by_effect)
     effects_by_hosts: dict[tuple[str, ...], list[str]] = {}
     for effect, hosts in hosts_by_effect.items():
         effects_by_hosts.setdefault(tuple(hosts), []).append(effect)
 
     lines = []
     for group, effects in effects_by_hosts.items():
-        lines += _paragraph(f"Side effects on {names(group, _NODES_SHOWN)}")
+        lines += _paragraph(f"Side effects on {_some_names(group)}")
         lines += _bullets(effects)
     return lines
 
@@ -206,6 +260,11 @@ def _side_effects(node: PlannedNode) -> list[str]:
         if node.hold == HOLD_DUE:
             effects.append(_HOLD)
     return effects
+
+
+def _some_names(nodes: Sequence[str]) -> str:
+    """Name the nodes of an exception, but only the first of a large group."""
+    return names(nodes, 1 if fold.is_large(nodes) else _NODES_SHOWN)
 
 
 def _paragraph(text: str) -> list[str]:

@@ -18,8 +18,8 @@ from collections.abc import Callable, Sequence
 
 from ...module_utils._verdict import ACCEPT_PARTIAL
 from .._records import Facts
+from . import fold, status
 from . import formatting as fmt
-from . import status
 from .handback import TITLE, handback
 from .records import NodeReport
 
@@ -119,7 +119,7 @@ def _run_steps(run: Facts, plan: Facts | None, nodes: Sequence[NodeReport]) -> l
             return []
         return ["Fix the planning error shown below or in the playbook's output.", AGAIN]
     if status.is_refused(plan):
-        return ["Fix the errors and blockers.", *_remedies(plan["findings"]), AGAIN]
+        return ["Fix the errors and blockers.", *_plan_remedies(plan), AGAIN]
     if not nodes:
         return ["Check the inventory, --limit and fleet_hosts: no host was selected."]
     if status.is_dry(run) and any(node["status"] == "planned" for node in nodes):
@@ -156,6 +156,16 @@ def _is_covered(node: NodeReport, run: Facts, plan: Facts | None) -> bool:
             return any(status.stops(finding) for finding in node["findings"])
         return node["status"] in ("held", "later")
     return status.is_dry(run) and node["status"] == "later"
+
+
+def _plan_remedies(plan: Facts) -> list[str]:
+    if not fold.is_large(plan["nodes"]):
+        return _remedies(plan["findings"])
+    steps = []
+    for group in fold.findings(finding for finding in plan["findings"] if status.stops(finding)):
+        remedy = group.example(group.first["remedy"] or group.first["message"])
+        steps.append(_remedy({**group.first, "node": fmt.hosts(group.nodes), "remedy": remedy}))
+    return steps
 
 
 def _remedies(findings: Sequence[Facts]) -> list[str]:

@@ -31,9 +31,10 @@ def rendered(report: Report) -> dict[str, str]:
     return {HTML: page(report), MARKDOWN: markdown(report), JUNIT: junit(report)}
 
 
-def dumped(report: Facts) -> str:
-    """Return report.json."""
-    return json.dumps(report, indent=2, ensure_ascii=False, allow_nan=False) + "\n"
+def dumped(report: Facts, is_indented: bool = True) -> str:
+    """Return report.json. Indenting it takes several times as long."""
+    indent = 2 if is_indented else None
+    return json.dumps(report, indent=indent, ensure_ascii=False, allow_nan=False) + "\n"
 
 
 def read(path: Path) -> str:

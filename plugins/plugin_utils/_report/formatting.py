@@ -8,10 +8,12 @@ from __future__ import annotations
 
 import datetime
 from collections.abc import Iterable, Mapping, Sequence
+from itertools import groupby
 from typing import NamedTuple
 
 from ...module_utils._text import plural
 from .._records import Facts
+from . import fold
 from .normalize import HOOKS
 
 # The number of names to list in a sentence, and in a heading or a list.
@@ -165,6 +167,13 @@ def names(all_names: Sequence[str], most: int = FEW) -> str:
     return f"{', '.join(parts)} and {last}"
 
 
+def hosts(all_names: Sequence[str], most: int = FEW) -> str:
+    """Name nodes, or only count them if a few names would say nothing."""
+    if fold.is_large(all_names):
+        return plural(len(all_names), "node")
+    return names(all_names, most)
+
+
 def clause(text: str | None) -> str:
     """Strip the final full stop, for use inside another sentence."""
     return (text or "").strip().rstrip(".")
@@ -198,6 +207,23 @@ def columns(rows: Sequence[Sequence[str]]) -> list[str]:
 def tone(status: str) -> str:
     """Return the color class of a status: good, wait, warn or bad."""
     return _STATUS_STYLES[status].tone
+
+
+def wave_span(nodes: Iterable[Facts]) -> str:
+    """Return the wave of nodes, a range such as "2-40", or "" if they have none."""
+    waves = [node["wave"] for node in nodes if node["wave"]]
+    if not waves:
+        return ""
+    if min(waves) == max(waves):
+        return str(waves[0])
+    return f"{min(waves)}-{max(waves)}"
+
+
+def cluster(nodes: Sequence[Facts]) -> str:
+    """Return the cluster that all nodes are in, or ""."""
+    if len({node["cluster"] for node in nodes}) > 1:
+        return ""
+    return nodes[0]["cluster"] or ""
 
 
 def phase(name: str | None) -> str:
@@ -258,12 +284,12 @@ def finding(entry: Facts) -> str:
 
 def client_problem(entry: Facts) -> str:
     """Return a line of the report's list of client problems."""
-    return f"{names(entry['nodes'])}: {entry['problem']}"
+    return f"{hosts(entry['nodes'])}: {entry['problem']}"
 
 
 def node_line(entry: Facts) -> str:
     """Return a line of a list whose entries have nodes and text."""
-    return f"{names(entry['nodes'])}: {entry['text']}"
+    return f"{hosts(entry['nodes'])}: {entry['text']}"
 
 
 # Products and versions.
@@ -328,6 +354,20 @@ def targets(plan: Facts | None) -> str:
     return target_versions(changing or plan["nodes"])
 
 
+def wave_sizes(waves: Sequence[Sequence[str]]) -> str:
+    """Describe many waves, as in "1 wave of 1 node, then 9 waves of 111 nodes. First: db1"."""
+    filled = [wave for wave in waves if wave]
+    if not filled:
+        return "none"
+    sizes = [len(wave) for wave in filled]
+    parts = []
+    for nodes, equal_waves in groupby(sizes):
+        parts.append(f"{plural(len(list(equal_waves)), 'wave')} of {plural(nodes, 'node')}")
+    if len(parts) > MANY:
+        parts = [f"{len(sizes)} waves of {min(sizes)} to {max(sizes)} nodes"]
+    return f"{', then '.join(parts)}. First: {names(filled[0])}"
+
+
 def image_label(name: str) -> str:
     """Return an image's reference without its digest, or "" for the name of a package, which has no colon."""
     if ":" not in name:
@@ -368,7 +408,9 @@ def footprint(plan: Facts | None) -> list[str]:
         if node["state"] in ("upgrade", "nothing"):
             for effect in node["footprint"]:
                 hosts_by_effect.setdefault(effect, []).append(node["name"] or "?")
-    return [f"{effect} (on {names(hosts)})" for effect, hosts in hosts_by_effect.items()]
+    if fold.is_large(plan["nodes"]):
+        hosts_by_effect = fold.texts(hosts_by_effect)
+    return [f"{effect} (on {hosts(nodes)})" for effect, nodes in hosts_by_effect.items()]
 
 
 def snapshot_space(sizes: Mapping[str, int | None]) -> str:
@@ -378,7 +420,8 @@ def snapshot_space(sizes: Mapping[str, int | None]) -> str:
         return ""
     largest_first = sorted(pinned, key=lambda name: pinned[name], reverse=True)
     shares = [f"{size(pinned[name])} on {name}" for name in largest_first]
-    return f"about {names(shares, MANY)}, until you run dbfleet.upgrade.cleanup"
+    most = FEW if fold.is_large(shares) else MANY
+    return f"about {names(shares, most)}, until you run dbfleet.upgrade.cleanup"
 
 
 def planned_snapshots(plan: Facts) -> str:

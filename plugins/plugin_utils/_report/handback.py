@@ -47,7 +47,7 @@ def handback(nodes: Sequence[NodeReport]) -> list[Facts]:
 
 def heading(entry: Facts) -> str:
     """Return the nodes of an entry, and the tools that were found to manage them."""
-    nodes = fmt.names(entry["nodes"], fmt.MANY)
+    nodes = fmt.hosts(entry["nodes"], fmt.MANY)
     if not entry["owners"]:
         return nodes
     return f"{nodes} (found: {', '.join(entry['owners'])})"

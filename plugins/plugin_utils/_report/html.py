@@ -16,7 +16,7 @@ from markupsafe import Markup
 
 from ...module_utils._text import plural
 from .._records import Facts
-from . import clients, comparisons, handback, not_checked, scheduled_work
+from . import clients, comparisons, fold, handback, not_checked, overview, scheduled_work
 from . import formatting as fmt
 from .normalize import PHASES
 from .records import NodeReport, Report
@@ -40,6 +40,7 @@ from .timeline import (
     timed_phases,
     timeline,
 )
+from .wave_chart import failed_nodes, wave_chart
 
 TEMPLATES = Path(__file__).resolve().parents[3] / "roles/fleet/templates"
 
@@ -94,31 +95,39 @@ def _template() -> jinja2.Template:
 
 def page(report: Report) -> str:
     """Return report.html."""
+    report = overview.with_folded_lists(report)
     plan = report["plan"]
     nodes = report["nodes"]
+    rows = overview.rows(nodes)
+    is_large = fold.is_large(nodes)
+    draw = wave_chart if is_large else timeline
+    drawn_nodes = failed_nodes(nodes) if is_large else nodes
     return _template().render(
         report=report,
+        rows=rows,
+        is_large=is_large,
+        fleet_findings=overview.findings(nodes),
         banner=banner(report),
         title=fmt.title(plan),
         eyebrow=_eyebrow(report),
         tiles=tiles(report),
-        drawings=[timeline(report, WIDE), timeline(report, NARROW)],
-        phases=_legend_phases(nodes),
+        drawings=[draw(report, WIDE), draw(report, NARROW)],
+        phases=_legend_phases(drawn_nodes),
         provisional=is_provisional(plan, nodes),
         beginning=fmt.timestamp(_first_start(nodes)),
-        marks=_legend_marks(nodes),
-        expanded=_expanded_positions(nodes),
+        marks=_legend_marks(drawn_nodes),
+        expanded=[] if is_large else _expanded_positions(nodes),
         plan=plan,
         clients=clients,
         lists=[
-            ("scheduled", scheduled_work.TITLE, scheduled_work.entries(nodes)),
+            ("scheduled", scheduled_work.TITLE, overview.scheduled(nodes)),
             ("not-checked", not_checked.TITLE, report["not_checked"]),
         ],
         footprint=fmt.footprint(plan),
         handback=handback,
         plan_findings=_plan_findings(plan, nodes),
         accepted=_accepted_findings(nodes),
-        queue=_in_wave_order(plan),
+        queue=_plan_rows(plan),
         config_terms=fmt.CONFIG_TERMS.items(),
         step_groups=_step_groups(plan),
     )
@@ -210,13 +219,25 @@ def _expanded_positions(nodes: Sequence[NodeReport]) -> list[int]:
     return failed[:_MAX_EXPANDED]
 
 
-def _in_wave_order(plan: Facts | None) -> list[Facts]:
-    """Return the plan's nodes in wave order, those without a wave last."""
+def _plan_rows(plan: Facts | None) -> list[Facts]:
+    """Return the plan's nodes in wave order, those without a wave last. A large fleet is folded instead."""
     if not plan:
         return []
+    if fold.is_large(plan["nodes"]):
+        return [_folded_plan_row(group) for group in fold.plan_entries(plan["nodes"])]
     with_wave = [node for node in plan["nodes"] if node["wave"] is not None]
     without_wave = [node for node in plan["nodes"] if node["wave"] is None]
     return sorted(with_wave, key=lambda node: node["wave"]) + without_wave
+
+
+def _folded_plan_row(group: fold.Group[Facts]) -> Facts:
+    return {
+        **group.first,
+        "name": fmt.names(group.nodes, 1),
+        "wave": fmt.wave_span(group.items),
+        "reason": group.example(group.first["reason"]),
+        "disk_needed": max(entry["disk_needed"] or 0 for entry in group.items),
+    }
 
 
 def _plan_findings(plan: Facts | None, nodes: Sequence[NodeReport]) -> list[Facts]:
@@ -234,7 +255,7 @@ def _accepted_findings(nodes: Sequence[NodeReport]) -> list[Facts]:
         for finding in node["findings"]:
             if finding["accepted"]:
                 names_by_id.setdefault(finding["id"], []).append(node["name"])
-    return [{"id": finding_id, "names": fmt.names(names)} for finding_id, names in names_by_id.items()]
+    return [{"id": finding_id, "names": fmt.hosts(names)} for finding_id, names in names_by_id.items()]
 
 
 def _step_groups(plan: Facts | None) -> list[Facts]:
@@ -248,7 +269,7 @@ def _step_groups(plan: Facts | None) -> list[Facts]:
     groups: list[Facts] = []
     for nodes in nodes_by_steps.values():
         names = [node["name"] for node in nodes]
-        groups.append({"steps": nodes[0]["steps"], "names": fmt.names(names)})
+        groups.append({"steps": nodes[0]["steps"], "names": fmt.hosts(names)})
     return groups
 
 
@@ -266,7 +287,7 @@ def _version_change(node: Facts) -> str:
 def _summary(node: NodeReport) -> str:
     """Return the summary line of a node's details."""
     parts = []
-    if node["cluster"]:
+    if node["cluster"] and node["cluster"] != node["name"]:
         parts.append(node["cluster"])
     if node["from"] or node["to"]:
         parts.append(_version_change(node))
@@ -274,6 +295,22 @@ def _summary(node: NodeReport) -> str:
         parts.append(f"{fmt.downtime(node)} down")
     if node["data"] != "not_compared":
         parts.append(f"data {comparisons.data(node)}")
+    return " · ".join(parts)
+
+
+def _particulars(node: NodeReport, row: overview.Row) -> str:
+    """Return what a folded row does not say of one of its nodes."""
+    parts = []
+    if node["cluster"] and node["cluster"] != node["name"]:
+        parts.append(node["cluster"])
+    if node["wave"]:
+        parts.append(f"wave {node['wave']}")
+    if node["downtime"] is not None:
+        parts.append(f"{fmt.downtime(node)} down")
+    finding_ids = [finding["id"] for finding in node["findings"] if finding["id"] and finding["severity"] != "info"]
+    parts += dict.fromkeys(finding_ids)
+    if node["reason"] and node["reason"] != row.reason:
+        parts.append(node["reason"])
     return " · ".join(parts)
 
 
@@ -347,18 +384,19 @@ _FILTERS: dict[str, Callable[..., Any]] = {
     "backup_size": _backup_size,
     "breakable": _breakable,
     "clock": fmt.clock,
+    "cluster": fmt.cluster,
     "compared": comparisons.count_rows,
     "comparison": comparisons.data_details,
     "data": comparisons.data,
     "diff_lines": _diff_lines,
-    "downtime": fmt.downtime,
     "has_problem": _has_problem,
     "has_window": lambda node: bool(outages(node)),
     "icon": fmt.STATUS_ICONS.get,
     "is_in_reason": _is_in_reason,
     "main_counts": _main_counts,
-    "names": fmt.names,
+    "names": fmt.hosts,
     "packages": fmt.packages,
+    "particulars": _particulars,
     "phase": fmt.phase,
     "phase_duration": fmt.phase_duration,
     "phase_tone": _PHASE_TONES.get,
@@ -380,4 +418,6 @@ _FILTERS: dict[str, Callable[..., Any]] = {
     "timestamp": fmt.timestamp,
     "tone": fmt.tone,
     "version_change": _version_change,
+    "wave_sizes": fmt.wave_sizes,
+    "wave_span": fmt.wave_span,
 }

@@ -13,27 +13,33 @@ import re
 from collections.abc import Iterable, Sequence
 
 from .._records import Facts
-from . import clients, comparisons, handback, not_checked, scheduled_work
+from . import clients, comparisons, fold, handback, not_checked, overview, scheduled_work
 from . import formatting as fmt
 from .records import NodeReport, Report
-from .status import GOOD
+from .status import GOOD, is_dry, started_waves
 
 # Markup characters. Backslash escapes also work in tables.
 _MARKUP = re.compile(r"([\\`*_\[\]|~#])")
 _MIN_BLOCK_FENCE = 3
+# For the node details of a large fleet, in characters. Tickets and job summaries limit the size of a text.
+_DETAILS_BUDGET = 30_000
 
 
 def markdown(report: Report) -> str:
     """Return report.md."""
+    report = overview.with_folded_lists(report)
+    nodes = report["nodes"]
+    rows = overview.rows(nodes)
     parts = [
         _head(report),
         _clients(report["clients"]),
         _next_steps(report["next"]),
-        _node_table(report["nodes"]),
-        _section(scheduled_work.TITLE, scheduled_work.entries(report["nodes"])),
+        _node_table(rows),
+        _fleet_findings(nodes),
+        _section(scheduled_work.TITLE, overview.scheduled(nodes)),
         _section(not_checked.TITLE, report["not_checked"]),
-        _node_details(report["nodes"]),
-        _plan(report["plan"]),
+        _node_details(rows, fold.is_large(nodes)),
+        _plan(report),
         _run(report["run"]),
         _handback(report["handback"]),
     ]
@@ -128,7 +134,7 @@ def _next_steps(entries: Sequence[Facts]) -> str:
     for entry in entries:
         steps = escaped(" ".join(entry["steps"]))
         if entry["nodes"]:
-            nodes = escaped(fmt.names(entry["nodes"], fmt.MANY))
+            nodes = escaped(fmt.hosts(entry["nodes"], fmt.MANY))
             lines.append(f"- **{nodes}** ({fmt.STATUS_LABELS[entry['status']]}): {steps}")
         else:
             lines.append(f"- {steps}")
@@ -142,38 +148,54 @@ def _handback(entries: Sequence[Facts]) -> str:
     return _paragraphs([f"## {handback.TITLE}", handback.LEAD, *lists])
 
 
-def _node_table(nodes: Sequence[NodeReport]) -> str:
-    if not nodes:
+def _fleet_findings(nodes: Sequence[NodeReport]) -> str:
+    lines = [f"{finding['node']}: {fmt.finding(finding)}" for finding in overview.findings(nodes)]
+    if not lines:
+        return ""
+    return _paragraphs(["## Findings", _bullets(lines)])
+
+
+def _node_table(rows: Sequence[overview.Row]) -> str:
+    if not rows:
         return ""
     head = ["Node", "Cluster", "Wave", "From", "To", "Status", "Downtime", "Data", "Service"]
-    return "## Nodes\n\n" + _table(head, [_node_row(node) for node in nodes])
+    return "## Nodes\n\n" + _table(head, [_node_row(row) for row in rows])
 
 
-def _node_row(node: NodeReport) -> list[object]:
+def _node_row(row: overview.Row) -> list[object]:
+    node = row.node
     status = fmt.STATUS_LABELS[node["status"]]
     if node["reason"] and node["status"] not in GOOD:
-        status += f": {fmt.clause(node['reason'])}"
+        status += f": {fmt.clause(row.reason)}"
     cells = [
-        node["name"],
-        node["cluster"],
-        node["wave"],
+        row.name,
+        fmt.cluster(row.members),
+        fmt.wave_span(row.members),
         *fmt.versions(node),
         status,
-        fmt.downtime(node),
+        row.downtime,
         comparisons.data(node),
         comparisons.service(node),
     ]
-    return ["–" if cell is None else cell for cell in cells]
+    return [cell or "–" for cell in cells]
 
 
-def _node_details(nodes: Sequence[NodeReport]) -> str:
-    """Return a collapsed section for each node that has evidence."""
+def _node_details(rows: Sequence[overview.Row], is_large: bool) -> str:
+    """Return a collapsed section for each row whose node has evidence."""
     sections = []
-    for node in nodes:
-        evidence = _evidence(node)
+    size = 0
+    for row in rows:
+        evidence = _evidence(row.node)
+        size += len(evidence)
+        if is_large and size > _DETAILS_BUDGET:
+            break
+        title = f"{row.node['name']}: {fmt.STATUS_LABELS[row.node['status']]}"
+        if row.is_folded:
+            title += f" (one of {len(row.members)} nodes with this result)"
         if evidence:
-            title = escaped(f"{node['name']}: {fmt.STATUS_LABELS[node['status']]}")
-            sections.append(f"<details><summary>{title}</summary>\n\n{evidence}\n\n</details>")
+            sections.append(f"<details><summary>{escaped(title)}</summary>\n\n{evidence}\n\n</details>")
+    if is_large:
+        sections.append("report.html lists every node, and report.json has the details of each.")
     if not sections:
         return ""
     return _paragraphs(["## Node details", *sections])
@@ -253,7 +275,8 @@ def _config(node: NodeReport) -> str:
     return _paragraphs(parts)
 
 
-def _plan(plan: Facts | None) -> str:
+def _plan(report: Report) -> str:
+    plan = report["plan"]
     if not plan:
         return ""
     verdict = f"Verdict: {escaped(plan['verdict'] or 'none')}"
@@ -265,7 +288,7 @@ def _plan(plan: Facts | None) -> str:
         "## Plan",
         f"{verdict}.",
         _targets(plan),
-        _waves(plan["waves"]),
+        _waves(plan["waves"], report),
         _titled_list("Side effects", fmt.footprint(plan)),
         _titled_list("Notes", plan["notes"]),
         _findings(general_findings),
@@ -280,17 +303,25 @@ def _targets(plan: Facts) -> str:
     if targets:
         lines.append(f"- Target: {escaped(targets)}")
     for package in fmt.packages(plan):
-        lines.append(f"- {package['kind']}: {escaped(package['label'])} for {escaped(fmt.names(package['nodes']))}")
+        lines.append(f"- {package['kind']}: {escaped(package['label'])} for {escaped(fmt.hosts(package['nodes']))}")
     snapshots = fmt.planned_snapshots(plan)
     if snapshots:
         lines.append(f"- Snapshot space: {escaped(snapshots)}")
     return "\n".join(lines)
 
 
-def _waves(waves: Sequence[Sequence[str]]) -> str:
+def _waves(waves: Sequence[Sequence[str]], report: Report) -> str:
     if not waves:
         return ""
-    lines = [f"{number}. {escaped(', '.join(wave))}" for number, wave in enumerate(waves, 1)]
+    started = started_waves(report["nodes"])
+    if fold.is_large(report["nodes"]):
+        return f"Planned: {escaped(fmt.wave_sizes(waves))}. Waves started: {len(started)}."
+    lines = []
+    for number, wave in enumerate(waves, 1):
+        line = f"{number}. {escaped(', '.join(wave))}"
+        if number not in started and not is_dry(report["run"]):
+            line += " (not started)"
+        lines.append(line)
     return "Waves:\n\n" + "\n".join(lines)
 
 

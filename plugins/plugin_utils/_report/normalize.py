@@ -32,11 +32,13 @@ def direction(value: Any) -> str:
 
 def text(value: Any) -> str | None:
     """Read a string, joining a list or dictionary."""
+    if isinstance(value, str):
+        return value or None
     if isinstance(value, (dict, list)):
         return "; ".join(texts(value)) or None
     if isinstance(value, bool):
         return "yes" if value else "no"
-    if value is None or value == "":
+    if value is None:
         return None
     return str(value)
 

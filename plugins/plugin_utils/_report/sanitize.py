@@ -16,9 +16,13 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Iterable, Mapping
+from functools import lru_cache
 from typing import Any
 
 MASK = "***"
+
+# The nodes of a fleet repeat the same keys and messages.
+_CACHED_TEXTS = 16384
 
 _SECRET_WORDS = "password|passwd|passphrase|secret|token"
 _SECRET_KEY = re.compile(_SECRET_WORDS, re.IGNORECASE)
@@ -39,9 +43,12 @@ _CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
 _UNSAFE = re.compile(r"[\ud800-\udfff\u202a-\u202e\u2066-\u2069\ufffe\uffff]")
 
 
+@lru_cache(maxsize=_CACHED_TEXTS)
 def clean(text: str) -> str:
     """Strip escape sequences and control characters, and replace unsafe characters with U+FFFD."""
     text = "".join(text)  # a built-in str, even from one of Ansible's subclasses
+    if text.isprintable():
+        return text
     text = _ANSI.sub("", text)
     text = _CONTROL.sub("", text)
     return _UNSAFE.sub("\ufffd", text)
@@ -49,6 +56,8 @@ def clean(text: str) -> str:
 
 def to_builtin(value: Any) -> Any:
     """Convert a value to the built-in types that json.dumps accepts on every ansible-core."""
+    if isinstance(value, str):
+        return clean(value)
     if value is None or isinstance(value, bool):
         return value
     if isinstance(value, int):
@@ -59,8 +68,6 @@ def to_builtin(value: Any) -> Any:
         return {clean(str(key)): to_builtin(entry) for key, entry in value.items()}
     if isinstance(value, (bytes, bytearray)):
         return clean(value.decode("utf-8", "surrogateescape"))
-    if isinstance(value, str):
-        return clean(value)
     if isinstance(value, Iterable):
         return [to_builtin(entry) for entry in value]
     return clean(str(value))
@@ -68,26 +75,34 @@ def to_builtin(value: Any) -> Any:
 
 def without_secrets(value: Any) -> Any:
     """Mask the values of secret-like keys, and such settings inside text."""
+    if isinstance(value, str):
+        return _mask_text(value)
     if isinstance(value, dict):
         return {key: _mask_entry(key, entry) for key, entry in value.items()}
     if isinstance(value, list):
         return [without_secrets(entry) for entry in value]
-    if isinstance(value, str):
-        return _mask_text(value)
     return value
 
 
 def _mask_entry(key: str, value: Any) -> Any:
     """Mask the whole value of a secret-like key, unless it is empty or a boolean."""
-    if not _SECRET_KEY.search(key):
+    if not _names_a_secret(key):
         return without_secrets(value)
     if value is None or value == "" or isinstance(value, bool):
         return value
     return MASK
 
 
+@lru_cache(maxsize=_CACHED_TEXTS)
+def _names_a_secret(text: str) -> bool:
+    return bool(_SECRET_KEY.search(text))
+
+
+@lru_cache(maxsize=_CACHED_TEXTS)
 def _mask_text(text: str) -> str:
     text = _SECRET_HEADER.sub(rf"\g<1>{MASK}", text)
     text = _SECRET_URL.sub(rf"\g<1>{MASK}", text)
     text = _SECRET_QUERY.sub(rf"\g<1>{MASK}", text)
+    if not _names_a_secret(text):  # far cheaper than _SECRET_TEXT
+        return text
     return _SECRET_TEXT.sub(rf"\g<1>{MASK}", text)

@@ -12,7 +12,7 @@ from collections.abc import Container, Iterator, Sequence
 from ...module_utils._errors import split_remedy
 from ...module_utils._text import plural
 from .._records import Facts
-from . import clients, comparisons, handback, not_checked, scheduled_work
+from . import clients, comparisons, fold, handback, not_checked, overview, scheduled_work
 from . import formatting as fmt
 from .advice import disk_warning
 from .records import NodeReport, Report
@@ -34,6 +34,7 @@ def summary(report: Report, page: str | None, plan_shown: bool = False) -> str:
 
     page is the path of report.html, or None in check mode. plan_shown: the plan's table was printed just before.
     """
+    report = overview.with_folded_lists(report)
     printed: dict[str, str] = {}
     if plan_shown:
         printed = _stopping_findings(report["plan"])
@@ -46,7 +47,7 @@ def summary(report: Report, page: str | None, plan_shown: bool = False) -> str:
     lines += _error_lines(report, printed)
     lines += _client_lines(report["clients"])
     lines += _node_table(nodes)
-    lines += _section(scheduled_work.TITLE, scheduled_work.entries(nodes))
+    lines += _section(scheduled_work.TITLE, overview.scheduled(nodes))
     plan_lists_unchecked = plan_shown and is_dry(report["run"])
     if not plan_lists_unchecked:
         lines += _section(not_checked.TITLE, report["not_checked"])
@@ -73,13 +74,19 @@ def _stopping_findings(plan: Facts | None) -> dict[str, str]:
 
 def _error_lines(report: Report, printed: Container[str]) -> Iterator[str]:
     """Yield each error and remedy that is in neither the verdict nor the printed plan."""
+    errors = {}
     for error, names in _nodes_by_error(report).items():
+        description, _remedy = split_remedy(error)
+        if description not in printed:
+            errors[error] = names
+    if fold.is_large(report["nodes"]):
+        errors = fold.texts(errors)
+
+    for error, names in errors.items():
         description, remedy = split_remedy(error)
-        if description in printed:
-            continue
         is_in_verdict = PARTIAL_PREFIX.sub("", description) in report["verdict"]
         if names and not is_in_verdict:
-            yield f"  {fmt.names(names)}: {error}"
+            yield f"  {fmt.hosts(names)}: {error}"
         elif remedy:
             yield f"  What to do: {remedy}."
 
@@ -113,22 +120,24 @@ def _node_table(nodes: Sequence[NodeReport]) -> list[str]:
     """Return the table of nodes, which are sorted worst first."""
     if not nodes:
         return []
-    unsuccessful = [node for node in nodes if node["status"] not in GOOD]
-    shown = nodes[: max(_MAX_ROWS, len(unsuccessful))]
-    has_service = any(node.get("service") for node in shown)
+    rows = overview.rows(nodes)
+    unsuccessful = [row for row in rows if row.node["status"] not in GOOD]
+    shown = rows[: max(_MAX_ROWS, len(unsuccessful))]
+    has_service = any(row.node["service"] for row in shown)
     head = (*_HEAD, "service") if has_service else _HEAD
-    rows = [_row(node, has_service) for node in shown]
-    lines = ["", *fmt.columns([head, *rows])]
-    omitted = len(nodes) - len(shown)
+    cells = [_cells(row, has_service) for row in shown]
+    lines = ["", *fmt.columns([head, *cells])]
+    omitted = len(nodes) - sum(len(row.members) for row in shown)
     if omitted:
         lines.append(f"and {plural(omitted, 'node')} more, done or with nothing to do")
     return lines
 
 
-def _row(node: NodeReport, with_service: bool) -> list[str]:
-    cells = [node["name"]]
+def _cells(row: overview.Row, with_service: bool) -> list[str]:
+    node = row.node
+    cells = [row.name]
     cells += [version or "–" for version in fmt.versions(node)]
-    cells += [fmt.STATUS_LABELS[node["status"]], fmt.downtime(node), comparisons.data(node)]
+    cells += [fmt.STATUS_LABELS[node["status"]], row.downtime, comparisons.data(node)]
     if with_service:
         cells.append(comparisons.service(node))
     return cells

@@ -10,7 +10,7 @@ A wide and a narrow layout keep the text legible on any screen. Colors come from
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from itertools import groupby
 from typing import NamedTuple
 
@@ -32,14 +32,14 @@ _WAVE_PHASES = (*PHASES[PHASES.index("backup") :], *HOOKS)
 _PHASE_CLASSES = {"unfinished": "open", "failed": "bad"}
 
 # Lengths in SVG units.
-_HEADER_HEIGHT = 44
-_BOTTOM_MARGIN = 6
-_BAR_HEIGHT = 11
-_MIN_BAR_WIDTH = 2.0
+HEADER_HEIGHT = 44
+BOTTOM_MARGIN = 6
+BAR_HEIGHT = 11
+MIN_BAR_WIDTH = 2.0
 _WAVE_LABEL_WIDTH = 46
 _WAVE_NUMBER_WIDTH = 14
 
-_SVG = Markup(
+SVG = Markup(
     '<svg class="timeline {name}" viewBox="0 0 {width:.0f} {height:.0f}" role="img" aria-labelledby="tl-{name} td-{name}">'
     '<title id="tl-{name}">Timeline of the run</title><desc id="td-{name}">{desc}</desc>{body}</svg>'
 )
@@ -87,6 +87,12 @@ class Geometry:
         """Return the width of the plot area."""
         return self.width - self.left - self.right
 
+    def bar_top(self, row_top: float) -> float:
+        """Return the upper edge of a row's bars."""
+        if self.label_above:
+            return row_top + 22
+        return row_top + (self.row - BAR_HEIGHT) / 2
+
 
 WIDE = Geometry("wide", width=1040, left=206, right=104, row=27, label_above=False, letters=26, ticks=9)
 NARROW = Geometry("narrow", width=350, left=2, right=8, row=44, label_above=True, letters=30, ticks=4)
@@ -118,6 +124,14 @@ class Axis:
         return self.seconds
 
 
+class RowLabel(NamedTuple):
+    """The texts beside a row's bars."""
+
+    name: str
+    status: str
+    remark: str
+
+
 class Outage(NamedTuple):
     """A time in which a node's server was down."""
 
@@ -131,12 +145,12 @@ def timeline(report: Report, geometry: Geometry) -> Markup:
     if not nodes:
         return Markup("")
     nodes.sort(key=_row_order)
-    axis = _axis(nodes, report["run"]["ended"], geometry)
-    height = _HEADER_HEIGHT + geometry.row * len(nodes) + _BOTTOM_MARGIN
-    parts = [*_wave_bands(nodes, axis, height), *_ticks(axis, height)]
+    axis = time_axis(nodes, report["run"]["ended"], geometry)
+    height = HEADER_HEIGHT + geometry.row * len(nodes) + BOTTOM_MARGIN
+    parts = [*_wave_bands(nodes, axis, height), *axis_ticks(axis, height)]
     for index, node in enumerate(nodes):
-        parts.append(_row(node, axis, _HEADER_HEIGHT + geometry.row * index))
-    return _SVG.format(
+        parts.append(node_row(node, axis, HEADER_HEIGHT + geometry.row * index))
+    return SVG.format(
         name=geometry.name,
         width=geometry.width,
         height=height,
@@ -217,7 +231,7 @@ def _row_order(node: NodeReport) -> tuple[bool, int, float]:
     return not wave, wave, start_time(first_phase)
 
 
-def _axis(nodes: Sequence[NodeReport], run_ended: float | None, geometry: Geometry) -> Axis:
+def time_axis(nodes: Sequence[NodeReport], run_ended: float | None, geometry: Geometry) -> Axis:
     """Return the axis that spans all phases. An unfinished phase extends it to the end of the run."""
     phases = []
     for node in nodes:
@@ -240,18 +254,30 @@ def _description(nodes: Sequence[NodeReport], axis: Axis) -> str:
     )
 
 
+def wave_phases(nodes: Iterable[NodeReport]) -> list[Facts]:
+    """Return the timed phases that nodes went through in their wave."""
+    phases = []
+    for node in nodes:
+        if took_its_turn(node):
+            phases += [entry for entry in timed_phases(node) if entry["phase"] in _WAVE_PHASES]
+    return phases
+
+
+def time_span(phases: Sequence[Facts], axis: Axis) -> tuple[float, float]:
+    """Return when the first of some phases started, and the last one ended."""
+    return min(start_time(entry) for entry in phases), max(_end_time(entry, axis) for entry in phases)
+
+
 def _wave_bands(nodes: Sequence[NodeReport], axis: Axis, height: float) -> list[Markup]:
     """Return a band for each wave, spanning its phases. The nodes are sorted by wave."""
     bands = []
     for wave, members in groupby(nodes, key=lambda node: node["wave"]):
-        phases = []
-        for node in members:
-            if took_its_turn(node):
-                phases += [entry for entry in timed_phases(node) if entry["phase"] in _WAVE_PHASES]
+        phases = wave_phases(members)
         if wave and phases:
-            left = axis.x(min(start_time(entry) for entry in phases))
-            right = axis.x(max(_end_time(entry, axis) for entry in phases))
-            bands.append(_band(wave, left, max(right - left, _MIN_BAR_WIDTH), height))
+            start, end = time_span(phases, axis)
+            left = axis.x(start)
+            right = axis.x(end)
+            bands.append(_band(wave, left, max(right - left, MIN_BAR_WIDTH), height))
     return bands
 
 
@@ -266,7 +292,7 @@ def _band(wave: int, left: float, width: float, height: float) -> Markup:
     return _BAND.format(wave=wave, parity=parity, x=left, w=width, h=height - 8, mid=left + width / 2, label=label)
 
 
-def _ticks(axis: Axis, height: float) -> list[Markup]:
+def axis_ticks(axis: Axis, height: float) -> list[Markup]:
     # The addition keeps a tick at the very end from being lost to a rounding error.
     intervals = int(axis.seconds / axis.step + 1e-9)
     ticks = []
@@ -286,33 +312,32 @@ def _tick_label(elapsed: float) -> str:
     return fmt.seconds(elapsed)
 
 
-def _row(node: NodeReport, axis: Axis, top: float) -> Markup:
+def node_row(node: NodeReport, axis: Axis, top: float) -> Markup:
     """Return a node's name, its bars and its downtime."""
-    geometry = axis.geometry
-    if geometry.label_above:
-        baseline = top + 15
-        bar_top = top + 22
-    else:
-        bar_top = top + (geometry.row - _BAR_HEIGHT) / 2
-        baseline = bar_top + 10
-
+    bar_top = axis.geometry.bar_top(top)
     bars = [_phase_bar(entry, axis, bar_top) for entry in timed_phases(node) if entry["status"] != "skipped"]
     bars += [_outage_mark(outage, axis, bar_top) for outage in outages(node)]
     downtime = ""
     if node["downtime"] is not None:
         downtime = f"{fmt.downtime(node).replace('at least', '≥')} down"
+    return labeled_row(RowLabel(node["name"], node["status"], downtime), bars, axis.geometry, top)
+
+
+def labeled_row(label: RowLabel, bars: Sequence[Markup], geometry: Geometry, top: float) -> Markup:
+    """Return a row of the drawing."""
+    baseline = top + 15 if geometry.label_above else geometry.bar_top(top) + 10
     return _ROW.format(
         width=geometry.width,
         rule=top,
         dot=baseline - 4,
         text=baseline,
         right=geometry.width - 2,
-        tone=fmt.tone(node["status"]),
-        full=node["name"],
-        word=fmt.STATUS_LABELS[node["status"]],
-        label=fmt.shortened(node["name"], geometry.letters),
+        tone=fmt.tone(label.status),
+        full=label.name,
+        word=fmt.STATUS_LABELS[label.status],
+        label=fmt.shortened(label.name, geometry.letters),
         bars=Markup("").join(bars),
-        down=downtime,
+        down=label.remark,
     )
 
 
@@ -320,7 +345,7 @@ def _phase_bar(entry: Facts, axis: Axis, top: float) -> Markup:
     """Return the bar of a phase, with a cross behind it if the phase failed."""
     left = axis.x(start_time(entry))
     right = axis.x(_end_time(entry, axis))
-    width = max(right - left, _MIN_BAR_WIDTH)
+    width = max(right - left, MIN_BAR_WIDTH)
     cross = Markup("")
     if entry["status"] == "failed":
         cross = _CROSS.format(x=left + width + 3, y=top + 3)
@@ -334,7 +359,7 @@ def _phase_bar(entry: Facts, axis: Axis, top: float) -> Markup:
         x=left,
         y=top,
         w=width,
-        h=_BAR_HEIGHT,
+        h=BAR_HEIGHT,
         cross=cross,
     )
 
@@ -348,7 +373,7 @@ def _outage_mark(outage: Outage, axis: Axis, bar_top: float) -> Markup:
         clock=fmt.clock(outage.start),
         x=left,
         top=bar_top - 4,
-        h=_BAR_HEIGHT + 8,
-        under=bar_top + _BAR_HEIGHT + 0.5,
-        w=max(right - left, _MIN_BAR_WIDTH),
+        h=BAR_HEIGHT + 8,
+        under=bar_top + BAR_HEIGHT + 0.5,
+        w=max(right - left, MIN_BAR_WIDTH),
     )

@@ -22,8 +22,8 @@ from ...module_utils._errors import split_remedy
 from ...module_utils._text import plural
 from ...module_utils._verdict import RESTORED, depth
 from .._records import Facts
+from . import fold, status
 from . import formatting as fmt
-from . import status
 from .normalize import HOOKS
 from .records import NodeReport
 
@@ -238,7 +238,11 @@ def _also_unchanged_clause(unchanged: Nodes, done: Nodes, is_rollback: bool) -> 
 
 
 def _waiting_clause(waiting: Nodes) -> str:
-    reasons = dict.fromkeys(fmt.clause(node["reason"]) for node in waiting)
+    reasons: dict[str, list[str]] = {}
+    for node in waiting:
+        reasons.setdefault(fmt.clause(node["reason"]), []).append(node["name"])
+    if fold.is_large(waiting):
+        reasons = fold.texts(reasons)
     return f"{_names(waiting)} {_Phrase('waits', 'wait').of(waiting)} for you: {'; '.join(reasons)}"
 
 
@@ -398,7 +402,7 @@ def _failure_with_reason(node: NodeReport, is_rollback: bool) -> str:
 
 def _failure_clause(group: Nodes, is_rollback: bool) -> str:
     """Describe nodes that share a bad status."""
-    clause = f"{fmt.names([node['name'] for node in group])} {_what_happened(group, is_rollback)}"
+    clause = f"{fmt.hosts([node['name'] for node in group])} {_what_happened(group, is_rollback)}"
     if group[0]["status"] in ("unverified", "rollback_unverified"):
         clause += f", but {_what_is_unverified(group)}"
     return clause

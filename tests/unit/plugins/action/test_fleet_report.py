@@ -57,6 +57,12 @@ def test_everything_is_written(tmp_path: Path, capsys: pytest.CaptureFixture[str
     assert f"Report: {dest / 'report.html'}" in shown
 
 
+def test_an_interim_report_has_no_artifact(tmp_path: Path) -> None:
+    result = run(dest=str(tmp_path), **{**given("green"), "run": {"unfinished": True}})
+    assert (result["ok"], result["outcome"], result["artifact"]) == (False, "unfinished", {})
+    assert run(dest=str(tmp_path / "merged"), merge=[result["report"]])["artifact"]["outcome"] == "unfinished"
+
+
 def test_a_bad_run_is_no_failure_of_the_task(tmp_path: Path) -> None:
     result = run(dest=str(tmp_path), **given("mixed"))
     assert result["ok"] is False
@@ -151,7 +157,8 @@ def test_the_version_of_the_collection(tmp_path: Path, name: str, text: str, ver
 )
 def test_the_summary_omits_only_successful_nodes(bad: int, shown: int, rest: str) -> None:
     names = [f"n{number:02}" for number in range(50)]
-    plan = {"verdict": "go", "nodes": [{"name": name, "state": "upgrade"} for name in names]}
+    # Nodes with different versions are not folded.
+    plan = {"verdict": "go", "nodes": [{"name": name, "state": "upgrade", "from": name} for name in names]}
     nodes = [
         {"name": name, "outcome": {"status": "failed" if name < f"n{bad:02}" else "nothing", "phase": "verify"}}
         for name in names

@@ -116,7 +116,7 @@ def test_it_fits_a_terminal() -> None:
     text = shown(*nodes, target_version="1.1.0")
     assert max(map(len, text.splitlines())) <= 110
     assert "very-long-name.very-long-name." in text
-    assert "and 22 more" in text
+    assert "and 29 more" in text
 
 
 def test_columns_are_aligned() -> None:

@@ -16,6 +16,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.html import _main_counts, banner, page
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._report.fleets import fleet
 
 FIXTURES = Path(__file__).parents[4] / "fixtures" / "report"
 VOID = ("meta", "br", "wbr", "link", "hr", "img", "input")
@@ -78,6 +79,9 @@ INPUTS = {
     "rollback": given("rollback"),
     "nothing": EMPTY,
     "evil": {**evil(given("mixed"))},
+    "large": fleet(30, 4, {2: "relapsed", 29: "held"}),
+    "large and evil": evil(fleet(30, 4, {2: "relapsed", 29: "held"})),
+    "large without a plan": {**EMPTY, "nodes": [{"name": f"n{number}"} for number in range(30)]},
     "plan only": {**given("mixed"), "nodes": [], "run": {**given("mixed")["run"], "plan_only": True}},
     "plan of a rollback": {**given("rollback"), "nodes": [], "run": {"id": "r", "plan_only": True}},
     "refused at once": {
@@ -123,8 +127,9 @@ def test_headings_and_table_heads(parsed: Parser) -> None:
     assert parsed.all("html") == [{"lang": "en"}]
 
 
-def test_host_output_is_escaped() -> None:
-    text = page(build(**INPUTS["evil"]))
+@pytest.mark.parametrize("name", ["evil", "large and evil"])
+def test_host_output_is_escaped(name: str) -> None:
+    text = page(build(**INPUTS[name]))
     assert len(Parser(text).all("script")) == 1
     assert "<script>alert" not in text
     assert "\x1b" not in text
@@ -233,8 +238,7 @@ def test_a_hundred_nodes() -> None:
     nodes = [{"name": name, "outcome": {"status": "failed" if name > "node-089" else "done"}} for name in names]
     parsed = Parser(page(build({"id": "r"}, plan, nodes)))
     details = [entry for entry in parsed.all("details") if entry.get("class") == "node"]
-    assert len(details) == 100
-    assert sum("open" in entry for entry in details) == 5
+    assert len(details) == 11  # each failed node, and one of the others
     assert re.search(r"and \d+ more", parsed.text)
 
 
