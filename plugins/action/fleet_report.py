@@ -14,7 +14,7 @@ from typing import Any
 from ..plugin_utils._ansible import console
 from ..plugin_utils._ansible.action import ControllerAction
 from ..plugin_utils._records import Facts, Result
-from ..plugin_utils._report import files
+from ..plugin_utils._report import files, fold
 from ..plugin_utils._report.artifacts import artifact, unpack
 from ..plugin_utils._report.decisions import decisions
 from ..plugin_utils._report.merge import merge
@@ -57,7 +57,10 @@ class ActionModule(ControllerAction):
         else:
             json_path = directory / files.JSON
             report = _build(arguments)
-            texts = {**files.rendered(report), files.JSON: files.dumped(report, not report["run"]["unfinished"])}
+            texts = {
+                **files.rendered(report),
+                files.JSON: files.dumped(report, is_indented=not fold.is_large(report["nodes"])),
+            }
         if not self.task.check_mode:
             files.write(directory, texts)
         if not arguments["quiet"]:

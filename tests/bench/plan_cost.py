@@ -54,7 +54,7 @@ def report_cost(run, plan, nodes):
     started = time.process_time()
     report = build(run, plan, nodes)
     files.rendered(report)
-    files.dumped(report, not report["run"]["unfinished"])
+    files.dumped(report, is_indented=False)
     return time.process_time() - started
 
 
@@ -73,5 +73,3 @@ if __name__ == "__main__":
         )
     recorded = fleet(1000, 10, {})
     print(f"\nReport of 1,000 copies of a real node: {report_cost(**recorded):.2f} s")
-    recorded["run"]["unfinished"] = True
-    print(f"The same before the run has finished: {report_cost(**recorded):.2f} s")

@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
+from .._records import Facts
 from .._report import fold
 from .._report.formatting import cluster, image_label, snapshot_space, wave_sizes, wave_span
 from .model import (
@@ -149,7 +150,7 @@ def _without_repeated_reasons(plan: Plan) -> list[PlannedNode]:
 def _folded_rows(nodes: Sequence[PlannedNode], direction: str) -> list[_Row]:
     by_name = {node.name: node for node in nodes}
     rows = []
-    for group in fold.plan_entries(node.to_dict() for node in nodes):
+    for group in fold.plan_entries(_entry(node) for node in nodes):
         first = by_name[group.nodes[0]]
         if len(group.nodes) == 1:
             rows.append(_Row(_cells(first, direction), [first.reason]))
@@ -158,6 +159,11 @@ def _folded_rows(nodes: Sequence[PlannedNode], direction: str) -> list[_Row]:
         cells = _cells(together, direction, wave_span(group.items))
         rows.append(_Row(cells, [_some_names(group.nodes), group.example(first.reason)]))
     return rows
+
+
+def _entry(node: PlannedNode) -> Facts:
+    """Return a node's fields under the keys of a saved plan, without the deep copy that to_dict() makes."""
+    return {**vars(node), "from": node.from_version, "to": node.to_version}
 
 
 def _cells(node: PlannedNode, direction: str, waves: str = "") -> tuple[str, ...]:

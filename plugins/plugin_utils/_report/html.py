@@ -102,6 +102,7 @@ def page(report: Report) -> str:
     is_large = fold.is_large(nodes)
     draw = wave_chart if is_large else timeline
     drawn_nodes = failed_nodes(nodes) if is_large else nodes
+    expanded = [] if is_large else _expanded_positions(nodes)
     return _template().render(
         report=report,
         rows=rows,
@@ -116,7 +117,7 @@ def page(report: Report) -> str:
         provisional=is_provisional(plan, nodes),
         beginning=fmt.timestamp(_first_start(nodes)),
         marks=_legend_marks(drawn_nodes),
-        expanded=[] if is_large else _expanded_positions(nodes),
+        expanded=expanded,
         plan=plan,
         clients=clients,
         lists=[
@@ -307,8 +308,10 @@ def _particulars(node: NodeReport, row: overview.Row) -> str:
         parts.append(f"wave {node['wave']}")
     if node["downtime"] is not None:
         parts.append(f"{fmt.downtime(node)} down")
-    finding_ids = [finding["id"] for finding in node["findings"] if finding["id"] and finding["severity"] != "info"]
-    parts += dict.fromkeys(finding_ids)
+    for finding in node["findings"]:
+        is_notable = finding["id"] and finding["severity"] != "info"
+        if is_notable and finding["id"] not in parts:
+            parts.append(finding["id"])
     if node["reason"] and node["reason"] != row.reason:
         parts.append(node["reason"])
     return " · ".join(parts)
