@@ -111,5 +111,5 @@ def test_every_format_ends_with_each_step_once():
     assert build({}, None, report["nodes"])["handback"] == report["handback"]
     for text in (summary(report, None), markdown(report), page(report)):
         assert text.count("Require influxdb at version 1.4.3-1.") == 1
-        assert "unset admin.enabled" in text[-500:]
+        assert "unset admin.enabled" in text.partition("<script>")[0][-500:]
     assert "/etc/<b>" not in markdown(report) + page(report)
