@@ -42,7 +42,10 @@ except ImportError:  # Python 2.7 on the node has no typing
 ProbeResult = collections.namedtuple("ProbeResult", ["status", "version", "error"])
 """status: HTTP status, 0 without a response; version: the reported version number; error: why there is no response."""
 
-POLL_PAUSE = 0.01
+SHORTEST_PAUSE = 0.01
+LONGEST_PAUSE = 0.05
+PAUSE_SHARE = 0.05
+"""Of the time waited so far. Polling takes CPU from the starting server."""
 BODY_LIMIT = 1 << 20
 """Maximum bytes read from a body that holds the version."""
 ATTEMPT_LIMIT = 5.0
@@ -210,7 +213,8 @@ def wait_ready(probe, clock, sleep, failing, advanced):
     failing() returns a reason to give up early, or "". The timeout restarts if advanced() is true. The probe runs once
     more before giving up, so a slow or restarted service that responds is ready.
     """
-    deadline = clock() + probe.timeout
+    begun = clock()
+    deadline = begun + probe.timeout
     reason = ""
     while True:
         response = probe.request()
@@ -226,7 +230,8 @@ def wait_ready(probe, clock, sleep, failing, advanced):
                 probe.timeout, probe.url, describe(response)
             )
         if not reason:
-            sleep(POLL_PAUSE)
+            pause = max(SHORTEST_PAUSE, PAUSE_SHARE * (clock() - begun))
+            sleep(min(pause, LONGEST_PAUSE))
 
 
 def _not_ready(probe):

@@ -43,6 +43,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+FOLLOW_PAUSE = 0.2
+"""Seconds between reads of a swap's record. They take CPU from the starting server."""
+
 HOLDER_SECONDS = 1.0
 """How long to wait for the description of the lock's holder, which is written just after the lock is taken."""
 
@@ -264,7 +267,7 @@ class Call(object):
             # type: () -> bool
             return self.store.lock.is_free() or is_finished(self.store.read())
 
-        wait_until(has_ended, wait, self.node.sleep)
+        wait_until(has_ended, wait, self.node.sleep, FOLLOW_PAUSE)
         record = self.store.read()  # read after the lock check, because an exited process has written its final record
         if is_finished(record):
             wait_until(self.store.lock.is_free, EXIT_SECONDS, self.node.sleep)

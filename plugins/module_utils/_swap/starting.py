@@ -31,8 +31,8 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-WATCH_PAUSE = 0.4
-"""Seconds between queries of the service manager, to save CPU."""
+WATCH_PAUSE = 1.0
+"""Seconds between queries of the service manager, which take CPU from the starting server."""
 
 EXIT_LIMIT = 60.0
 """Seconds after the first response in which the service manager must report the service as started."""

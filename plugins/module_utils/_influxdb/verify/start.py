@@ -47,7 +47,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-PORT_PAUSE = 0.02
+PORT_PAUSE = 0.05
 CONNECT_TIMEOUT = 1
 CLOCK_SLACK = 0.012
 """Seconds by which a file's modification time may lag behind the clock."""
