@@ -42,6 +42,8 @@ class ServiceState(object):
         self.node = node
         self.backup = backup
         self._installing = Backup(os.path.join(backup.directory, "installing"), backup.directory)
+        # By path, the digests of the packaged service files as this process has installed them.
+        self._as_installed = {}  # type: Dict[str, str]
 
     def is_pending(self):
         # type: () -> bool
@@ -93,6 +95,9 @@ class ServiceState(object):
     def _stays(self, path, package):
         # type: (str, str) -> bool
         """Return whether a service file must be preserved: it was edited, or keep_unit is set."""
+        # A repacked package may list outdated checksums. Its unit must not survive the rollback that it has caused.
+        if path in self._as_installed and self._as_installed[path] == files.digest_of(path):
+            return False
         if self.backup.successor() and not self.node.packages.installed(package).version:
             # Interrupted between the removal of one package and the installation of the other, so neither can tell.
             return self.backup.former(path).get("stays", True) and path.startswith("/etc/")
@@ -149,6 +154,8 @@ class ServiceState(object):
             changed += self.backup.restore_files(_packaged_service_files(saved))
         changed += self._restore_directories(saved)
         self._restore_enablement(saved)
+        packaged = filter(os.path.isfile, _packaged_service_files(saved))
+        self._as_installed = {path: files.digest_of(path) for path in packaged}
         self._installing.discard()
         return changed
 

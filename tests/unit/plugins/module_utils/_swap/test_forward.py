@@ -983,6 +983,14 @@ class TestServiceState(object):
         swap(host, state="restored", keep_unit=keep)
         assert host.get("etc/influxdb.service") == "packaged unit"
 
+    def test_the_unit_of_a_package_with_outdated_checksums_is_rolled_back(self, host):
+        host.put("etc/influxdb.service", "packaged unit")
+        self.packaged(host, "etc/influxdb.service", "unit")
+        host.brought = lambda _name, _path: NEW not in host.get("etc/influxdb.service")
+        host.behaviour[NEW] = MUTE
+        assert swap(host)["outcome"] == "restored"
+        assert host.get("etc/influxdb.service") == "packaged unit"
+
     def test_a_unit_that_starts_a_missing_program_is_found_before_the_stop(self, host):
         host.unit_problem = "the unit starts /usr/share/start.sh"
         result = swap(host)
