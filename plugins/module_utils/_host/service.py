@@ -389,7 +389,7 @@ class Systemd(object):
     def last_lines(self, since):
         # type: (float) -> List[str]
         """Return the service's own log lines, without systemd's."""
-        argv = ["journalctl", "--no-pager", "-o", "cat", "--since", "@{0}".format(int(since))]
+        argv = ["journalctl", "--no-pager", "-o", "cat", "--since", "@{0:.3f}".format(since)]
         argv.append("_SYSTEMD_UNIT=" + _unit_name(self.name))
         lines = [line for line in self._run(argv).out.splitlines() if line.strip() and not line.startswith("-- ")]
         return excerpt(lines, TAIL)  # with --since, -n would be the first ones

@@ -153,7 +153,7 @@ def test_a_slow_start_raises_the_timeout_permanently(tmpdir, kind, allowed, took
 
 def test_systemd_last_lines_are_the_services_own():
     lines = "".join("line {0}\n".format(number) for number in range(30))
-    argv = "journalctl --no-pager -o cat --since @12 _SYSTEMD_UNIT=influxdb.service"
+    argv = "journalctl --no-pager -o cat --since @12.900 _SYSTEMD_UNIT=influxdb.service"
     found = service(Systemd, Programs({argv: Result(0, "-- Logs begin --\n\n" + lines, "")})).last_lines(12.9)
     assert found == ["line {0}".format(number) for number in range(20, 30)]
 
