@@ -103,6 +103,7 @@ action_groups:
     - node_container
     - node_copies
     - node_handback
+    - node_health_info
     - node_hold
     - node_info
     - node_install_info
