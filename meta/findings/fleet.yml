@@ -164,6 +164,10 @@ disk-space:
   severity: error
   meaning: The backup and the packages need more space than the state directory has.
   action: Free disk space, or set `fleet_state_dir`.
+failed-before:
+  severity: warning
+  meaning: The last attempt to install this package on the node failed.
+  action: Fix the cause that the message names, or exclude the node.
 file-diverted:
   severity: warning
   meaning: "`dpkg-divert` redirects a packaged file other than the configuration, so the file at the original path stays."
@@ -237,6 +241,10 @@ machine-twice:
   severity: error
   meaning: Two inventory names refer to one machine, which would be changed twice at once.
   action: Keep only one of them in the run.
+node-relapsed:
+  severity: [blocker, warning]
+  meaning: The server has crashed or stopped since an earlier run upgraded it. This is a blocker while other nodes are still to get that version.
+  action: Look at the service's log. Roll the node back if the new version is the cause, and otherwise accept the finding for that host.
 node-unreachable:
   severity: blocker
   meaning: Ansible cannot connect to the node.

@@ -84,9 +84,31 @@ options:
         type: int
         default: 0
       deadline:
-        description: The time after which no node starts, in seconds since 1970, to show in the plan. V(0) means none.
+        description: The time after which no wave starts, in seconds since 1970. With it, begun clusters go first. V(0) means none.
         type: int
         default: 0
+      wave_sizes:
+        description: The sizes of the waves, as in C(fleet_waves).
+        type: list
+        elements: str
+        default: []
+        version_added: 0.5.0
+      max_failures:
+        description: The failure budget, as in C(fleet_max_failures).
+        type: str
+        default: ""
+        version_added: 0.5.0
+      skip_refused:
+        description: How many refused nodes an upgrade may leave out, as in C(fleet_skip_refused).
+        type: str
+        default: "0"
+        version_added: 0.5.0
+      rollback_run:
+        description: The ids of the runs to which a rollback is limited. Other runs' changes must be missing from O(nodes).
+        type: list
+        elements: str
+        default: []
+        version_added: 0.5.0
   artifact:
     description: The RV(dbfleet.upgrade.fleet_report#module:artifact) of an earlier job. Its plan is used like O(saved).
     type: dict

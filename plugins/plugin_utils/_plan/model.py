@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 
 from .._report.formatting import image_label
 from .._report.normalize import HOOKS
+from .amounts import read_amount, read_wave_sizes
 from .path import Step
 from .reader import Reader
 
@@ -153,6 +154,7 @@ class Node:
     idle_footprint: tuple[str, ...] = ()  # if the node keeps its version
     hold: str = ""  # held or due, if fleet_hold applies
     excluded: str = ""  # why the run must not change it
+    failed_phase: str = ""  # of its last attempt with the same package
 
 
 def _read_hooks(data: Reader | None) -> tuple[Hook, ...]:
@@ -204,6 +206,7 @@ def read_node(entry: Any) -> Node:
         idle_footprint=tuple(data.texts("idle_footprint")),
         hold=data.text("hold"),
         excluded=data.text("excluded"),
+        failed_phase=data.text("failed_phase"),
         reachable=data.flag("reachable"),
         reason=data.text("reason"),
     )
@@ -220,6 +223,20 @@ class Options:
     pause_after: int = 0
     soak_time: int = 0
     deadline: int = 0
+    wave_sizes: tuple[str, ...] = ()
+    max_failures: str = ""
+    skip_refused: str = "0"
+    rollback_run: tuple[str, ...] = ()
+
+
+def _read_rollout(data: Reader) -> dict[str, Any]:
+    """Read the fields that Options and Plan have for a rollout."""
+    return {
+        "wave_sizes": read_wave_sizes(data.items("wave_sizes"), "wave_sizes"),
+        "max_failures": read_amount(data.text("max_failures"), "max_failures"),
+        "skip_refused": read_amount(data.text("skip_refused"), "skip_refused") or "0",
+        "rollback_run": tuple(data.texts("rollback_run")),
+    }
 
 
 def read_options(entry: Any) -> Options:
@@ -233,6 +250,7 @@ def read_options(entry: Any) -> Options:
         pause_after=data.number("pause_after"),
         soak_time=data.number("soak_time"),
         deadline=data.number("deadline"),
+        **_read_rollout(data),
     )
 
 
@@ -359,6 +377,10 @@ class Plan:
     notes: tuple[str, ...]
     verdict: str
     verdict_reason: str
+    wave_sizes: tuple[str, ...] = ()
+    max_failures: str = ""
+    skip_refused: str = "0"
+    rollback_run: tuple[str, ...] = ()
 
     def to_dict(self) -> dict[str, Any]:
         """Write the plan for JSON."""
@@ -370,6 +392,8 @@ class Plan:
             "verify_only": list(self.verify_only),
             "findings": [asdict(finding) for finding in self.findings],
             "notes": list(self.notes),
+            "wave_sizes": list(self.wave_sizes),
+            "rollback_run": list(self.rollback_run),
         }
 
 
@@ -395,4 +419,5 @@ def read_plan(entry: Any) -> Plan:
         notes=tuple(data.texts("notes")),
         verdict=data.one_of("verdict", VERDICTS),
         verdict_reason=data.text("verdict_reason"),
+        **_read_rollout(data),
     )

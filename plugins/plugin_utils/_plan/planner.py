@@ -61,6 +61,7 @@ from .resolve import (
 from .review import refuse_excluded
 from .rollback import (
     plan_rollback,
+    refuse_split_clusters,
     refuse_without_backup,
     skip_rolled_back,
 )
@@ -70,6 +71,7 @@ from .schedule import (
     refuse_incomplete_clusters,
     schedule,
 )
+from .skipping import skip_refused, weigh_relapses
 from .unknowns import unknowns
 from .verdict import decide, names
 
@@ -100,7 +102,12 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
         planned, backup_errors = refuse_without_backup(planned, fleet)
         findings += backup_errors
 
+    findings = weigh_relapses(planned, findings)
+    planned = skip_refused(planned, findings, settings)
     together = changed_together(planned, settings, paths)
+    if settings.rollback_run:
+        planned, split_errors = refuse_split_clusters(planned, together)
+        findings += split_errors
     planned, cluster_errors = refuse_incomplete_clusters(planned, together)
     findings += cluster_errors
     planned = schedule(planned, fleet, settings, together)
@@ -123,6 +130,10 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
         notes=_notes(planned, findings, settings, paths),
         verdict=decision.verdict,
         verdict_reason=decision.reason,
+        wave_sizes=settings.wave_sizes,
+        max_failures=settings.max_failures,
+        skip_refused=settings.skip_refused,
+        rollback_run=settings.rollback_run,
     )
 
 
@@ -252,11 +263,15 @@ def _notes(
     if options.direction != RECOVER:
         notes += unknowns(planned, findings, paths)
     notes += _hook_notes(planned)
+    if options.max_failures:
+        notes.append(f"No further wave starts once more than {options.max_failures} of this run's nodes have failed.")
+    if options.rollback_run:
+        notes.append(f"Only the changes of run {names(options.rollback_run)} are undone.")
     if options.soak_time:
         notes.append(f"Soak time between waves: {options.soak_time} s.")
     if options.deadline:
         deadline = datetime.fromtimestamp(options.deadline, timezone.utc)
-        notes.append(f"No node starts after {deadline:%Y-%m-%d %H:%M:%S} UTC.")
+        notes.append(f"No wave starts after {deadline:%Y-%m-%d %H:%M:%S} UTC.")
     return tuple(notes)
 
 

@@ -15,7 +15,7 @@ Nothing here checks that a backup is usable. It only knows whether the cleanup p
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -127,6 +127,24 @@ def refuse_without_backup(
     for entry, node in zip(planned, nodes, strict=True):
         if entry.state == NOTHING and node.rollback_removed and not _runs_target(node, targets):
             errors.append(_backup_removed(node))
+    return refuse(planned, errors), errors
+
+
+def refuse_split_clusters(
+    planned: Sequence[PlannedNode], together: Collection[str]
+) -> tuple[list[PlannedNode], list[Finding]]:
+    """Refuse to undo one run in a cluster that rolls back only as a whole, if another run upgraded a part of it.
+
+    Return all entries, and the errors.
+    """
+    staying = {(node.cluster, number(node.from_version)): node.name for node in planned if node.state == NOTHING}
+    errors = []
+    for node in planned:
+        member = staying.get((node.cluster, number(node.from_version)))
+        if member and node.name in together:
+            message = f"All nodes of its cluster roll back at once, but another run upgraded {member}"
+            remedy = "Add that run to fleet_rollback_run, or select the cluster with --limit instead"
+            errors.append(Finding(node.name, "cluster-incomplete", "error", message, remedy))
     return refuse(planned, errors), errors
 
 

@@ -78,6 +78,9 @@ def _different_settings(saved: Plan, current: Plan) -> Iterable[str]:
         "number of canaries": (saved.canary, current.canary),
         "wave limit": (saved.wave_limit, current.wave_limit),
         "wave to pause after": (saved.pause_after, current.pause_after),
+        "list of wave sizes": (list(saved.wave_sizes), list(current.wave_sizes)),
+        "failure budget": (saved.max_failures or "the default", current.max_failures or "the default"),
+        "run to undo": (", ".join(saved.rollback_run) or "any", ", ".join(current.rollback_run) or "any"),
     }
     for setting, (before, now) in settings.items():
         if before != now:
@@ -124,10 +127,11 @@ def _path_label(node: PlannedNode) -> str:
 
 
 def _different_canaries(saved: Plan, current: Plan, pending: set[str]) -> Iterable[str]:
-    """Compare the canaries, unless one is left out: another node then takes its place."""
+    """Compare the canaries, unless one is left out or has failed: another node then takes its place."""
     before = [node.name for node in saved.nodes if node.wave == 1]
     now = [node.name for node in current.nodes if node.wave == 1]
-    if saved.canary and pending.issuperset(before) and set(before) != set(now):
+    failed = {finding.node for finding in current.findings if finding.id == "failed-before"}
+    if saved.canary and (pending - failed).issuperset(before) and set(before) != set(now):
         yield f"The canaries changed from {names(before)} to {names(now)}"
 
 

@@ -8,7 +8,7 @@ Within a cluster, lower ranks go first, and equal ranks keep the inventory's ord
 each cluster, or all nodes of a cluster that changes as a whole. Such a cluster is refused if one of its nodes is.
 
 A node's `after` lists the nodes that must succeed first: the canaries, and the earlier members of its cluster, even
-those that are only verified. So a failure stops only its own cluster, unless the node is a canary.
+those that are only verified. _engine/rollout.py has the other reasons that stop a node.
 
 A cluster is only the name that its nodes report: members that are not in this run are invisible here.
 """
@@ -19,9 +19,11 @@ from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
+from .amounts import count_of
 from .model import (
     FORWARD,
     LATER,
+    NOTHING,
     REFUSED,
     ROLLBACK,
     UPGRADE,
@@ -33,7 +35,7 @@ from .model import (
 )
 from .path import Path
 from .verdict import names
-from .waves import Turn, cut_waves
+from .waves import Progress, Turn, cut_waves
 
 
 def changed_together(planned: Sequence[PlannedNode], options: Options, paths: Sequence[Path]) -> set[str]:
@@ -94,9 +96,13 @@ def schedule(
     clusters = _members_in_order(planned, nodes)
     changing = {node.name for node in planned if node.state == UPGRADE}
     queues = [_turns(members, changing, together) for members in clusters.values()]
-    waves = cut_waves(queues, options.wave_limit, options.canary)
+    progress = _progress(planned, nodes, options, list(clusters))
+    canary = options.canary
+    if progress and progress.sizes:  # an earlier run may have finished the canaries
+        canary = max(0, canary - progress.finished)
+    waves = cut_waves(queues, options.wave_limit, canary, progress)
     canaries: list[str] = []
-    if options.canary and waves:
+    if canary and waves:
         canaries = waves[0]
 
     wave_of = {}
@@ -112,6 +118,32 @@ def schedule(
         else:
             scheduled.append(node)
     return scheduled
+
+
+def _progress(
+    planned: Sequence[PlannedNode], nodes: Sequence[Node], options: Options, clusters: Sequence[str]
+) -> Progress | None:
+    """Return how far earlier runs have come, or None unless a setting asks for a rollout that spans runs."""
+    if not (options.wave_sizes or options.deadline or count_of(options.skip_refused, len(planned))):
+        return None
+    sizes = [max(1, count_of(size, len(planned))) for size in options.wave_sizes]
+    if options.direction != FORWARD:  # a node without a change to undo is no progress
+        return Progress(sizes)
+
+    positions = {cluster: position for position, cluster in enumerate(clusters)}
+    # Nodes of another product or target say nothing about this release.
+    pending = {node.to_version for node in planned if node.state == UPGRADE}
+    finished = [node for node in planned if node.state == NOTHING and node.to_version in pending]
+    proven = {node.to_version for node in finished}
+    interrupted = {positions[node.cluster] for node in nodes if node.unfinished}
+    deferred = set()
+    for node in nodes:
+        # A node that fails in every run must not use up every run. But until the release has worked somewhere, the
+        # node that it has failed on is tried again, and no other is put at risk.
+        if node.failed_phase == "stage" or (node.failed_phase and node.target_version in proven):
+            deferred.add(positions[node.cluster])
+    begun = {positions[node.cluster] for node in finished}
+    return Progress(sizes, len(finished), begun | interrupted, deferred - interrupted)
 
 
 def _members_in_order(planned: Sequence[PlannedNode], nodes: Sequence[Node]) -> dict[str, list[str]]:

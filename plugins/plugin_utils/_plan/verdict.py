@@ -4,9 +4,10 @@
 
 """Decides whether a plan may proceed, and explains why.
 
-An upgrade is refused as a whole if any node has an error, or a blocker that is not accepted. A rollback or a recovery
-goes on without its refused nodes, because the others may be urgent. In every direction, a plan is refused if it has no
-nodes or only refused ones. Otherwise the verdict is "go" if this run changes a node, and "nothing" if it does not.
+An upgrade is refused as a whole if any node has an error, or a blocker that is not accepted, unless it may be skipped
+(skipping.py). A rollback or a recovery goes on without its refused nodes, because the others may be urgent.
+In every direction, a plan is refused if it has no nodes or only refused ones.
+Otherwise the verdict is "go" if this run changes a node, and "nothing" if it does not.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ from typing import NamedTuple
 
 from ...module_utils._errors import name_list
 from ...module_utils._text import plural
+from .amounts import count_of
 from .model import (
     FORWARD,
     GO,
@@ -28,6 +30,7 @@ from .model import (
     Options,
     PlannedNode,
 )
+from .skipping import can_skip
 
 
 class Decision(NamedTuple):
@@ -42,11 +45,13 @@ def decide(planned: Sequence[PlannedNode], findings: Sequence[Finding], options:
     if not planned:
         return Decision(REFUSED, "The fleet has no nodes: fleet_hosts matches no host of the inventory.")
     stopping = [finding for finding in findings if finding.stops]
-    if stopping and options.direction == FORWARD:
+    are_all_refused = all(node.state == REFUSED for node in planned)
+    can_go_on = not are_all_refused and can_skip(planned, findings, options)
+    if stopping and options.direction == FORWARD and not can_go_on:
         hosts = names(finding.node for finding in stopping)
         ids = ", ".join(sorted({finding.id for finding in stopping}))
         return Decision(REFUSED, f"Preflight failed on {hosts} ({ids}).")
-    if all(node.state == REFUSED for node in planned):
+    if are_all_refused:
         return Decision(REFUSED, _why_all_refused(planned, findings, options))
     if not any(node.state == UPGRADE for node in planned):
         return Decision(NOTHING, _why_nothing_to_do(planned, options))
@@ -67,6 +72,8 @@ def _why_nothing_to_do(planned: Sequence[PlannedNode], options: Options) -> str:
     if any(node.moves for node in unchanged):
         return f"The data of {names(node.name for node in unchanged)} was already migrated."
     if options.direction == FORWARD:
+        if count_of(options.skip_refused, len(planned)) and len(unchanged) < len(planned):
+            return f"Every node that is not left out already runs {target_versions(unchanged)}."
         return f"Every reachable node already runs {target_versions(unchanged)}."
     return f"There is no change to roll back on {names(node.name for node in unchanged)}."
 

@@ -1,0 +1,65 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Leaves refused nodes out of an upgrade, with their clusters, as far as fleet_skip_refused allows.
+
+A cluster counts once, because one member that is down gets the others refused too.
+A node that has relapsed is never left out: it speaks against the release, and not only against its host.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from .._versions import same
+from .amounts import count_of
+from .model import FORWARD, REFUSED, UPGRADE, Finding, Options, PlannedNode
+
+RELAPSED = "node-relapsed"
+
+
+def left_out_with(refused: str) -> str:
+    """Return the reason of a node whose cluster has a refused member."""
+    return f"Left out with its cluster: {refused} was refused"
+
+
+def weigh_relapses(planned: Sequence[PlannedNode], findings: Sequence[Finding]) -> list[Finding]:
+    """Turn a relapse into a warning unless another node is still to get that version."""
+    pending = {node.to_version for node in planned if node.state == UPGRADE}
+    version_of = {node.name: node.to_version for node in planned}
+    weighed = []
+    for finding in findings:
+        if finding.id == RELAPSED and not any(same(version_of[finding.node], version) for version in pending):
+            weighed.append(replace(finding, severity="warning", accepted=False, remedy="Look at the service's log"))
+        else:
+            weighed.append(finding)
+    return weighed
+
+
+def can_skip(planned: Sequence[PlannedNode], findings: Sequence[Finding], options: Options) -> bool:
+    """Return whether an upgrade may go on without the nodes that the findings stop."""
+    stopping = [finding for finding in findings if finding.stops]
+    if any(finding.id == RELAPSED or not finding.node for finding in stopping):
+        return False
+    refused = {finding.node for finding in stopping}
+    clusters = {node.cluster for node in planned if node.name in refused}
+    return len(clusters) <= count_of(options.skip_refused, len(planned))
+
+
+def skip_refused(planned: Sequence[PlannedNode], findings: Sequence[Finding], options: Options) -> list[PlannedNode]:
+    """Mark the stopped nodes and the rest of their clusters as refused, if the upgrade may go on without them."""
+    if options.direction != FORWARD or not can_skip(planned, findings, options):
+        return list(planned)
+    reasons = {finding.node: finding.message for finding in reversed(findings) if finding.stops}
+    refused_member = {node.cluster: node.name for node in planned if node.name in reasons}
+    entries = []
+    for node in planned:
+        if node.name in reasons:
+            entries.append(replace(node, state=REFUSED, reason=reasons[node.name]))
+        elif node.state == UPGRADE and node.cluster in refused_member:
+            entries.append(replace(node, state=REFUSED, reason=left_out_with(refused_member[node.cluster])))
+        else:
+            entries.append(node)
+    return entries
