@@ -8,11 +8,11 @@
   gather_facts: false
   become: false
   tasks:
-    # An import would validate the variables even if tags skip this playbook.
-    - name: Collect the node's settings
-      ansible.builtin.include_role:
+    - name: Collect the settings
+      ansible.builtin.import_role:
         name: dbfleet.upgrade.fleet
-        tasks_from: settings
+        tasks_from: begin
+        rolespec_validate: false
 
 - name: Validate settings and packages
   hosts: "{{ query('dbfleet.upgrade.fleet_play_hosts',
@@ -57,6 +57,8 @@
         name: dbfleet.upgrade.fleet
         tasks_from: plan
         rolespec_validate: false
+      vars:
+        __fleet_fails_later: true
 
 - name: Lock and stage
   hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_selected_hosts if hostvars['localhost'].fleet_planned | default([]) else []) }}"
@@ -70,6 +72,8 @@
         name: dbfleet.upgrade.fleet
         tasks_from: stage
         rolespec_validate: false
+      vars:
+        __fleet_stages_in_waves: true
       when: inventory_hostname in hostvars['localhost'].fleet_planned | default([])
 
 - name: Queue
@@ -86,8 +90,8 @@
         rolespec_validate: false
 
 - name: Change the nodes, wave by wave
-  hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_queue + hostvars['localhost'].fleet_selected_hosts
-    if hostvars['localhost'].fleet_queue | default([]) else []) }}"
+  hosts: "{{ (hostvars['localhost'].fleet_queue + hostvars['localhost'].fleet_selected_hosts
+    if hostvars['localhost'].fleet_queue | default([]) else []) + ['localhost'] }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   gather_facts: false
@@ -125,3 +129,19 @@
         name: dbfleet.upgrade.fleet
         tasks_from: report
         rolespec_validate: false
+      vars:
+        __fleet_fails_later: true
+
+# Ansible ends a playbook once every host of a play has failed. So nothing runs after a failed run, and only these hosts are blamed.
+- name: Set the exit code
+  hosts: "{{ hostvars['localhost'].fleet_blamed | default([])
+    or ['localhost'] + query('ansible.builtin.inventory_hostnames', fleet_hosts | default(fleet_group | default('all'))) }}"
+  strategy: ansible.builtin.linear
+  any_errors_fatal: false
+  gather_facts: false
+  become: false
+  tasks:
+    - name: Fail unless every planned node is finished and verified
+      ansible.builtin.fail:
+        msg: "{{ 'Nothing was changed' if hostvars['localhost'].fleet_planning.verdict == 'refused' else 'The run failed' }}. See the verdict above."
+      when: inventory_hostname in hostvars['localhost'].fleet_blamed | default([])

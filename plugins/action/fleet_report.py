@@ -22,6 +22,7 @@ from ..plugin_utils._report.model import build, load
 from ..plugin_utils._report.records import Report
 from ..plugin_utils._report.run_info import with_defaults
 from ..plugin_utils._report.sanitize import to_builtin
+from ..plugin_utils._report.status import FAILURES
 from ..plugin_utils._report.summary import summary
 
 ARGUMENTS: dict[str, Any] = {
@@ -74,6 +75,7 @@ class ActionModule(ControllerAction):
             "quiet": arguments["quiet"],
             "ok": report["ok"],
             "outcome": report["outcome"],
+            "failed_nodes": [node["name"] for node in report["nodes"] if node["status"] in FAILURES],
             "verdict": report["verdict"],
             "artifact": {} if is_interim else artifact(report, to_builtin(arguments["plan"])),
             "report": str(json_path),

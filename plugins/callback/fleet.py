@@ -59,6 +59,10 @@ def _failure_text(result: Mapping[str, Any], status: str) -> str:
     return message
 
 
+EXIT_CODE_PLAY = "Set the exit code"
+"""Follows the play that prints a run's summary."""
+
+
 class CallbackModule(Callback):
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "stdout"
@@ -135,7 +139,8 @@ class CallbackModule(Callback):
     def v2_playbook_on_play_start(self, play: Any) -> None:
         if self._is_ours(play):
             self.enter_play(play)
-            self._is_reported = False
+            if play.name != EXIT_CODE_PLAY:
+                self._is_reported = False
         else:
             self._has_other_plays = True
             super().v2_playbook_on_play_start(play)

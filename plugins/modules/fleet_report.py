@@ -122,6 +122,12 @@ outcome:
   choices: [complete, planned, paused, partial, refused, failed, unfinished]
   sample: complete
   version_added: 0.5.0
+failed_nodes:
+  description: The nodes that have failed or were refused, without those that they held back.
+  returned: success
+  type: list
+  elements: str
+  version_added: 0.5.0
 verdict:
   description: The verdict in a sentence, or a few short ones.
   returned: success

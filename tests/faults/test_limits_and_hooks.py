@@ -91,7 +91,7 @@ def test_a_node_that_stops_during_the_soak_time_holds_back_its_cluster(fleet, tm
     two = fleet("--nodes", "2", fleet_cluster="east")
     (tmp_path / "crash.yml").write_text("- raw: systemctl stop influxdb")
     run = two.run(fleet_soak_time=1, fleet_hook_always=str(tmp_path / "crash.yml"))
-    assert "influx1 is not running its server" in run.nodes["influx2"]["reason"], run.text
+    assert run.statuses() == {"influx1": "relapsed", "influx2": "held"}, run.text
 
     limited = two.run("--limit", "influx2")
     assert "peer-unhealthy" in limited.report["verdict"], limited.text

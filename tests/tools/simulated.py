@@ -7,6 +7,10 @@ from __future__ import annotations
 import json
 import shutil
 import sys
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import user
@@ -36,3 +40,21 @@ def inventory(directory: Path, hosts: dict[str, dict]) -> Path:
     path = directory / "inventory.yml"
     path.write_text(json.dumps({"influxdb": {"hosts": hosts, "vars": variables}}))
     return path
+
+
+@contextmanager
+def servers(directory: Path) -> Iterator[str]:
+    """Answer for all nodes with the versions in their files. Yield the variable ping_url, which turns on health checks."""
+
+    class Ping(BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.send_response_only(204)
+            self.send_header("X-Influxdb-Version", (directory / Path(self.path).name / "version").read_text().strip())
+            self.end_headers()
+
+    with ThreadingHTTPServer(("127.0.0.1", 0), Ping) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            yield f"http://127.0.0.1:{server.server_port}/"
+        finally:
+            server.shutdown()

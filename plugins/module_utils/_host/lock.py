@@ -103,7 +103,8 @@ def is_unfinished(state_dir, lock):
     # type: (str, Dict[str, Any]) -> bool
     """Return whether the holder has begun to change the node and not finished, or took over from such a run."""
     for entry in reversed(read_journal(os.path.join(state_dir, JOURNAL))):
-        if entry.get("run_id") == lock["run_id"]:
+        is_about_change = entry.get("phase") not in ("stage", "health")
+        if entry.get("run_id") == lock["run_id"] and is_about_change:
             return entry.get("status") != "ok" or entry.get("phase") not in LAST_PHASES
     return bool(lock.get("resumes") or lock.get("unreadable"))
 

@@ -81,6 +81,7 @@ def _plan_node(host: str, facts: Facts, direction: str) -> dict[str, Any]:
         "footprint": footprint(facts, direction) if node else [],
         "idle_footprint": idle_footprint(facts) if node else [],
         "hold": facts.get("fleet_hold_state") or "",
+        "failed_phase": facts.get("fleet_failed_phase") or "",
         "moved": bool(node.get("moved")),
         "name": host,
         "machine": machine_id,

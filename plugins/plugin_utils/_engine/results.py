@@ -6,12 +6,15 @@
 
 from __future__ import annotations
 
+from collections import ChainMap
 from collections.abc import Sequence
 from typing import Any
 
 from .._records import Facts, HostVars, Outcome
+from .._report.fold import SMALL_FLEET
 from .outcome import accepted_ids, comparison
-from .waves import is_verified, nothing_to_do
+from .rollout import State, not_started
+from .waves import is_verified, nothing_to_do, state_of
 
 UNREACHABLE = "The connection was lost during the change. A step that had started on the node continues there."
 UNFINISHED = (
@@ -31,6 +34,10 @@ REPORTED = {
 }
 """Key of the report's node, and the fact that holds it."""
 SERVICE_KEYS = ("compared", "not_compared", "not_checked", "changes")
+DETAILS = dict.fromkeys(
+    ("fleet_backup", "fleet_rollback_staged", "fleet_config", "fleet_handback", "fleet_swap", "ansible_facts")
+)
+"""Hides the facts that are costly to read before every wave."""
 
 
 def report_nodes(hosts: Sequence[str], hostvars: HostVars, plan: Facts) -> list[dict[str, Any]]:
@@ -42,6 +49,28 @@ def report_nodes(hosts: Sequence[str], hostvars: HostVars, plan: Facts) -> list[
 def unfinished_nodes(hosts: Sequence[str]) -> list[dict[str, Any]]:
     """Return the nodes for the report that stands until the run writes its own."""
     return [{"name": host, "outcome": {"status": "unknown", "reason": UNFINISHED}} for host in hosts]
+
+
+def progress_nodes(hostvars: HostVars, plan: Facts, under_way: Sequence[str]) -> list[dict[str, Any]]:
+    """Return the nodes for a report between two waves. In a large fleet, they have only the evidence for their status."""
+    nodes = []
+    for entry in plan["nodes"]:
+        name = entry["name"]
+        facts = hostvars[name]
+        if name in under_way:
+            nodes.append({"name": name, "outcome": {"status": "unknown", "reason": UNFINISHED}})
+        elif entry["state"] == "upgrade" and state_of(facts) == State.PENDING:
+            nodes.append({"name": name, "outcome": {"status": "planned"}})
+        else:
+            omitted = DETAILS if len(plan["nodes"]) > SMALL_FLEET else {}
+            nodes.append(_report_node(name, ChainMap(omitted, facts), entry))  # type: ignore[arg-type]
+    return nodes
+
+
+def blamed(failed_nodes: Sequence[str], remaining_hosts: Sequence[str]) -> list[str]:
+    """Return the hosts that fail an unsuccessful playbook. If Ansible has lost all that failed, the first stands in."""
+    failed = set(failed_nodes)
+    return [host for host in remaining_hosts if host in failed] or [remaining_hosts[0]]
 
 
 def _report_node(host: str, facts: Facts, plan_entry: Facts) -> dict[str, Any]:
@@ -87,6 +116,8 @@ def _implied_outcome(facts: Facts, plan_entry: Facts) -> Outcome:
     """Return the outcome of a host that has recorded none, or {} if its facts imply none."""
     if facts.get("fleet_entered"):  # Ansible runs no rescue for a lost connection
         return {"status": "unreachable", "phase": facts.get("fleet_phase_entered") or "gate", "reason": UNREACHABLE}
+    if facts.get("fleet_staging_wave"):
+        return not_started("held", "the run stopped before its wave")
     if plan_entry.get("state") == "nothing" and is_verified(facts):
         return nothing_to_do(plan_entry)
     return {}

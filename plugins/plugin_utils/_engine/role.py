@@ -9,7 +9,7 @@ from __future__ import annotations
 from .._node.fleet import Fleet
 from .._node.packages import stage_installer
 from .._steps.scope import Role
-from .steps import change, controller, inspection, report, restart, review, stage
+from .steps import change, controller, health, inspection, pacing, report, restart, review, stage
 from .usage import check_usage
 
 FLEET = Role(
@@ -22,8 +22,11 @@ FLEET = Role(
         review.check_accept,
         review.read_saved_plan,
         controller.plan,
-        controller.queue,
-        controller.start_wave,
+        controller.record_settings_failure,
+        pacing.queue,
+        pacing.open_wave,
+        pacing.start_wave,
+        health.check_health,
         inspection.connect,
         inspection.read_state,
         inspection.select_peers,
@@ -51,6 +54,7 @@ FLEET = Role(
         change.record_hook,
         change.record_hook_failure,
         change.finish_hooks,
+        report.discard_report,
         report.report_start,
         report.report_results,
         report.render_report,

@@ -35,6 +35,8 @@ def settings(hosts: Sequence[str], hostvars: HostVars) -> dict[str, Any]:
 
 def requested(host: str, hostvars: HostVars) -> Facts:
     """Return the settings that the first play collected for a host."""
+    if error := hostvars[host].get("fleet_settings_error"):
+        raise FleetError(f"The settings of {host} are not valid: {error}")
     collected: Facts | None = hostvars[host].get("fleet_wish")
     if not collected:
         raise _not_collected(host)

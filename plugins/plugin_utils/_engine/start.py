@@ -9,13 +9,16 @@ from __future__ import annotations
 from typing import Any
 
 from ...module_utils._errors import FleetError
+from .._inputs.values import as_list
 from .._node.inventory import in_slice
+from .._plan.amounts import read_amount, read_wave_sizes
 from .._records import Facts, HostVars
 from .._report.artifacts import job_name
 from .hooks import hook_files
 from .packages import packages
 from .peers import outside_peers
 from .settings import deadline_time, requested, require_current, settings, soak_seconds
+from .undo import run_ids
 
 
 def start(run: Facts, hostvars: HostVars, selection: Facts) -> dict[str, Any]:
@@ -59,10 +62,13 @@ def _read_input(result: dict[str, Any], run: Facts, hostvars: HostVars, selectio
         require_current(host, hostvars, selection.get("previous_run", ""))
     run_settings = settings(result["hosts"], hostvars)
     result["settings"] = run_settings
-    if direction == "rollback" and not selection["named"]:
+    result["undoes"] = _runs_to_undo(run_settings.get("rollback_run"), direction)
+    run_settings["rollback_run"] = result["undoes"]
+    _read_rollout(run_settings)
+    if direction == "rollback" and not selection["named"] and not run_settings["rollback_run"]:
         raise FleetError(
             "No nodes were selected for the rollback",
-            remedy="use --limit PATTERN or -e fleet_hosts=PATTERN; all selects every node",
+            remedy="use --limit PATTERN or -e fleet_hosts=PATTERN; all selects every node. Or undo one run with -e fleet_rollback_run=ID",
         )
     if run_settings["slice"]:
         # Slices divide all hosts of the pattern, so --limit moves none to another slice.
@@ -86,6 +92,28 @@ def _read_input(result: dict[str, Any], run: Facts, hostvars: HostVars, selectio
         result["peers"] = outside_peers(hosts, hostvars, selection)
     if direction == "upgrade":
         result["packages"] = packages(hosts, hostvars, run["path"])
+
+
+def _read_rollout(run_settings: dict[str, Any]) -> None:
+    """Validate and convert the settings of the rollout policy. The released filter start may get none of them."""
+    for name in ("canary", "wave_limit", "pause_after"):
+        if str(run_settings.get(name)).startswith("-"):
+            raise FleetError(f"fleet_{name} is {run_settings[name]}", "a whole number, 0 or more")
+    run_settings["waves"] = list(read_wave_sizes(as_list(run_settings.get("waves")), "fleet_waves"))
+    for name in ("max_failures", "skip_refused"):
+        run_settings[name] = read_amount(run_settings.get(name), f"fleet_{name}")
+
+
+def _runs_to_undo(value: object, direction: str) -> list[str]:
+    """Return the ids in fleet_rollback_run."""
+    if value and direction in ("upgrade", "recover"):
+        raise FleetError("fleet_rollback_run is set, but this is no rollback", remedy="run dbfleet.upgrade.rollback")
+    if value is None or direction != "rollback":
+        return []
+    ids = run_ids(value)
+    if not ids:  # an unset variable of a pipeline must not select every node
+        raise FleetError("fleet_rollback_run is empty", "a run's id or its report.json")
+    return ids
 
 
 def refusal(reason: str, direction: str) -> dict[str, Any]:

@@ -107,7 +107,7 @@ def _is_engine_prepared(entry: str, fleet: Fleet) -> bool:
         return False
     if entry in ("spelling", "rewrite", "package"):
         return True
-    if entry in ("settings", "wish", "start", "validate", "ask", "status"):
+    if entry in ("begin", "settings", "wish", "start", "validate", "ask", "status"):
         return "fleet_path" in fleet.variables
     if entry in ("installer", "installable", "packages"):
         return "fleet_packages" in fleet.variables

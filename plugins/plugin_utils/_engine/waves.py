@@ -2,11 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Decides which nodes take part in a run, in which order, and whether each may start.
+"""Reads from the hosts' facts which nodes take part in a run, and how each has fared. rollout.py decides on that.
 
-The order is the plan's. A node that has nothing to upgrade takes part only if detection could not verify it, or if a
-lock, hook or hold is outstanding. A node may start only if every node before it has recorded its success, so one that
-lost its connection holds it back. The deadline keeps a wave from starting, but never interrupts one.
+A node that has nothing to upgrade takes part only if detection could not verify it, or if a lock, hook or hold is
+outstanding. Only a recorded success counts, so a node that lost its connection has failed.
 """
 
 from __future__ import annotations
@@ -16,6 +15,7 @@ from typing import Any
 
 from .._records import Facts, HostVars, NodeSummary, Outcome, Recovery
 from .outcome import passes_gate
+from .rollout import State
 
 
 def planned(plan: Facts, hostvars: HostVars) -> list[str]:
@@ -42,12 +42,7 @@ def nothing_to_do(plan_node: Facts) -> Outcome:
     return {"status": "nothing", "phase": "verify", "reason": f"{plan_node['reason']}, and it responds."}
 
 
-def not_ready(hosts: Sequence[str], hostvars: HostVars) -> list[str]:
-    """Return the hosts on which staging or a repeated hook failed."""
-    return [host for host in hosts if not _is_ready(hostvars[host])]
-
-
-def _is_ready(facts: Facts) -> bool:
+def is_ready(facts: Facts) -> bool:
     return bool(facts.get("fleet_ready")) and not facts.get("fleet_hooks_failed")
 
 
@@ -61,31 +56,21 @@ def _is_locked(facts: Facts) -> bool:
     return "lock" in lock_result
 
 
-def held(entry: Facts, hostvars: HostVars, late: bool = False) -> Outcome:
-    """Return the outcome of a node that may not start, or {}. late: its wave would start after the deadline."""
-    if late:
-        return {"status": "later", "phase": "gate", "reason": "Not started, because fleet_deadline was reached."}
-    blocking = [host for host in entry["after"] if not passes_gate(hostvars[host])]
-    if not blocking:
-        return {}
-    reason = f"Not started, because {', '.join(blocking)} did not finish successfully."
-    return {"status": "held", "phase": "gate", "reason": reason}
-
-
-def wave_timing(wave: int, settings: Facts, now: float) -> dict[str, Any]:
-    """Return the soak time before a wave, and whether the wave would start after the deadline."""
-    soak = settings["soak_time"] if wave > 1 else 0
-    has_deadline = bool(settings["deadline"])
-    is_late = has_deadline and now + soak > settings["deadline"]
-    return {"soak": soak, "late": is_late}
-
-
-def queue(plan: Facts) -> list[str]:
-    """Return the nodes to change, wave by wave."""
-    hosts = []
-    for wave in plan["waves"]:
-        hosts += wave
-    return hosts
+def state_of(facts: Facts) -> State:
+    """Return what a host's facts say about its part in the run."""
+    outcome: Outcome = facts.get("fleet_outcome") or {}
+    if outcome.get("phase") == "gate":
+        return State.POSTPONED if outcome["status"] == "later" else State.HELD
+    if outcome.get("phase") == "health":
+        return State.RELAPSED
+    if not facts.get("fleet_entered"):
+        if not facts.get("fleet_staging_wave") and not is_ready(facts):
+            return State.NOT_READY
+        if not outcome:
+            return State.PENDING
+    if outcome.get("status") == "waiting":
+        return State.WAITING
+    return State.SUCCEEDED if passes_gate(facts) else State.FAILED
 
 
 def batch_sizes(plan: Facts) -> list[int]:

@@ -18,7 +18,7 @@ from ...module_utils._errors import FleetError
 from ...module_utils._runtime.layout import Layout
 from .._inputs.accept import ids_for, read_entries
 from .._records import Facts, Finding, NodeState, NodeSummary, Outcome, Recovery, Result, Verification
-from .._steps.scope import Fact, Scope, Setting, flag, raw, text
+from .._steps.scope import Fact, LargeFact, Scope, Setting, flag, raw, text
 
 
 class Run(Scope):
@@ -27,19 +27,25 @@ class Run(Scope):
     prefix = "fleet_"
     undefined = "The start of the run was skipped. Run the whole playbook, without --start-at-task"
 
-    info = Fact[Result](name="fleet_run")  # id, started, path, direction, check
-    start = Fact[Result]()  # see _engine/start.py
+    info = Fact[Result](name="fleet_run")  # id, started, path, direction, check, undoes
+    start = LargeFact[Result]()  # see _engine/start.py
     settings = Fact[Result]()
     selected_hosts = Fact[list[str]]()
     packages_read = Fact[Result]()  # results: those of fleet_package
     saved_blockers = Fact("")  # see _engine/steps/review.py
     input_error = Fact[str]()
-    planning = Fact[Result]()  # the result of fleet_plan
-    planned = Fact[list[str]]()  # the nodes to change, to verify or to unlock
+    planning = LargeFact[Result]()  # the result of fleet_plan
+    planned = LargeFact[list[str]]()  # the nodes to change, to verify or to unlock
     queue = Fact[list[str]]()
     batch_sizes = Fact[list[int]]()
     locked = Fact[list[str]]()
+    attendance = Fact[dict[str, list[int]]]()  # the waves in which each node is staged, changed or checked
+    blamed = Fact[list[str]]()  # the hosts that fail the playbook
+
+    # Of the current wave:
     wave_timing = Fact[Result]()  # soak, late
+    staging = Fact[list[str]]()  # the nodes that must be staged by its start
+    decisions = LargeFact[dict[str, Outcome]]()  # see _engine/rollout.py
 
     @property
     def variables(self) -> Facts:
@@ -52,6 +58,10 @@ class Run(Scope):
     @property
     def plan(self) -> Facts:
         return self.planning["plan"]
+
+    def is_past_deadline(self, moment: float) -> bool:
+        deadline = self.settings["deadline"]
+        return bool(deadline) and moment > deadline
 
 
 class Fleet(Scope):
@@ -86,6 +96,7 @@ class Fleet(Scope):
     request = Fact[Result]({})  # the host's settings, where other hosts can read them
     reviewed = Fact[dict[str, list[str]]]({})  # the messages of the node's blockers in the saved plan, by id
     withheld = Fact[list[str]]([])  # the ids that the saved plan does not let fleet_accept accept on this node
+    settings_error = Fact("")  # why they could not be collected
     role = Fact("")
     machine = Fact("")
     runtime = Fact[Result]({})  # the result of node_container; {} for a server on the host
@@ -102,7 +113,12 @@ class Fleet(Scope):
     state_info = Fact[Result]({})  # the result of node_state_info
     plan_node = Fact[Result]({})  # from, to, backup_id, state; describes the upgrade also during its rollback
     lock = Fact[Result]({})
+    journal_size = Fact[int | None](None)  # before the node was inspected
     lock_lost = Fact("")  # how; the run then leaves the node alone
+    failed_phase = Fact("")  # of an earlier run's attempt with the same package
+    is_bystander = Fact(False)  # no run of fleet_rollback_run has changed the node
+    staging_wave = Fact(0)  # set while staging is put off until that wave
+    is_watched = Fact(False)  # its health was checked after its change
     ready = Fact(False)
     entered = Fact(False)
     phase_entered = Fact("")
@@ -138,6 +154,7 @@ class Fleet(Scope):
     copies = Fact[Result]({})  # the result of node_copies
     backup = Fact[Result]({})
     swap = Fact[Result]({})  # set as soon as the node may have changed: without it, no rollback is tried
+    health_options = Fact[Result]({})  # of node_health_info; without them, the node is not checked again
     outage = Fact[Result]({})  # see outage.py
     fingerprint = Fact[Verification]({})
     usage = Fact[Result]({})  # how clients used the server at preflight
@@ -164,6 +181,11 @@ class Fleet(Scope):
     def accept(self) -> list[str]:
         """The ids of the blockers that are accepted on this node."""
         return [id_ for id_ in ids_for(self.accept_entries, [self.host.name]) if id_ not in self.withheld]
+
+    @property
+    def wave(self) -> int:
+        """The wave that is under way. In a play with the serial keyword, that is the node's own."""
+        return int(self.variables.get("fleet_wave") or self.plan_node["wave"])
 
     @property
     def binary(self) -> str | None:

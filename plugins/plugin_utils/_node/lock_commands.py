@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shlex
 
 from ...module_utils._host import journal, lock
@@ -22,6 +23,17 @@ def renewal(state_dir: str, run_id: str) -> str:
 def check(state_dir: str, run_id: str) -> str:
     """Return a command that prints lock=held or lock=lost."""
     return f"{_is_held(state_dir, run_id)} && echo lock=held || echo lock=lost"
+
+
+def measure_journal(state_dir: str) -> str:
+    """Return a command whose output journal_size() reads. Every run that changes a node adds to its journal."""
+    path = shlex.quote(f"{state_dir}/{journal.NAME}")
+    return f"stat -c journal=%s -- {path} 2>/dev/null || echo journal=0"
+
+
+def journal_size(output: str) -> int | None:
+    match = re.search(r"journal=(\d+)", output)
+    return int(match[1]) if match else None
 
 
 def _is_held(state_dir: str, run_id: str) -> str:

@@ -222,6 +222,10 @@ def run_swap(fleet: Fleet, **options: Any) -> Result:
         if "outcome" in result:
             outage.add_swap(fleet, result)
             containers.refresh(fleet)
+    probe = options.get("ready")
+    if options.get("state") == "restored":
+        probe = options.get("rollback_ready", probe)
+    fleet.health_options = {"service": options.get("service"), "ready": probe}
     return result
 
 

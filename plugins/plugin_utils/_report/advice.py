@@ -234,6 +234,8 @@ def _relapsed(node: NodeReport, context: _Context) -> list[str]:
         "Find the cause in the service's log, fix it, and start the service.",
         f"When the node is healthy, run {_RUN_AGAIN}",
     ]
+    if not context.is_rollback:
+        steps.append("After a crash, that run stops with node-relapsed. Accept it if the release is not the cause.")
     if not context.is_rollback and not node["one_way"] and not node["moves"]:
         steps.append(context.relapse_step)
     return steps
@@ -309,6 +311,8 @@ def _refused(node: NodeReport, context: _Context) -> list[str]:
 def _later(node: NodeReport, context: _Context) -> list[str]:
     if status.missed_deadline(node):
         return ["Not started before fleet_deadline. Run the same playbook again with a new deadline."]
+    if node["phase"] == "gate":
+        return ["Postponed. Run the same playbook again to continue."]
     return ["Postponed by fleet_pause_after. Run the same playbook again to continue."]
 
 

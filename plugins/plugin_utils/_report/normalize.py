@@ -264,6 +264,7 @@ read_run = record(
         "plan_only": flag,
         "unfinished": flag,
         "slice": text,
+        "undoes": texts,
     }
 )
 

@@ -75,8 +75,8 @@ def is_provisional(plan: Facts | None, nodes: Sequence[Facts]) -> bool:
 
 
 def missed_deadline(node: Facts) -> bool:
-    """Return whether fleet_deadline postponed a node. fleet_pause_after does so in the plan, before the gate."""
-    return bool(node["status"] == "later" and node["phase"] == "gate")
+    """Return whether fleet_deadline postponed a node, and not a pause or the replacement of a canary."""
+    return bool(node["status"] == "later" and "fleet_deadline" in (node["reason"] or ""))
 
 
 def is_restored(node: Facts, in_rollback: bool) -> bool:

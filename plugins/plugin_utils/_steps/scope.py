@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import copy
+import json
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any, ClassVar, Generic, TypeVar
@@ -83,6 +84,22 @@ class Fact(Setting[T]):
     def __set__(self, scope: Scope, value: T) -> None:
         name = self.name_in(type(scope))
         scope.host.set(**{name: value})
+
+
+class LargeFact(Fact[T]):
+    """A fact that grows with the fleet. Steps read a copy in JSON, because Ansible renders every item on each read."""
+
+    def __set__(self, scope: Scope, value: T) -> None:
+        super().__set__(scope, value)
+        scope.host.set(**{self._json_name(type(scope)): json.dumps(value, default=str)})
+
+    def __get__(self, scope: Scope, owner: type[Scope]) -> T:
+        if encoded := scope.variables.get(self._json_name(owner)):
+            return json.loads(encoded)
+        return super().__get__(scope, owner)  # a playbook has set the fact itself
+
+    def _json_name(self, scope: type[Scope]) -> str:
+        return f"__{self.name_in(scope)}_json"
 
 
 class Scope:

@@ -15,7 +15,11 @@ fleet_accept: []
 fleet_rollback: auto
 fleet_hold: false
 fleet_canary: 0
-fleet_wave_limit: 10
+fleet_waves: []
+fleet_wave_limit: "{{ 0 if fleet_waves else 10 }}"
+fleet_max_failures: ""
+fleet_skip_refused: 0
+fleet_rollback_run: null
 fleet_pause_after: 0
 fleet_plan: ""
 fleet_plan_only: false

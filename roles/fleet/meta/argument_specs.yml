@@ -90,10 +90,36 @@ argument_specs:
           - The size of a first wave that must succeed before any other node starts. 0 disables it.
         type: int
         default: 0
+      fleet_waves:
+        description:
+          - The sizes of the waves, as counts or percentages of the selected nodes, such as C([1, 5, "25%"]). The last size repeats.
+          - Nodes that already have the target version count, also for O(fleet_canary), so a later run continues with the next size.
+        type: raw
+        default: []
+        version_added: 0.5.0
       fleet_wave_limit:
-        description: The maximum number of nodes in a wave; 0 means no limit. A cluster that changes as a whole is never split.
+        description:
+          - The maximum number of nodes in a wave; 0 means no limit. A cluster that changes as a whole is never split.
+          - By default 10, or no limit with O(fleet_waves).
         type: int
-        default: 10
+      fleet_max_failures:
+        description:
+          - No further wave starts once more nodes than this have failed. A count, or a percentage of the nodes that the run is to change.
+          - By default, a run stops once at least two nodes have failed and they outnumber those that have succeeded.
+        type: raw
+        default: ""
+        version_added: 0.5.0
+      fleet_skip_refused:
+        description:
+          - How many nodes an upgrade may leave out because they are refused, unreachable or cannot be staged. A count, or a percentage of the selected nodes.
+          - The other members of their clusters are left out too, and each cluster counts as one.
+        type: raw
+        default: 0
+        version_added: 0.5.0
+      fleet_rollback_run:
+        description: Roll back only the nodes whose current version this run installed. Its id, its report.json, or a list of those.
+        type: raw
+        version_added: 0.5.0
       fleet_pause_after:
         description: End the run after this wave, and postpone the remaining nodes. 0 disables the pause.
         type: int
@@ -322,7 +348,7 @@ argument_specs:
     author: dbfleet contributors
     short_description: Queue the waves if every node is ready (on the controller)
     description:
-      - Queues nothing if staging failed on any planned node.
+      - Queues nothing if staging failed on more nodes than O(fleet_skip_refused) allows.
     options: *options
   upgrade:
     author: dbfleet contributors
@@ -334,7 +360,7 @@ argument_specs:
     author: dbfleet contributors
     short_description: Release a node's lock
     description:
-      - Does nothing unless this run holds the lock.
+      - First checks that a changed node is still healthy. Releases only a lock of this run.
     options: *options
   report:
     author: dbfleet contributors

@@ -7,5 +7,5 @@
 
 - name: Report a refused plan
   ansible.builtin.include_tasks: report.yml
-  when: hostvars['localhost'].fleet_planning.verdict == 'refused'
+  when: hostvars['localhost'].fleet_planning.verdict == 'refused' and not __fleet_fails_later | default(false)
   run_once: true

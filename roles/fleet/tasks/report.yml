@@ -1,11 +1,12 @@
 ---
 - name: Report
   dbfleet.upgrade.fleet_step: {step: fleet.report_results}
-  register: __fleet_report
   run_once: true
+  delegate_to: localhost
+  delegate_facts: true
 
 - name: Fail unless every planned node is finished and verified
   ansible.builtin.fail:
     msg: "{{ 'Nothing was changed' if hostvars['localhost'].fleet_planning.verdict == 'refused' else 'The run failed' }}. See the verdict above."
-  when: not __fleet_report.ok
+  when: hostvars['localhost'].fleet_blamed | length > 0 and not __fleet_fails_later | default(false)
   run_once: true

@@ -10,7 +10,7 @@
         tasks_from: "{{ 'stage' if __fleet_upgrades else 'stage_rollback' }}"
         rolespec_validate: false
       when:
-        - fleet_plan_node.state == 'upgrade'
+        - fleet_plan_node.state == 'upgrade' and fleet_staging_wave == 0
         - __fleet_upgrades or (__fleet_run.direction == 'rollback' and fleet_node.stages_rollback | default(false))
 
     - name: Verify a node that has nothing to do
@@ -22,6 +22,7 @@
 
     - name: Check the staged change
       dbfleet.upgrade.fleet_step: {step: fleet.finish_stage}
+      when: fleet_staging_wave == 0
 
     - name: Repeat the hooks that an earlier run did not finish
       ansible.builtin.include_tasks: hooks_final.yml

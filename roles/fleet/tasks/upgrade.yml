@@ -1,52 +1,29 @@
 ---
-- name: Start the wave, unless the deadline has passed
+# One wave. Besides its own nodes, it has those that are staged or checked before it.
+- name: Check whether the wave can start
+  dbfleet.upgrade.fleet_step: {step: fleet.open_wave}
+  run_once: true
+  delegate_to: localhost
+  delegate_facts: true
+
+- name: Wait for the soak time
+  ansible.builtin.pause:
+    seconds: "{{ hostvars['localhost'].fleet_wave_timing.soak }}"
+  when: hostvars['localhost'].fleet_wave_timing.soak > 0
+
+- name: Stage the nodes that the deadline has put off
+  ansible.builtin.include_tasks: stage.yml
+  when: fleet_staging_wave > 0 and inventory_hostname in hostvars['localhost'].fleet_staging
+
+- name: Check that the changed nodes are still healthy
+  dbfleet.upgrade.fleet_step: {step: fleet.check_health}
+
+- name: Decide which nodes start
   dbfleet.upgrade.fleet_step: {step: fleet.start_wave}
   run_once: true
   delegate_to: localhost
   delegate_facts: true
 
-- name: Check that the earlier nodes succeeded
-  dbfleet.upgrade.fleet_step: {step: fleet.enter}
-
-- name: Wait for the soak time, and check the node's peers
-  ansible.builtin.include_tasks: gate.yml
-  when:
-    - fleet_outcome | length == 0
-    - fleet_peers | length > 0 or hostvars['localhost'].fleet_wave_timing.soak > 0
-
-- name: Run the hooks before the change
-  ansible.builtin.include_tasks: hooks_before.yml
-  when: fleet_hook_files | length > 0 and __fleet_started
-
-- name: Upgrade the node
-  when: __fleet_upgrades and __fleet_started and 'before_node' not in fleet_hooks_failed
-  block:
-    - name: Run the phases
-      ansible.builtin.include_tasks: phase.yml
-      loop: "{{ fleet_phases }}"
-      loop_control:
-        loop_var: fleet_phase
-
-    - name: Require a complete comparison without differences
-      dbfleet.upgrade.fleet_step: {step: fleet.finish_phases}
-
-    - name: Run the after_node hook
-      ansible.builtin.include_tasks: hook.yml
-      when: fleet_hook_files.after_node is defined and not fleet_waiting
-      vars:
-        fleet_hook: after_node
-
-    - name: Record that the node is finished, or waits for the user
-      dbfleet.upgrade.fleet_step: {step: fleet.record_success}
-
-  rescue:
-    - name: Record the failure
-      dbfleet.upgrade.fleet_step: {step: fleet.record_failure}
-
-- name: Roll back the node
-  ansible.builtin.include_tasks: rollback_node.yml
-  when: fleet_outcome | length == 0
-
-- name: Run the remaining hooks
-  ansible.builtin.include_tasks: hooks_final.yml
-  when: fleet_hook_files | length > 0 and __fleet_started
+- name: Change the wave's nodes
+  ansible.builtin.include_tasks: change.yml
+  when: inventory_hostname in hostvars['localhost'].fleet_decisions

@@ -1,10 +1,10 @@
 ---
 # Ansible groups the hosts of an include by loop item, and runs the groups in the order in which their first hosts report.
-# The play lists its hosts by wave, and throttle keeps that order. A host therefore costs one include, however many waves there are.
+# The play lists its hosts by wave, and throttle keeps that order. Its first host attends every wave, and so puts them in order.
 - name: Start the waves in order
   throttle: 1
   block:
-    - name: Join the node's wave
+    - name: Attend the node's waves
       ansible.builtin.include_tasks:
         file: upgrade.yml
         apply:
@@ -13,7 +13,6 @@
       # Unless that condition skips it, the included file then gives the usage error.
       loop: >-
         {{ [0] if hostvars['localhost'].fleet_queue is undefined
-           else [fleet_plan_node.wave] if inventory_hostname in hostvars['localhost'].fleet_queue and fleet_ready
-           else [] }}
+           else hostvars['localhost'].fleet_attendance[inventory_hostname] | default([]) }}
       loop_control:
         loop_var: fleet_wave

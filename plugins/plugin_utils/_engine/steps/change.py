@@ -20,7 +20,6 @@ from ..._node.fleet import Fleet
 from ..._node.gates import fail_on, require_together, turn
 from ..._records import Facts, Outcome
 from ..._steps.errors import hook_reason, reason
-from .. import waves
 from ..hooks import after_hook_failure, hooks_finished
 from ..outcome import failure, node_objection, rollback_outcome
 from .handback import hand_back, record_baseline
@@ -31,16 +30,12 @@ _HOOK_FAILED = "The after_node hook failed"
 
 
 def enter(fleet: Fleet) -> None:
-    """Hold the node back unless the nodes before it succeeded."""
+    """Let the node start, unless the rollout policy holds it back."""
     fleet.entered = True
     # A comparison from before the change says nothing about it.
     fleet.fingerprint = {}
     fleet.service = {}
-    # Detection has verified the nodes that are not planned.
-    awaited = [name for name in fleet.plan_node["after"] if name in fleet.run.planned]
-    fleet.outcome = waves.held({"after": awaited}, fleet.host.hostvars, fleet.run.wave_timing["late"])
-    if not fleet.outcome:
-        fleet.outcome = lock_gate(fleet)
+    fleet.outcome = fleet.run.decisions[fleet.host.name] or lock_gate(fleet)
     if fleet.direction != "upgrade" and not fleet.outcome:
         fleet.phase_entered = "rollback"
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps that need no node: they collect the settings, start the run, plan it, and queue its waves.
+"""The steps that need no node: they collect the settings, start the run and plan it.
 
 collect_settings runs for each host. The others run once for the whole fleet, and their tasks store the facts on
 localhost. Bad input and a failed planner do not fail their step: they are recorded, so that they reach the report.
@@ -12,7 +12,6 @@ A dry run or a refused plan leaves no planned nodes, and the plays that change n
 from __future__ import annotations
 
 import random
-import time
 from datetime import datetime, timezone
 
 from ..._ansible import console
@@ -26,6 +25,7 @@ from ..detection import plan_nodes
 from ..packages import architecture_errors
 from ..spelling import spelling_warning
 from ..start import refusal, start
+from ..undo import without_bystanders
 from . import review
 
 HOST_SETTINGS = (
@@ -37,7 +37,8 @@ HOST_SETTINGS = (
     "cluster_members",
 )
 SCHEDULE = ("canary", "wave_limit", "pause_after", "soak_time", "deadline")
-RUN_SETTINGS = (*SCHEDULE, "slice", "plan", "plan_only", "report_dir", "cache_dir")
+ROLLOUT = ("waves", "max_failures", "skip_refused", "rollback_run")
+RUN_SETTINGS = (*SCHEDULE, *ROLLOUT, "slice", "plan", "plan_only", "report_dir", "cache_dir")
 HOOKS = ("preflight", "before_node", "after_node", "on_failure", "always")
 
 
@@ -54,6 +55,13 @@ def collect_settings(fleet: Fleet) -> None:
     request["run"] = {name: variables[f"fleet_{name}"] for name in RUN_SETTINGS}
     request["previous_run"] = _latest_run_id(fleet)
     fleet.request = request
+
+
+def record_settings_failure(fleet: Fleet) -> None:
+    """Keep a host with invalid variables in the run, so that the error reaches the report."""
+    result = fleet.variables["ansible_failed_result"]
+    fleet.reset()
+    fleet.settings_error = "; ".join(result.get("argument_errors", ())) or reason(result)
 
 
 def _latest_run_id(fleet: Fleet) -> str:
@@ -83,6 +91,7 @@ def start_run(fleet: Fleet) -> None:
     run.start = start(run.info, fleet.host.hostvars, selection)
     run.selected_hosts = run.start["hosts"]
     run.settings = run.start["settings"]
+    run.info = {**run.info, "undoes": run.start.get("undoes", [])}
     run.planned = []
     run.queue = []
     run.locked = []
@@ -152,9 +161,16 @@ def _call_planner(fleet: Fleet) -> Result:
     run = fleet.run
     settings = run.settings
     nodes = plan_nodes(run.selected_hosts, fleet.host.hostvars, fleet.direction)
+    if settings["rollback_run"]:
+        nodes = without_bystanders(nodes, fleet.host.hostvars)
+        if not nodes:
+            return {"msg": f"Run {', '.join(settings['rollback_run'])} has upgraded none of the selected nodes"}
     options: Result = {"direction": fleet.direction, "path": None if fleet.path == "auto" else fleet.path}
     for name in SCHEDULE:
         options[name] = settings[name] or 0
+    options["wave_sizes"] = settings["waves"]
+    for name in ("max_failures", "skip_refused", "rollback_run"):
+        options[name] = settings[name]
 
     # The setting fleet_plan names an approved plan: a file, or the artifact of an earlier job.
     saved_file = None
@@ -167,29 +183,3 @@ def _call_planner(fleet: Fleet) -> Result:
     return fleet.host.attempt(
         "fleet_plan", nodes=nodes, options=options, saved=saved_file, artifact=artifact, dest=dest
     )
-
-
-def queue(fleet: Fleet) -> None:
-    """Queue the nodes to change after staging, and note which nodes must be unlocked at the end."""
-    run = fleet.run
-    hostvars = fleet.host.hostvars
-    # One node that is not ready stops an upgrade, but not a rollback: the other nodes may need it urgently.
-    is_blocked = fleet.direction == "upgrade" and waves.not_ready(run.planned, hostvars)
-    if is_blocked or not run.planned:
-        run.queue = []
-        run.batch_sizes = []
-    else:
-        run.queue = waves.queue(run.plan)
-        run.batch_sizes = waves.batch_sizes(run.plan)
-    run.locked = waves.locked(run.planned, hostvars)
-
-
-def start_wave(fleet: Fleet) -> None:
-    """Announce a wave, unless it is too late for it."""
-    run = fleet.run
-    wave = fleet.plan_node["wave"]
-    # The deadline is checked once per wave, so that it cannot split nodes that change together.
-    run.wave_timing = waves.wave_timing(wave, run.settings, time.time())
-    if not run.wave_timing["late"]:
-        all_waves = run.plan["waves"]
-        console.show(f"Wave {wave} of {len(all_waves)}: {', '.join(all_waves[wave - 1])}")

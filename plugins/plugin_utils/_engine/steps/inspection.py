@@ -17,23 +17,23 @@ import shlex
 from ansible.errors import AnsibleConnectionFailure
 
 from ....module_utils._errors import FleetError
-from ..._node import containers
+from ..._node import containers, lock_commands
 from ..._node.checks import blocker_messages, of_signatures, without_restart_advice
 from ..._node.fleet import Fleet
 from ..._node.installation import of_conffiles
 from ..._node.sources import PLATFORM_PROBE, packages_of
 from ..._node.state import with_state
 from ..._plan.resolve import role_for
-from ..._records import Result
+from ..._records import Facts, Result
 from ..._steps.errors import hook_reason, inspection_finding, reason
 from ..detection import detected, is_in_container, machine, role_of
 from ..hook_findings import hook_failure, read_findings
+from ..hooks import succeeded
 from ..packages import moves
 from ..peers import peer_findings, peer_gate, peers_to_check
 from ..products import INSTALLATIONS, inspection_options
-from . import container, handback, host_checks, review
+from . import container, earlier_runs, handback, host_checks, review
 from .journal import announce
-from .locks import lock_gate
 from .restart import check_start
 
 PROBE = (
@@ -53,6 +53,7 @@ def connect(fleet: Fleet) -> None:
     probe_result = _probe(fleet)
     probe = probe_result["stdout"]
     fleet.machine = machine(probe_result)
+    fleet.journal_size = lock_commands.journal_size(probe)
     fleet.packages = packages_of(fleet.run.packages_read["results"], fleet.request, probe)
     fleet.peers = run_start["peers"].get(fleet.host.name, [])
     hooks = dict(run_start["hooks"].get(fleet.host.name, {}))
@@ -78,8 +79,9 @@ def connect(fleet: Fleet) -> None:
 
 def _probe(fleet: Fleet) -> Result:
     """Run PROBE on the node. Without a connection, the result has msg and no output."""
+    commands = [PROBE.format(shlex.quote(fleet.state_dir)), lock_commands.measure_journal(fleet.state_dir)]
     try:
-        return fleet.host.shell(PROBE.format(shlex.quote(fleet.state_dir)))
+        return fleet.host.shell("; ".join(commands))
     except AnsibleConnectionFailure as error:
         return {"msg": str(error), "stdout": ""}
 
@@ -145,13 +147,20 @@ def select_peers(fleet: Fleet) -> None:
     if fleet.entered:
         soaked = []
         if fleet.run.wave_timing["soak"]:
-            soaked = fleet.plan_node["after"]
+            hostvars = fleet.host.hostvars
+            soaked = [name for name in fleet.plan_node["after"] if _is_unwatched(hostvars[name])]
         peers = peers_to_check(fleet.peers, soaked)
     elif fleet.direction == "upgrade" and fleet.is_at_target(fleet.node["version"]):
         peers = []
     else:
         peers = fleet.peers
     fleet.checked_peers = [{**peer, **_node_info_options(fleet, peer["name"])} for peer in peers]
+
+
+def _is_unwatched(facts: Facts) -> bool:
+    """Return whether a node has the new version but gets no health checks, as when an earlier run upgraded it."""
+    is_left_out = facts.get("fleet_plan_node") and not succeeded(facts["fleet_outcome"])
+    return not is_left_out and not facts.get("fleet_is_watched")
 
 
 def judge_peers(fleet: Fleet) -> None:
@@ -161,7 +170,7 @@ def judge_peers(fleet: Fleet) -> None:
     findings = peer_findings(locks, infos, fleet.direction)
     if fleet.entered:
         findings = review.bind_late_findings(fleet, findings)
-        fleet.outcome = lock_gate(fleet) or peer_gate(findings, fleet.accept)  # again, after the soak time
+        fleet.outcome = peer_gate(findings, fleet.accept)
     else:
         fleet.findings += findings
 
@@ -208,5 +217,9 @@ def finish_preflight(fleet: Fleet) -> None:
     fleet.findings += of_signatures(fleet.packages.values())
     host_checks.check(fleet)
     handback.check(fleet)
+    try:
+        earlier_runs.check(fleet)
+    except (FleetError, AnsibleConnectionFailure) as error:
+        fleet.findings += [inspection_finding({"msg": str(error)}, "Read what earlier runs did")]
     state = "failed" if blocker_messages(fleet.findings, fleet.accept) else "ok"
     announce(fleet, "preflight", state, detected(fleet.node, fleet.findings))

@@ -13,6 +13,7 @@ from ansible.errors import AnsibleConnectionFailure
 from ....module_utils._errors import FleetError
 from ..._node.fleet import Fleet
 from ..._records import Facts
+from ..history import package_id
 from .locks import record_loss
 
 
@@ -23,7 +24,7 @@ def announce(fleet: Fleet, phase: str, state: str, detail: str | None = None) ->
 
 def journal(fleet: Fleet, phase: str, state: str, detail: str, former: Facts | None = None) -> Facts:
     """Record an event on the node too. former ends the previous phase in the same call. Fails if the lock is lost."""
-    event = {"phase": phase, "state": state, "detail": detail, "former": former}
+    event = {"phase": phase, "state": state, "detail": detail, "former": former, "data": _attempt(fleet)}
     is_locked = bool(fleet.lock)
     try:
         return fleet.host.call(
@@ -33,6 +34,14 @@ def journal(fleet: Fleet, phase: str, state: str, detail: str, former: Facts | N
         if error.facts.get("reason") == "lock-lost":
             record_loss(fleet, str(error))
         raise
+
+
+def _attempt(fleet: Fleet) -> Facts:
+    """Return what history.py needs to recognize an upgrade in a later run."""
+    entry = fleet.plan_node
+    if fleet.direction != "upgrade" or not entry.get("backup_id"):
+        return {}
+    return {"change": entry["backup_id"], "target": entry["to"], "package": package_id(entry.get("package"))}
 
 
 def journal_failure(fleet: Fleet, phase: str, detail: str) -> None:

@@ -14,6 +14,7 @@ from __future__ import annotations
 from ansible.errors import AnsibleConnectionFailure
 from ansible.module_utils.common.validation import check_type_path
 
+from ....module_utils._errors import FleetError
 from ....module_utils._host import lock
 from ..._node import lock_commands
 from ..._node.fleet import Fleet
@@ -37,10 +38,19 @@ def lost_lock(fleet: Fleet) -> str:
     return fleet.lock_lost
 
 
+def require_unchanged(fleet: Fleet) -> None:
+    """Require that no other run has had the node between its inspection and its lock, which can be hours."""
+    if fleet.journal_size is None:  # a playbook has detected the node by itself
+        return
+    result = fleet.host.shell(lock_commands.measure_journal(fleet.state_dir))
+    if lock_commands.journal_size(result["stdout"]) != fleet.journal_size:
+        raise FleetError("Another run has worked on the node since this run inspected it", remedy="run again")
+
+
 def lock_gate(fleet: Fleet) -> Outcome:
-    """Return the outcome of a node that must not start because its lock is lost, or {}."""
+    """Return the outcome of a node that must not start because its lock is lost or cannot be checked, or {}."""
     if loss := lost_lock(fleet):
-        return {"status": "held", "phase": "gate", "reason": f"Not started. {loss}"}
+        return {"status": "held" if fleet.lock_lost else "refused", "phase": "gate", "reason": f"Not started. {loss}"}
     return {}
 
 

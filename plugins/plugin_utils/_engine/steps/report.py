@@ -6,15 +6,32 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+
 from ....module_utils._errors import FleetError
 from ..._inputs.values import as_list
 from ..._node.fleet import Fleet
 from ..._records import Facts
+from ..._report import files
 from ..._status.node import node_status, objections
 from ..._steps.scope import flag
-from ..results import report_nodes, unfinished_nodes
+from ..results import blamed, progress_nodes, report_nodes, unfinished_nodes
 from ..start import refusal
 from .review import given_entries
+
+
+def discard_report(fleet: Fleet) -> None:
+    """Remove an earlier run's report first of all, so that no failure can leave it to be taken for this run's."""
+    if fleet.host.check_mode:
+        return
+    names = [files.HTML, files.MARKDOWN, files.JUNIT]
+    if not fleet.variables["fleet_rollback_run"]:  # which may name this file
+        names.append(files.JSON)
+    for name in names:
+        with suppress(OSError):  # writing the report gives the better error
+            Path(fleet.report_dir, name).expanduser().unlink()
 
 
 def report_start(fleet: Fleet) -> Facts:
@@ -27,15 +44,40 @@ def report_start(fleet: Fleet) -> Facts:
     return _report(fleet, {})
 
 
+def report_progress(fleet: Fleet, under_way: Sequence[str]) -> None:
+    """Write the report that remains if the run is killed before its next wave."""
+    plan = fleet.run.plan
+    fleet.host.call(
+        "fleet_report",
+        dest=fleet.run.settings["report_dir"],
+        run={**_run_record(fleet), "unfinished": True},
+        plan=plan,
+        nodes=progress_nodes(fleet.host.hostvars, plan, under_way),
+        quiet=True,
+    )
+
+
 def report_results(fleet: Fleet) -> Facts:
-    return _report(fleet, fleet.run.plan)
+    """Write the final report. Unless it is ok, choose the hosts that fail the playbook."""
+    run = fleet.run
+    result = _report(fleet, run.plan)
+    run.blamed = []
+    if not result["ok"]:
+        run.blamed = blamed(result["failed_nodes"], fleet.variables["ansible_play_hosts"])
+    return result
+
+
+def _run_record(fleet: Fleet) -> Facts:
+    settings = fleet.run.settings
+    return {**fleet.run.info, "plan_only": flag(settings["plan_only"]), "slice": settings["slice"]}
 
 
 def _report(fleet: Fleet, plan: Facts) -> Facts:
     """Write the report, and publish it as an artifact. With an empty plan, it says that the run has not finished."""
     run = fleet.run
     if plan:
-        nodes = report_nodes(run.selected_hosts, fleet.host.hostvars, plan)
+        hosts = [node["name"] for node in plan["nodes"]] or run.selected_hosts
+        nodes = report_nodes(hosts, fleet.host.hostvars, plan)
     else:
         nodes = unfinished_nodes(run.selected_hosts)
     accepted = []
@@ -44,7 +86,7 @@ def _report(fleet: Fleet, plan: Facts) -> Facts:
     result = fleet.host.call(
         "fleet_report",
         dest=run.settings["report_dir"],
-        run={**run.info, "plan_only": flag(run.settings["plan_only"]), "slice": run.settings["slice"]},
+        run=_run_record(fleet),
         plan=plan,
         nodes=nodes,
         accept=accepted,

@@ -23,15 +23,23 @@ from ..._steps.errors import reason
 from ..._steps.scope import flag, text
 from ..._versions import same
 from .. import waves
+from ..rollout import Rollout
 from .container import check_image
 from .handback import hand_back, node_record
-from .journal import announce
-from .locks import lost_lock
+from .journal import announce, journal_failure
+from .locks import lost_lock, require_unchanged
 from .review import bind_late_findings
 
 
 def lock(fleet: Fleet) -> None:
-    """Select the node's entry in the plan, and lock the node unless it only needs to be verified."""
+    """Select the node's entry in the plan, and lock the node unless it only needs to be verified.
+
+    A node whose staging was put off comes here again in that wave.
+    """
+    if fleet.staging_wave:
+        _begin_stage(fleet)
+        fail_on(lost_lock(fleet))
+        return
     entry = plan_node(fleet.run.plan, fleet.host.name)
     is_upgrade = fleet.direction == "upgrade"
     will_change = entry["state"] == "upgrade"  # the plan has this state in either direction
@@ -51,7 +59,25 @@ def lock(fleet: Fleet) -> None:
             break_lock=fleet.break_lock,
         )
     if will_change:
-        announce(fleet, "stage", "started")
+        require_unchanged(fleet)
+        fleet.staging_wave = _staging_wave(fleet)
+        if not fleet.staging_wave:
+            _begin_stage(fleet)
+
+
+def _staging_wave(fleet: Fleet) -> int:
+    """Return the wave until which staging is put off, or 0. A deadline may leave most nodes to another run."""
+    run = fleet.run
+    # A playbook that runs its waves with the serial keyword cannot stage between them.
+    if not fleet.variables.get("__fleet_stages_in_waves") or not run.settings["deadline"]:
+        return 0
+    return Rollout.of(run.plan).staging_waves()[fleet.host.name]
+
+
+def _begin_stage(fleet: Fleet) -> None:
+    """Record that staging starts. From here on, a node that does not become ready counts as refused."""
+    fleet.staging_wave = 0
+    announce(fleet, "stage", "started")
 
 
 def finish_stage(fleet: Fleet) -> None:
@@ -112,7 +138,11 @@ def record_stage_failure(fleet: Fleet) -> None:
     if "What to do" not in error:  # an error with a remedy explains itself
         error = f"{fleet.host.failed_task['name']}: {error}"
     fleet.outcome = {"status": "refused", "phase": "stage", "reason": error}
-    announce(fleet, "stage", "failed", error)
+    # Without the lock, the journal may be another run's. In an unfinished change, its last entry must stay the last.
+    if fleet.lock and not fleet.recovery.get("unfinished"):
+        journal_failure(fleet, "stage", error)
+    else:
+        announce(fleet, "stage", "failed", error)
 
 
 def check_installation(fleet: Fleet) -> None:

@@ -2,11 +2,12 @@
 - name: Start the change, and lose the connection if the test asks for it
   ansible.builtin.set_fact:
     fleet_swap: {outcome: swapped}
+    fleet_health_options: "{{ {'ready': {'url': ping_url ~ inventory_hostname, 'version': fleet_plan_node.to}} if ping_url is defined else {} }}"
     ansible_connection: "{{ 'ssh' if lost | default(false) else 'local' }}"
     ansible_ssh_common_args: -o ProxyCommand=false
 
 - name: Write the new version
   ansible.builtin.raw: >-
     sleep {{ delay | default(0) }}; cd {{ fleet_state_dir }};
-    echo {{ fleet_plan_node.to }} > version; echo upgrade {{ inventory_hostname }} >> ../events
+    echo {{ fleet_plan_node.to }} > version; echo upgrade {{ inventory_hostname }} >> ../events; {{ afterwards | default('true') }}
   changed_when: true

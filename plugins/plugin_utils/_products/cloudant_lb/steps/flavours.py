@@ -156,6 +156,7 @@ class CloudantLocal(Flavour):
         if has_failed:
             raise FleetError(result["msg"])
         fleet.swap = {"outcome": "swapped", "downtime": result["downtime"], "notes": result["notes"]}
+        fleet.health_options = {"ready": {"url": self.lb.url, "ca_path": self.lb.ca_path or None}}
         fleet.phase_detail = f"{fleet.plan_node['to']} is installed"
 
     def roll_back(self) -> None:

@@ -119,6 +119,8 @@ def _swap(db: InfluxLegacy) -> None:
         serving=not db.is_cluster and not db.migrates,
         rollback="manual" if db.is_cluster else fleet.rollback,  # a member must not roll back alone
     )
+    # After a migration, the server returns from its temporary port.
+    fleet.health_options = {"service": db.service, "ready": db.swap_options(db.own_address)["ready"]}
     require_swapped(fleet.swap)
 
 

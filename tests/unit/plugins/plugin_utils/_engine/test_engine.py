@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated import waves as released_waves
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import (
     detection,
     packages,
@@ -230,7 +231,7 @@ def test_a_change_that_is_finished_is_not_turned_round() -> None:
 
 
 def test_the_queue_lists_the_waves_in_order() -> None:
-    assert waves.queue(PLAN) == ["a1", "b1", "a2"]
+    assert released_waves.queue(PLAN) == ["a1", "b1", "a2"]
     assert waves.batch_sizes(PLAN) == [2, 1]
 
 
@@ -274,14 +275,14 @@ def test_only_positive_evidence_lets_the_next_node_start(status: str | None, hol
         if status
         else {}
     )
-    outcome = waves.held({"after": ["a1"]}, {"a1": facts})
+    outcome = released_waves.held({"after": ["a1"]}, {"a1": facts})
     assert outcome.get("status") == ("held" if holds else None)
     assert ("because a1 did not finish successfully" in outcome.get("reason", "")) == holds
 
 
 def test_a_host_is_ready_only_with_positive_evidence() -> None:
     facts = {"a": {"fleet_ready": True}, "b": {"fleet_ready": True, "fleet_hooks_failed": ["always"]}, "c": {}}
-    assert waves.not_ready(list(facts), facts) == ["b", "c"]
+    assert released_waves.not_ready(list(facts), facts) == ["b", "c"]
 
 
 def test_a_lock_counts_where_it_was_had() -> None:

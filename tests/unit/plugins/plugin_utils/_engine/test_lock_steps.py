@@ -6,7 +6,7 @@ import pytest
 from ansible.errors import AnsibleConnectionFailure
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import change, inspection, locks, stage
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import change, locks, stage
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps.journal import journal
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
@@ -27,10 +27,10 @@ def lose_connection(_arguments):
         (lose_connection, "could not be checked: No route"),
     ],
 )
-def test_a_node_is_held_unless_its_lock_is_confirmed(response, reason):
+def test_a_node_starts_only_if_its_lock_is_confirmed(response, reason):
     fleet, _modules = scripted(Fleet, {"shell": response}, fleet_lock=LOCK)
     outcome = locks.lock_gate(fleet)
-    assert (outcome["status"], outcome["phase"]) == ("held", "gate")
+    assert (outcome["status"], outcome["phase"]) == ("refused" if "checked" in reason else "held", "gate")
     assert reason in outcome["reason"]
 
 
@@ -39,10 +39,9 @@ def test_a_held_lock_passes_the_gate():
     assert locks.lock_gate(fleet) == {}
 
 
-def test_the_lock_is_checked_again_after_the_soak_time():
-    peers = {"__fleet_peer_locks": {"results": []}, "__fleet_peer_states": {"results": []}}
-    fleet, _modules = scripted(Fleet, LOST, fleet_lock=LOCK, fleet_entered=True, **peers)
-    inspection.judge_peers(fleet)
+def test_the_lock_is_checked_before_the_change():
+    fleet, _modules = scripted(Fleet, LOST, fleet_lock=LOCK, run={"fleet_decisions": {"a": {}}})
+    change.enter(fleet)
     assert fleet.outcome["status"] == "held"
 
 

@@ -3,16 +3,27 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 from contextlib import nullcontext
+from types import SimpleNamespace
 
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import change, controller, inspection, stage
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.results import report_nodes
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import (
+    change,
+    controller,
+    inspection,
+    pacing,
+    stage,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan import test_planner
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
 ENTRY = {"name": "a", "state": "upgrade", "from": "1", "to": "2", "one_way": False, "wave": 1, "reason": "It runs 2"}
 PLAN = {"nodes": [ENTRY], "waves": [["a"]]}
+TWO_WAVES = test_planner.plan(test_planner.node("b"), test_planner.node("a"), wave_limit=1).to_dict()
+DONE = {"fleet_entered": True, "fleet_outcome": {"status": "done"}, "fleet_untouched": True}
 BLOCKER = {"id": "trial-loss", "severity": "blocker", "message": "Loss", "remedy": "save it"}
 
 
@@ -21,14 +32,10 @@ def node(results=None, **variables):
 
 
 @pytest.mark.parametrize("direction", ["upgrade", "rollback"])
-@pytest.mark.parametrize(
-    ("planned", "earlier", "late", "status"),
-    [("ab", "done", False, None), ("ab", "failed", False, "held"), ("a", "", False, None), ("a", "", True, "later")],
-)
-def test_a_node_waits_only_for_planned_nodes_and_not_past_the_deadline(direction, planned, earlier, late, status):
-    run = {"fleet_planned": list(planned), "fleet_wave_timing": {"late": late}}
-    others = {"b": {"fleet_outcome": {"status": earlier}, "fleet_untouched": True}}
-    fleet, _modules = node(direction=direction, run=run, others=others, fleet_plan_node={"after": ["b"]})
+@pytest.mark.parametrize("status", [None, "held"])
+def test_a_node_starts_only_if_the_policy_lets_it(direction, status):
+    run = {"fleet_decisions": {"a": {"status": status} if status else {}}}
+    fleet, _modules = node(direction=direction, run=run)
     change.enter(fleet)
     assert fleet.outcome.get("status") == status
     assert fleet.phase_entered == ("rollback" if (direction, status) == ("rollback", None) else "")
@@ -66,22 +73,47 @@ def test_a_preview_or_a_refused_plan_changes_no_node(verdict, plan_only, check_m
 
 
 @pytest.mark.parametrize(
-    ("direction", "ready", "queue"), [("upgrade", True, ["a"]), ("upgrade", False, []), ("rollback", False, ["a"])]
+    ("direction", "ready", "attendance"),
+    [("upgrade", True, {"b": [1, 2], "a": [2]}), ("upgrade", False, {}), ("rollback", False, {"a": [2]})],
 )
-def test_a_node_that_is_not_ready_stops_an_upgrade_but_not_a_rollback(direction, ready, queue):
-    run = {"fleet_planned": ["a", "b"], "fleet_planning": {"plan": PLAN}}
+def test_a_node_that_is_not_ready_stops_an_upgrade_but_not_a_rollback(direction, ready, attendance):
+    run = {"fleet_planned": ["a", "b"], "fleet_planning": {"plan": {**TWO_WAVES, "direction": direction}}}
     others = {"b": {"fleet_ready": ready, "fleet_lock": {"lock": {}}}}
     fleet, _modules = node(direction=direction, run=run, others=others, fleet_ready=True)
-    controller.queue(fleet)
-    assert (fleet.run.queue, fleet.run.locked) == (queue, ["b"])
+    pacing.queue(fleet)
+    assert (fleet.run.attendance, bool(fleet.run.queue), fleet.run.locked) == (attendance, bool(attendance), ["b"])
 
 
-@pytest.mark.parametrize(("deadline", "output"), [(0, "Wave 1 of 1: a\n"), (1, "")])
-def test_a_wave_after_the_deadline_is_not_announced(deadline, output, capsys):
-    run = {"fleet_settings": {"deadline": deadline}, "fleet_planning": {"plan": PLAN}}
-    fleet, _modules = node(run=run, fleet_plan_node=ENTRY)
-    controller.start_wave(fleet)
-    assert (capsys.readouterr().out, fleet.run.wave_timing["late"]) == (output, not output)
+@pytest.mark.parametrize(
+    ("wave", "opened", "staged", "soak", "output"),
+    [
+        (1, 99, 101, 0, "Wave 1 of 2: b\n"),
+        (1, 101, 101, 0, ""),
+        (2, 80, 99, 10, "Wave 2 of 2: a\n"),
+        (2, 80, 101, 10, ""),
+        (2, 95, 95, 0, ""),
+    ],
+)
+def test_only_the_first_wave_may_outlast_the_deadline_in_staging(
+    wave, opened, staged, soak, output, capsys, monkeypatch
+):
+    settings = {"deadline": 100, "soak_time": 10}
+    run = {"fleet_settings": settings, "fleet_planning": {"plan": TWO_WAVES}, "fleet_planned": ["a", "b"]}
+    others = {"b": DONE if wave == 2 else {"fleet_ready": True}}
+    fleet, _modules = node(run=run, others=others, fleet_wave=wave, fleet_ready=True)
+    monkeypatch.setattr(pacing, "report_progress", lambda _fleet, under_way: None)
+    monkeypatch.setattr(pacing, "time", SimpleNamespace(time=iter([opened, staged]).__next__))
+    pacing.open_wave(fleet)
+    pacing.start_wave(fleet)
+    assert (fleet.run.wave_timing["soak"], capsys.readouterr().out) == (soak, output)
+
+
+def test_a_node_that_another_run_has_changed_since_its_inspection_is_refused():
+    fleet, _modules = node(
+        {"shell": {"stdout": "journal=900"}}, run={"fleet_planning": {"plan": PLAN}}, fleet_journal_size=0
+    )
+    with pytest.raises(FleetError, match="Another run has worked on the node"):
+        stage.lock(fleet)
 
 
 @pytest.mark.parametrize(
@@ -150,3 +182,23 @@ def test_peers_are_sought_among_all_hosts_if_the_selection_leaves_the_group(grou
         Fleet, {}, fleet_group=group, groups=groups, __fleet_matched=list(matched), fleet_report_dir="/r"
     )
     assert controller._selection(fleet)["group"] == list(expected)
+
+
+@pytest.mark.parametrize(
+    ("lock", "unfinished", "is_written"),
+    [({"lock": {}}, None, True), ({}, None, False), ({"lock": {}}, {"id": "x"}, False)],
+)
+def test_a_failed_staging_is_journaled_only_on_an_idle_node_of_this_run(lock, unfinished, is_written):
+    failed = {"ansible_failed_result": {"msg": "Broken"}, "ansible_failed_task": {"name": "Stage"}}
+    fleet, modules = node(fleet_lock=lock, fleet_kept={"unfinished": unfinished}, **failed)
+    stage.record_stage_failure(fleet)
+    assert [call.get("write", True) for call in modules.arguments("node_journal")] == [is_written]
+
+
+def test_a_node_that_is_not_staged_neither_starts_nor_is_blamed():
+    run = {"fleet_settings": {"deadline": 0}, "fleet_planning": {"plan": TWO_WAVES}, "fleet_planned": ["a", "b"]}
+    run["fleet_wave_timing"] = {"late": False}
+    fleet, _modules = node(run=run, others={"b": DONE}, fleet_wave=2, fleet_staging_wave=2)
+    assert report_nodes(["a"], fleet.host.hostvars, TWO_WAVES)[0]["outcome"]["status"] == "held"
+    pacing.start_wave(fleet)
+    assert fleet.run.decisions["a"]["status"] == "later"

@@ -6,8 +6,8 @@
 
 from __future__ import annotations
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.waves import held
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.results import unfinished_nodes
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.waves import held
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.files import rendered
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.html import page
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
@@ -30,6 +30,15 @@ def test_a_deadline_is_not_a_pause():
     report = build({}, PLAN, [{"name": "a", "outcome": held({}, {}, late=True)}])
     assert report["verdict"].endswith("1 node is postponed by fleet_deadline.")
     assert "Deadline reached" in page(report) and "with a new deadline" in page(report)
+
+
+def test_a_node_that_made_way_for_a_canary_has_missed_no_deadline():
+    outcome = {
+        "status": "later",
+        "phase": "gate",
+        "reason": "Not started, because its wave had to replace the canaries.",
+    }
+    assert "deadline" not in page(build({}, PLAN, [{"name": "a", "outcome": outcome}])).lower()
 
 
 def test_a_provisional_report_claims_nothing():

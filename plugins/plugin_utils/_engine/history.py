@@ -1,0 +1,118 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a node's journal says about the attempts of earlier runs to upgrade it.
+
+Releases before 0.5.0 recorded only an attempt's versions, and neither the id of its change nor its package.
+"""
+
+from __future__ import annotations
+
+import json
+import shlex
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from ...module_utils._errors import FleetError
+from ...module_utils._host.journal import NAME
+from .._records import Facts
+from .._versions import revisions_of, same
+
+_RELEVANT = '"event": "started", "phase": "(backup|upgrade|rollback)"|"status": "failed"'
+_COMPLETE = "end of the journal"
+
+
+@dataclass
+class Attempt:
+    """One run's attempt. Unknown fields are empty."""
+
+    run_id: str
+    source: str = ""
+    target: str = ""
+    change: str = ""
+    package: str = ""  # its SHA-256, or the image
+    has_installed: bool = False  # it entered the phase upgrade
+    precedes_rollback: bool = False
+    failed_phase: str = ""
+    error: str = ""
+
+
+def query(state_dir: str) -> str:
+    """Return the command that prints the relevant entries. A module would cost ten times as much."""
+    path = shlex.quote(f"{state_dir}/{NAME}")
+    return f"(test ! -e {path} || sed -rn '/{_RELEVANT}/p' {path}) && echo {_COMPLETE}"
+
+
+def read_attempts(output: str) -> list[Attempt]:
+    """Parse the output of query(), oldest first. Raises FleetError if it is incomplete."""
+    if _COMPLETE not in output.splitlines():
+        raise FleetError(f"{NAME} in the state directory cannot be read")
+    attempts: dict[str, Attempt] = {}
+    for line in output.splitlines():
+        try:
+            entry = json.loads(line)
+            if entry["phase"] == "rollback":
+                for attempt in attempts.values():
+                    attempt.precedes_rollback = True
+            else:
+                _add(entry, attempts.setdefault(entry["run_id"], Attempt(entry["run_id"])))
+        except (ValueError, LookupError, TypeError):  # a login banner, or a line that a crash has cut
+            continue
+    return [attempt for attempt in attempts.values() if attempt.target]
+
+
+def _add(entry: Facts, attempt: Attempt) -> None:
+    if entry["event"] == "started":
+        attempt.source, attempt.target = entry["detail"].split(" to ")
+        if entry["phase"] == "upgrade":
+            attempt.has_installed = True
+    elif not attempt.failed_phase:
+        attempt.failed_phase = entry["phase"]
+        attempt.error = entry["detail"]
+    if "change" in entry["data"]:
+        attempt.change = entry["data"]["change"]
+        attempt.target = entry["data"]["target"]
+        attempt.package = entry["data"]["package"]
+
+
+def package_id(package: Facts | None) -> str:
+    """Return what tells two packages of one version apart, or "" for one from a repository."""
+    if not package:
+        return ""
+    return str(package.get("sha256") or package.get("image") or "")
+
+
+def earlier_failure(attempts: Sequence[Attempt], target: str, package: str) -> Attempt | None:
+    """Return the last attempt with a package, if it failed."""
+    for attempt in reversed(attempts):
+        if same(attempt.target, target) and attempt.package in ("", package):
+            return attempt if attempt.failed_phase else None
+    return None
+
+
+def installation(attempts: Sequence[Attempt], version: str, change: Facts | None) -> Attempt | None:
+    """Return the attempt that installed what a node runs. change is what a rollback would undo, if anything."""
+    for attempt in reversed(attempts):
+        if attempt.has_installed and _led_to(attempt, version, change):
+            return attempt
+    return None
+
+
+def contributors(attempts: Sequence[Attempt], last: Attempt) -> list[str]:
+    """Return the run of an installation, and the interrupted runs that it has resumed."""
+    run_ids = [last.run_id]
+    for attempt in attempts:
+        was_resumed = attempt.has_installed and not attempt.failed_phase and not attempt.precedes_rollback
+        if was_resumed and attempt.change and attempt.change == last.change:
+            run_ids.append(attempt.run_id)
+    return run_ids
+
+
+def _led_to(attempt: Attempt, version: str, change: Facts | None) -> bool:
+    if change and attempt.change:
+        return attempt.change == change["id"]
+    # The versions alone cannot tell one change of the package revision from another.
+    if same(attempt.source, attempt.target) or (change and any(revisions_of(change["id"]))):
+        return False
+    return same(attempt.target, change["target"] if change else version)

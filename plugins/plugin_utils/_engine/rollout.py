@@ -1,0 +1,208 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The rollout policy: from the plan and the nodes' states, who goes next, or why nobody does. It is pure.
+
+The plan's waves already keep the members of a cluster apart and in order. This only ever takes nodes out of a wave,
+so a cluster's own rules always win. A node whose result is unknown counts as failed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
+from enum import Enum, auto
+
+from ...module_utils._text import plural
+from .._plan.amounts import count_of
+from .._plan.model import FORWARD, RECOVER
+from .._plan.skipping import left_out_with
+from .._plan.verdict import names
+from .._records import Facts, Outcome
+from .._report.status import stops
+
+MIN_FAILURES = 2
+"""Without fleet_max_failures, fewer failures are taken for those of a host, and not of the release."""
+NO_TIME = (
+    "fleet_deadline passed before any node could be changed."
+    " What to do: allow more time, or split the fleet with fleet_slice"
+)
+
+
+class State(Enum):
+    """What a node has done in this run."""
+
+    PENDING = auto()
+    NOT_READY = auto()  # it could not be locked or staged
+    POSTPONED = auto()
+    HELD = auto()
+    WAITING = auto()  # for the operator
+    SUCCEEDED = auto()
+    FAILED = auto()
+    RELAPSED = auto()
+
+
+States = Mapping[str, State]
+"""By name, for the nodes that take part in the run."""
+_STARTED = (State.WAITING, State.SUCCEEDED, State.FAILED, State.RELAPSED)
+
+
+@dataclass(frozen=True)
+class Rollout:
+    """What the policy needs of a plan. Waves count from 1."""
+
+    direction: str
+    waves: Sequence[Sequence[str]]
+    cluster_of: Mapping[str, str]
+    after: Mapping[str, Sequence[str]]
+    max_failures: str
+    skips_left: int  # of fleet_skip_refused, after the plan's own
+
+    @classmethod
+    def of(cls, plan: Facts) -> Rollout:
+        cluster_of = {node["name"]: node["cluster"] for node in plan["nodes"]}
+        skipped = {cluster_of.get(finding["node"]) for finding in plan["findings"] if stops(finding)}
+        return cls(
+            direction=plan["direction"],
+            waves=plan["waves"],
+            cluster_of=cluster_of,
+            after={node["name"]: node["after"] for node in plan["nodes"]},
+            max_failures=plan["max_failures"],
+            skips_left=count_of(plan["skip_refused"], len(plan["nodes"])) - len(skipped),
+        )
+
+    @property
+    def queue(self) -> list[str]:
+        """The nodes to change, wave by wave."""
+        queued: list[str] = []
+        for wave in self.waves:
+            queued += wave
+        return queued
+
+    def has_started(self, states: States) -> bool:
+        return any(states[name] in _STARTED for name in self.queue)
+
+    def stop_reason(self, states: States) -> str:
+        """Return why no further node may start, or ""."""
+        if self.direction == RECOVER:  # its nodes are in trouble already
+            return ""
+        if self.direction == FORWARD:  # a rollback may be urgent
+            if relapsed := _having(states, states, State.RELAPSED):
+                return f"{names(relapsed)} did not stay healthy after the upgrade"
+            not_ready = _having(states, states, State.NOT_READY)
+            # A node that is not queued has the new version already, and has failed its verification.
+            if unverified := sorted(set(not_ready).difference(self.queue)):
+                return f"{names(unverified)} could not be verified"
+            if len({self.cluster_of[name] for name in not_ready}) > self.skips_left:
+                return f"{names(not_ready)} could not be staged (fleet_skip_refused)"
+        return self._over_budget(states)
+
+    def _over_budget(self, states: States) -> str:
+        failed = len(_having(self.queue, states, State.FAILED, State.RELAPSED))
+        succeeded = len(_having(self.queue, states, State.SUCCEEDED, State.WAITING))
+        if self.max_failures:
+            if failed > count_of(self.max_failures, len(self.queue)):
+                return f"{plural(failed, 'node')} failed, and fleet_max_failures is {self.max_failures}"
+        elif failed >= MIN_FAILURES and failed > succeeded:
+            return f"{plural(failed, 'node')} failed and {succeeded} succeeded (fleet_max_failures)"
+        return ""
+
+    def decide(self, wave: int, states: States, is_late: bool) -> dict[str, Outcome]:
+        """Return for each pending node of a wave why it does not start, or {} if it does."""
+        stop_reason = self.stop_reason(states)
+        has_started = self.has_started(states)
+        if is_late and not has_started:  # a run without progress must not look like a pause
+            stop_reason = stop_reason or NO_TIME
+        refused_member = {}
+        if self.direction == FORWARD:
+            refused_member = {self.cluster_of[name]: name for name in _having(states, states, State.NOT_READY)}
+        substitutes = self._substitute_canaries(states)
+
+        decisions: dict[str, Outcome] = {}
+        for name in _having(self.waves[wave - 1], states, State.PENDING):
+            cluster = self.cluster_of[name]
+            if stop_reason:
+                decisions[name] = not_started("held", stop_reason)
+            elif cluster in refused_member:
+                reason = left_out_with(refused_member[cluster])
+                decisions[name] = {"status": "refused", "phase": "gate", "reason": reason}
+            elif is_late:
+                decisions[name] = not_started("later", "fleet_deadline was reached")
+            else:
+                awaited = [other for other in self.after[name] if self.cluster_of[other] not in refused_member]
+                decisions[name] = _awaiting([*awaited, *substitutes], states)
+        if wave > 1 and not has_started and self._has_canaries():
+            decisions.update(self._beyond_canaries(starting(decisions)))
+        return decisions
+
+    def _has_canaries(self) -> bool:
+        for name in self.queue:
+            if any(self.cluster_of[other] != self.cluster_of[name] for other in self.after[name]):
+                return True
+        return False
+
+    def _substitute_canaries(self, states: States) -> list[str]:
+        """Return the first nodes that have started. They differ from the plan's canaries if those were left out."""
+        if self._has_canaries():
+            for wave in self.waves:
+                if started := _having(wave, states, *_STARTED):
+                    return started
+        return []
+
+    def _beyond_canaries(self, candidates: Sequence[str]) -> dict[str, Outcome]:
+        """Postpone all but as many nodes as the plan had canaries. Nodes that change together stay together."""
+        canary_clusters = {self.cluster_of[name] for name in candidates[: len(self.waves[0])]}
+        outcome = not_started("later", "its wave had to replace the canaries, which were left out")
+        return {name: outcome for name in candidates if self.cluster_of[name] not in canary_clusters}
+
+    def staging_waves(self) -> dict[str, int]:
+        """Return the latest wave in which each node can be staged: before the first member of its cluster changes."""
+        first_wave: dict[str, int] = {}
+        for number, wave in enumerate(self.waves, 1):
+            for name in wave:
+                first_wave.setdefault(self.cluster_of[name], number)
+        return {name: first_wave[self.cluster_of[name]] for name in self.queue}
+
+    def attendance(self, absent: Collection[str]) -> dict[str, set[int]]:
+        """Return each node's own wave, and the later ones before which its health is checked.
+
+        Those are the next wave and all later ones of its cluster. For the nodes that go first, they are all waves.
+        """
+        attended: dict[str, set[int]] = {}
+        members: dict[str, list[str]] = {}
+        for number, wave in enumerate(self.waves, 1):
+            last = min(number + 1, len(self.waves)) if attended else len(self.waves)
+            for name in wave:
+                if name in absent:
+                    continue
+                attended[name] = set(range(number, last + 1))
+                earlier_members = members.setdefault(self.cluster_of[name], [])
+                for member in earlier_members:
+                    attended[member].add(number)
+                earlier_members.append(name)
+        return attended
+
+
+def starting(decisions: Mapping[str, Outcome]) -> list[str]:
+    """Return the nodes that a result of decide() lets start."""
+    return [name for name, outcome in decisions.items() if not outcome]
+
+
+def _awaiting(awaited: Sequence[str], states: States) -> Outcome:
+    """Return the outcome of a node if one that must succeed first has not, or {}."""
+    # Detection has verified the nodes that take no part.
+    unfinished = [name for name in awaited if name in states and states[name] != State.SUCCEEDED]
+    if not unfinished:
+        return {}
+    if all(states[name] == State.POSTPONED for name in unfinished):
+        return not_started("later", f"it comes after {names(unfinished)}")
+    return not_started("held", f"{names(unfinished)} did not finish successfully")
+
+
+def _having(candidates: Collection[str], states: States, *wanted: State) -> list[str]:
+    return [name for name in candidates if states[name] in wanted]
+
+
+def not_started(status: str, cause: str) -> Outcome:
+    return {"status": status, "phase": "gate", "reason": f"Not started, because {cause}."}

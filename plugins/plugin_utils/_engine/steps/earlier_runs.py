@@ -1,0 +1,91 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The part of the preflight that looks at what earlier runs did to a node."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ....module_utils._errors import problem_of
+from ..._node.checks import finding
+from ..._node.fleet import Fleet
+from .. import history
+from ..history import Attempt
+from ..packages import moves
+from .handback import node_record
+
+
+def check(fleet: Fleet) -> None:
+    """Name an earlier failure or a relapse before an upgrade, and apply fleet_rollback_run in a rollback."""
+    if fleet.direction == "upgrade" and moves(fleet.role):  # a migration stops its source on purpose
+        return
+    if fleet.direction == "upgrade" and fleet.node.get("version"):
+        if fleet.is_at_target(fleet.node["version"]):
+            _check_relapse(fleet, _attempts(fleet))
+        else:
+            _check_failure(fleet, _attempts(fleet))
+    elif run_ids := fleet.run.info.get("undoes"):
+        _select_for_rollback(fleet, _attempts(fleet), run_ids)
+
+
+def _attempts(fleet: Fleet) -> list[Attempt]:
+    if not fleet.journal_size:
+        return []
+    return history.read_attempts(fleet.host.shell(history.query(fleet.state_dir))["stdout"])
+
+
+def _installation(fleet: Fleet, attempts: Sequence[Attempt]) -> Attempt | None:
+    change = fleet.recovery.get("unfinished") or fleet.recovery.get("last")
+    return history.installation(attempts, fleet.node["version"], change)
+
+
+def _check_failure(fleet: Fleet, attempts: Sequence[Attempt]) -> None:
+    package = history.package_id(fleet.node.get("package"))
+    failure = history.earlier_failure(attempts, fleet.target_version, package)
+    if not failure:
+        return
+    fleet.failed_phase = failure.failed_phase
+    subject = "package" if failure.package else "version"
+    cause = problem_of(failure.error).rstrip(".")
+    message = f"Run {failure.run_id} failed with the same {subject}, in the phase {failure.failed_phase}: {cause}"
+    fleet.findings += [finding("failed-before", "warning", message, "Unless you have fixed that, exclude the node")]
+
+
+def _check_relapse(fleet: Fleet, attempts: Sequence[Attempt]) -> None:
+    """Object to a release that has not stayed healthy on a node since an earlier run installed it."""
+    attempt = _installation(fleet, attempts)
+    if not attempt or fleet.recovery.get("unfinished"):
+        return
+    if problem := _problem_since_upgrade(fleet):
+        message = f"Run {attempt.run_id} upgraded it to {attempt.target}. {problem.rstrip('.')}"
+        remedy = "Look at the service's log, and roll the node back if the new version is the cause"
+        fleet.findings += [finding("node-relapsed", "blocker", message, remedy)]
+
+
+def _problem_since_upgrade(fleet: Fleet) -> str:
+    node = node_record(fleet)
+    if "service" not in node:
+        return ""
+    if not node["processes"]:
+        return "Its server no longer runs"
+    if fleet.has_finding("api-unreachable"):
+        return "Its server does not answer"
+    # Over days, a restart of unknown cause is ordinary. Only a recorded crash counts.
+    health = fleet.host.call("node_health_info", service=node["service"]["name"], state_dir=fleet.state_dir)
+    return str(health["problem"]) if health["crashes"] else ""
+
+
+def _select_for_rollback(fleet: Fleet, attempts: Sequence[Attempt], run_ids: Sequence[str]) -> None:
+    """Leave the node nothing to undo, unless one of the runs installed its current version."""
+    fleet.is_bystander = not any(attempt.has_installed and attempt.run_id in run_ids for attempt in attempts)
+    if not fleet.node.get("version"):
+        return
+    attempt = _installation(fleet, attempts)
+    if attempt and any(run_id in run_ids for run_id in history.contributors(attempts, attempt)):
+        return
+    fleet.recovery = {**fleet.recovery, "unfinished": None, "last": None}
+    # These concern the rollback that the node does not get.
+    fleet.findings = []
+    fleet.cleanup_record = {}
