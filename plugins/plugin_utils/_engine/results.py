@@ -11,7 +11,8 @@ from collections.abc import Sequence
 from typing import Any
 
 from .._records import Facts, HostVars, Outcome
-from .._report.fold import SMALL_FLEET
+from .._report.fold import is_large
+from .._report.status import stops
 from .outcome import accepted_ids, comparison
 from .rollout import State, not_started
 from .waves import is_verified, nothing_to_do, state_of
@@ -43,6 +44,9 @@ DETAILS = dict.fromkeys(
 def report_nodes(hosts: Sequence[str], hostvars: HostVars, plan: Facts) -> list[dict[str, Any]]:
     """Return the nodes for the report, each with only the results that it has."""
     in_plan = {node["name"]: node for node in plan.get("nodes", ())}
+    for finding in plan.get("findings", ()):
+        if stops(finding) and finding["node"] in in_plan:  # even if it has its version, and responds
+            in_plan[finding["node"]] = {**in_plan[finding["node"]], "state": "refused"}
     return [_report_node(host, hostvars[host], in_plan.get(host, {})) for host in hosts]
 
 
@@ -61,9 +65,10 @@ def progress_nodes(hostvars: HostVars, plan: Facts, under_way: Sequence[str]) ->
             nodes.append({"name": name, "outcome": {"status": "unknown", "reason": UNFINISHED}})
         elif entry["state"] == "upgrade" and state_of(facts) == State.PENDING:
             nodes.append({"name": name, "outcome": {"status": "planned"}})
+        elif is_large(plan["nodes"]):
+            nodes.append(_report_node(name, ChainMap(DETAILS, facts), entry))  # type: ignore[arg-type]
         else:
-            omitted = DETAILS if len(plan["nodes"]) > SMALL_FLEET else {}
-            nodes.append(_report_node(name, ChainMap(omitted, facts), entry))  # type: ignore[arg-type]
+            nodes.append(_report_node(name, facts, entry))
     return nodes
 
 

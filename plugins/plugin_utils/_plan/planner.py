@@ -177,13 +177,10 @@ def _selected_path(node: Node, options: Options) -> str:
 
 def _plan_unreachable(node: Node, options: Options) -> _NodePlan:
     cause = node.reason.rstrip(".") or "no reason was given"
-    blocker = Finding(
-        node.name,
-        "node-unreachable",
-        "blocker",
-        f"The node cannot be reached: {cause}",
-        "Restore the connection, exclude the node, or add node-unreachable to fleet_accept to continue without it",
-    )
+    remedy = "Restore the connection, or exclude the node with --limit"
+    if options.direction == FORWARD and options.skip_refused == "0":
+        remedy += ". To continue without it, even in its own cluster, add node-unreachable to fleet_accept"
+    blocker = Finding(node.name, "node-unreachable", "blocker", f"The node cannot be reached: {cause}", remedy)
     entry = plan_entry(node, options, REFUSED, blocker.message)
     return _NodePlan(entry, [mark_accepted(blocker, node.accept)])
 
@@ -266,7 +263,9 @@ def _notes(
     if options.max_failures:
         notes.append(f"No further wave starts once more than {options.max_failures} of this run's nodes have failed.")
     if options.rollback_run:
-        notes.append(f"Only the changes of run {names(options.rollback_run)} are undone.")
+        notes.append(
+            f"Only the changes of run {names(options.rollback_run)} are undone. Other nodes keep their versions."
+        )
     if options.soak_time:
         notes.append(f"Soak time between waves: {options.soak_time} s.")
     if options.deadline:

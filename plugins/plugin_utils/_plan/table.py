@@ -48,7 +48,7 @@ _SEVERITY_TITLES = {
 _LEFT_OUT_TITLES = {
     **_SEVERITY_TITLES,
     "error": "Errors: each keeps its node out of the run",
-    "blocker": "Blockers: each keeps its node out of the run unless its id is in fleet_accept",
+    "blocker": "Blockers: each that is not accepted keeps its node out of the run",
 }
 
 

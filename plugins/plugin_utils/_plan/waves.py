@@ -45,9 +45,12 @@ def cut_waves(
     queues: Sequence[Sequence[Turn]], limit: int, canary: int, progress: Progress | None = None
 ) -> list[list[str]]:
     """Cut the clusters' queues into waves of at most limit nodes, the first of at most canary. 0 disables either."""
-    waiting = _Waiting(queues, progress)
-    position = progress.finished if progress else 0
-    sizes = progress.sizes if progress else ()
+    spans_runs = progress is not None
+    if progress is None:
+        progress = Progress()
+    waiting = _Waiting(queues, progress, spans_runs)
+    position = progress.finished
+    sizes = progress.sizes
     waves = []
     if canary and waiting.heap:
         waves.append(waiting.take_canaries(_tightest(canary, limit, _room(sizes, position))))
@@ -78,11 +81,11 @@ def _tightest(*limits: int) -> int:
 class _Waiting:
     """The turns that have no wave yet."""
 
-    def __init__(self, queues: Sequence[Sequence[Turn]], progress: Progress | None) -> None:
+    def __init__(self, queues: Sequence[Sequence[Turn]], progress: Progress, spans_runs: bool) -> None:
         self._queues = [deque(queue) for queue in queues]
-        self._spans_runs = progress is not None
-        self._begun = set(progress.begun if progress else ())
-        self._deferred = set(progress.deferred if progress else ())
+        self._spans_runs = spans_runs
+        self._begun = set(progress.begun)
+        self._deferred = set(progress.deferred)
         self.heap = self._candidates()
 
     def _candidates(self) -> list[_Candidate]:

@@ -178,8 +178,8 @@ def _remedy(finding: Facts) -> str:
     step = f"{finding['id']}: {remedy}."
     if finding.get("node"):
         step = f"{finding['node']}, {step}"
-    if finding["severity"] == "blocker" and "fleet_accept" not in remedy:
-        step += f" Or accept it: add {finding['id']} to fleet_accept."
+    if finding["severity"] == "blocker" and "fleet_accept" not in remedy and finding["id"] != "node-unreachable":
+        step += f" Or accept it: add {finding['id']}@{finding.get('node') or 'HOST'} to fleet_accept."
     return step
 
 

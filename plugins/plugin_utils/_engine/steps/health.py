@@ -30,7 +30,10 @@ def check_health(fleet: Fleet) -> None:
         problem = f"It was changed and verified, but its health could not be checked later: {error}"
         status = "unknown"
     if problem:
-        fleet.outcome = {**fleet.outcome, "status": status, "phase": "health", "reason": problem}
+        reason = (
+            f"{problem.rstrip('.')}. What to do: look at the service and its log on the node, which was left as it is."
+        )
+        fleet.outcome = {**fleet.outcome, "status": status, "phase": "health", "reason": reason}
         journal_failure(fleet, "health", problem)
 
 

@@ -17,6 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps impo
     stage,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan import test_planner
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
@@ -202,3 +203,9 @@ def test_a_node_that_is_not_staged_neither_starts_nor_is_blamed():
     assert report_nodes(["a"], fleet.host.hostvars, TWO_WAVES)[0]["outcome"]["status"] == "held"
     pacing.start_wave(fleet)
     assert fleet.run.decisions["a"]["status"] == "later"
+
+
+def test_a_finished_node_that_refuses_the_plan_is_not_reported_as_healthy():
+    plan = test_planner.plan(test_planner.node("a", version="1.4.3", findings=[BLOCKER])).to_dict()
+    report = build({}, plan, report_nodes(["a"], {"a": {"fleet_node": {"verified": True}}}, plan))
+    assert report["nodes"][0]["status"] == "refused"

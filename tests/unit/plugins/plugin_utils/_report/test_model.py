@@ -533,7 +533,7 @@ def steps(report: dict[str, Any]) -> dict[str, str]:
                     {"id": "v", "severity": "blocker", "remedy": "Do it, or put v into fleet_accept"},
                 ],
             },
-            "x: Do it. Or accept it: add x to fleet_accept. y: Is wrong. v: Do it, or put v into fleet_accept. Run",
+            "x: Do it. Or accept it: add x@HOST to fleet_accept. y: Is wrong. v: Do it, or put v into fleet_accept. Run",
         ),
     ],
 )
