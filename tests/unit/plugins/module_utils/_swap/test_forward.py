@@ -750,7 +750,7 @@ class TestFailure(object):
     def test_a_crash_is_not_waited_for(self, host):
         host.behaviour[NEW] = CRASHES
         swap(host)
-        assert host.time < 2
+        assert host.time < 2.1  # the first query of the service manager, and the old version's check of stability
 
     def test_with_rollback_manual_the_node_is_left_and_described(self, host):
         host.behaviour[NEW] = CRASHES
