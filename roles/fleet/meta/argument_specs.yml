@@ -237,6 +237,13 @@ argument_specs:
         description: Task file to run last for each node that was started, whatever the result.
         type: str
         default: ""
+  begin:
+    short_description: Remove the last report, and collect a node's settings
+    description:
+      - Runs C(settings). An invalid variable does not fail the host, and is reported by C(validate).
+    author: dbfleet contributors
+    version_added: 0.5.0
+    options: {}
   start:
     short_description: Select the hosts, validate the settings and read the packages
     description:
