@@ -14,7 +14,8 @@ from ...module_utils._couchdb.node import baseline
 from .._products.cloudant_db.balancers import without_login
 from .._products.cloudant_db.formats import is_unreadable, record
 from .._products.cloudant_lb.detection import configuration
-from .._records import Facts, NodeInfo
+from .._records import Facts
+from .._records.node import NodeInfo
 
 
 def changed_security(before: Facts, after: Facts) -> list[str]:

@@ -20,7 +20,9 @@ from ...module_utils._couchdb.api.api import api_version
 from ...module_utils._couchdb.api.names import REPLICATOR, USERS, document_name
 from ...module_utils._version_rules.couchdb import CLUSTERING
 from .._products.cloudant_to_new_cluster import batch, differences, findings, results, state
-from .._records import Facts, Finding, NodeInfo, NodeSummary, Result, Verification
+from .._records import Facts, Finding, Result
+from .._records.change import Verification
+from .._records.node import NodeInfo, NodeSummary
 
 
 def differing(result: Facts, accept: Sequence[str]) -> list[str]:

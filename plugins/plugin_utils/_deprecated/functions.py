@@ -11,7 +11,8 @@ from collections.abc import Sequence
 from .._node.query_record import query_record
 from .._products.influxdb.records import InfluxNode
 from .._products.influxdb.rollback import rollback_state
-from .._records import Facts, HostVars, Result, Verification
+from .._records import Facts, HostVars, Result
+from .._records.change import Verification
 
 
 def chain(paths: Sequence[str], etc: str) -> list[str]:

@@ -11,7 +11,8 @@ from typing import Any
 
 from .._engine.outcome import passes_gate
 from .._engine.waves import is_ready
-from .._records import Facts, HostVars, Outcome
+from .._records import Facts, HostVars
+from .._records.change import Outcome
 
 
 def not_ready(hosts: Sequence[str], hostvars: HostVars) -> list[str]:

@@ -26,7 +26,8 @@ from .._node.inventory import cluster_of
 from .._node.product import recorded_change
 from .._plan.paths import PATHS
 from .._products.registry import BY_ROLE
-from .._records import Facts, Finding, HostVars, NodeSummary, Recovery
+from .._records import Facts, Finding, HostVars
+from .._records.node import NodeSummary, Recovery
 from .._versions import parse
 from .hooks import configured
 from .packages import moves

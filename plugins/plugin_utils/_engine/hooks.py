@@ -11,7 +11,8 @@ from pathlib import Path
 
 from ...module_utils._errors import FleetError
 from .._ansible.invocation import command_line
-from .._records import Facts, HostVars, Outcome
+from .._records import Facts, HostVars
+from .._records.change import Outcome
 from .settings import requested
 
 _SUCCESS = ("done", "nothing", "waiting")

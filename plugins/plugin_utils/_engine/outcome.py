@@ -17,7 +17,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ...module_utils._verdict import ACCEPT_PARTIAL, accepted_ids, coverage, gaps, objection, summary
-from .._records import Facts, NodeSummary, Outcome, Verification
+from .._records import Facts
+from .._records.change import Outcome, Verification
+from .._records.node import NodeSummary
 
 # Released filter functions, which plugins/filter/fleet.py looks up here.
 __all__ = ["accepted_ids", "coverage", "objection", "summary"]

@@ -22,7 +22,8 @@ from .._inputs.values import as_list
 from .._node.changes import is_over
 from .._node.checks import blocking_findings, finding
 from .._node.inventory import clusters
-from .._records import Facts, Finding, HostVars, Outcome, Severity
+from .._records import Facts, Finding, HostVars, Severity
+from .._records.change import Outcome
 from .._steps.errors import reason
 from .settings import requested
 

@@ -10,7 +10,8 @@ from collections import ChainMap
 from collections.abc import Sequence
 from typing import Any
 
-from .._records import Facts, HostVars, Outcome
+from .._records import Facts, HostVars
+from .._records.change import Outcome
 from .._report.fold import is_large
 from .._report.status import stops
 from .outcome import accepted_ids, comparison

@@ -19,7 +19,8 @@ from .._plan.amounts import count_of
 from .._plan.model import FORWARD, RECOVER
 from .._plan.skipping import left_out_with
 from .._plan.verdict import names
-from .._records import Facts, Outcome
+from .._records import Facts
+from .._records.change import Outcome
 from .._report.status import stops
 
 MIN_FAILURES = 2

@@ -13,7 +13,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from .._records import Facts, HostVars, NodeSummary, Outcome, Recovery
+from .._records import Facts, HostVars
+from .._records.change import Outcome
+from .._records.node import NodeSummary, Recovery
 from .outcome import passes_gate
 from .rollout import State
 

@@ -17,11 +17,10 @@ import re
 from typing import Any, Literal
 
 from ...module_utils._packages.order import is_newer
-from .._records import Change, Facts, Node, NodeInfo, NodeSummary, Recovery
+from .._records import Facts
+from .._records.node import Change, Node, NodeInfo, NodeSummary, Recovery
+from .._records.packages import PlanPackage
 from .._versions import revision_tag, revisions_of, same
-
-PACKAGE = ("name", "version", "arch", "sha256", "size", "image")
-"""The package fields in plans and reports."""
 
 
 def read_note(result: Facts) -> dict[str, Any]:
@@ -162,11 +161,17 @@ def recovery(node: Node, pattern: re.Pattern[str]) -> Recovery:
     }
 
 
-def package_facts(package: Facts) -> dict[str, Any] | None:
+def package_facts(package: Facts) -> PlanPackage | None:
     """Return the planner's fields of a fleet_package result, or None without a package."""
     if not package.get("version"):
         return None
-    return {key: package[key] for key in PACKAGE if key in package}
+    fields: PlanPackage = {}
+    for key in ("name", "version", "arch", "sha256", "image"):
+        if key in package:
+            fields[key] = package[key]
+    if "size" in package:
+        fields["size"] = package["size"]
+    return fields
 
 
 def downtime(swap: Facts) -> str:

@@ -18,7 +18,9 @@ from ...module_utils._errors import FleetError
 from ...module_utils._release import without_rebuild
 from ...module_utils._runtime.layout import Layout
 from .._inputs.accept import ids_for, read_entries
-from .._records import Facts, Finding, NodeState, NodeSummary, Outcome, Recovery, Result, Verification
+from .._records import Facts, Finding, Result
+from .._records.change import Outcome, Verification
+from .._records.node import NodeState, NodeSummary, Recovery
 from .._steps.scope import Fact, LargeFact, Scope, Setting, flag, raw, text
 
 

@@ -19,7 +19,8 @@ from __future__ import annotations
 
 import time
 
-from .._records import Facts, Outcome
+from .._records import Facts
+from .._records.change import Outcome
 from .fleet import Fleet
 
 _CHECK_STABLE = "stay"

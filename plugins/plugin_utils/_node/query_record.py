@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from ...module_utils._text import all_of, plural
 from ...module_utils._verdict import gaps
-from .._records import Facts, Verification
+from .._records import Facts
+from .._records.change import Verification
 from .checks import some
 
 

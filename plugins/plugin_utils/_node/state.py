@@ -17,7 +17,8 @@ from collections.abc import Callable, Sequence
 
 from ...module_utils._node_state import FINDINGS, Evidence, state_of
 from ...module_utils._release import number
-from .._records import Facts, Finding, NodeState, Severity
+from .._records import Facts, Finding, Severity
+from .._records.node import NodeState
 from .._versions import parse, same
 from .changes import path_of
 from .checks import finding

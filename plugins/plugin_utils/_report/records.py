@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from typing import TypedDict
 
-from .._records import Facts, Outcome, Verification
+from .._records import Facts
+from .._records.change import Outcome, Verification
 
 NodeReport = TypedDict(
     "NodeReport",

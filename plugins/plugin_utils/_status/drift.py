@@ -21,7 +21,8 @@ from ...module_utils._node_state import FINDINGS
 from .._node.checks import finding, of_restart, of_unit, some, without_restart_advice
 from .._node.owners import unchecked_update
 from .._node.state import state_finding
-from .._records import Facts, Finding, NodeState
+from .._records import Facts, Finding
+from .._records.node import NodeState
 
 # dpkg's states of a package whose installation has not finished.
 UNCONFIGURED = ("half-installed", "unpacked", "half-configured")

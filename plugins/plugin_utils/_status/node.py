@@ -28,7 +28,8 @@ from .._node.product import Health
 from .._plan.paths import PATHS
 from .._plan.resolve import Hop, dead_end, route
 from .._products.registry import BY_ROLE
-from .._records import Change, Facts, Finding, NodeState, NodeSummary, Recovery
+from .._records import Facts, Finding
+from .._records.node import Change, NodeState, NodeSummary, Recovery
 from .._steps.errors import reason
 from .._versions import same
 from .drift import drift

@@ -18,7 +18,8 @@ from ....module_utils._errors import FleetError
 from ..._node import outage
 from ..._node.fleet import Fleet
 from ..._node.gates import fail_on, require_together, turn
-from ..._records import Facts, Outcome
+from ..._records import Facts
+from ..._records.change import Outcome
 from ..._steps.errors import hook_reason, reason
 from ..hooks import after_hook_failure, hooks_finished
 from ..outcome import failure, node_objection, rollback_outcome

@@ -18,7 +18,7 @@ from ....module_utils._errors import FleetError
 from ....module_utils._host import lock
 from ..._node import lock_commands
 from ..._node.fleet import Fleet
-from ..._records import Outcome
+from ..._records.change import Outcome
 from ..._steps.errors import reason
 
 

@@ -20,7 +20,7 @@ from ..._node.checks import blocker_messages
 from ..._node.fleet import Fleet
 from ..._node.gates import fail_on, plan_node
 from ..._node.state import adopts
-from ..._records import Outcome
+from ..._records.change import Outcome
 from ..._steps.errors import reason
 from ..._steps.scope import flag, text
 from ..._versions import same

@@ -11,7 +11,8 @@ from collections.abc import Sequence
 from ....module_utils._release import canonical
 from ....module_utils._version_rules.couchdb import LOCAL_ALIAS
 from ..._node.changes import last_change, package_facts, revision_facts, swap_id, unfinished
-from ..._records import Change, Facts, HostVars, NodeInfo, NodeSummary, Recovery, Result
+from ..._records import Facts, HostVars, Result
+from ..._records.node import Change, NodeInfo, NodeSummary, Recovery
 from ..._versions import parse
 
 PORT = 5984

@@ -20,7 +20,8 @@ from ....module_utils._couchdb.config.marked import FORMATS
 from ....module_utils._evidence import not_checked, unknown
 from ....module_utils._version_rules.couchdb import READS_BOTH, TABLE
 from ..._node.checks import finding, some
-from ..._records import Facts, Finding, NodeState, Result
+from ..._records import Facts, Finding, Result
+from ..._records.node import NodeState
 from ..._versions import parse, release
 from ..cloudant.copies import formats
 from .configuration import setting

@@ -18,7 +18,8 @@ from collections.abc import Sequence
 from ....module_utils._text import plural
 from ....module_utils._verdict import ACCEPT_PARTIAL, accepted_ids
 from ..._node.checks import some
-from ..._records import Facts, Verification
+from ..._records import Facts
+from ..._records.change import Verification
 from .detection import DbNode
 
 MESSAGES = {

@@ -14,7 +14,8 @@ from typing import cast
 
 from ....module_utils._release import canonical
 from ..._node.changes import open_entry, package_facts, recovery, revision_facts, swap_id, unverified
-from ..._records import Change, Facts, Node, NodeInfo, NodeSummary, Recovery
+from ..._records import Facts
+from ..._records.node import Change, Node, NodeInfo, NodeSummary, Recovery
 from ..cloudant.local import cut_off
 
 SWAP_ID = swap_id("haproxy")

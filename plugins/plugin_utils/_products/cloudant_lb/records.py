@@ -7,7 +7,8 @@
 from __future__ import annotations
 
 from ....module_utils._text import plural
-from ..._records import Facts, Result, Verification
+from ..._records import Facts, Result
+from ..._records.change import Verification
 from .peers import server_differences
 
 

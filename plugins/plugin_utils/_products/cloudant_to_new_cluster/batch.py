@@ -21,7 +21,8 @@ from typing import NamedTuple
 from ....module_utils._couchdb.api.names import USERS, is_cluster_local, matching
 from ....module_utils._couchdb.compare.view_digest import hashed
 from ....module_utils._verdict import accepted_ids
-from ..._records import Facts, NodeInfo, NodeSummary, Result
+from ..._records import Facts, Result
+from ..._records.node import NodeInfo, NodeSummary
 from .state import changes, load
 
 CLOUDANT_INTERNAL = ("metrics", "metrics_app", "stats", "dbs", "nodes")

@@ -20,7 +20,8 @@ from typing import NamedTuple
 from ....module_utils._errors import MASK, FleetError, name_list
 from ....module_utils._text import plural
 from ....module_utils._verdict import ACCEPT_PARTIAL, accepted_ids, objection
-from ..._records import Facts, Result, Verification
+from ..._records import Facts, Result
+from ..._records.change import Verification
 from .access import access_findings
 from .batch import OCCUPIED, select
 from .differences import LATE, LOSS, REMEDIES, Assessment

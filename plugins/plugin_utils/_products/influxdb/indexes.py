@@ -21,7 +21,8 @@ from ....module_utils._influxdb.api.metadata import INTERNAL
 from ....module_utils._influxdb.storage.reindex import tsi_format_changes
 from ....module_utils._version_rules.influxdb import BUILDS_TSI1, COMPACTS_SERIES_FILES
 from ..._node.checks import finding, some
-from ..._records import Facts, Finding, Recovery, Severity
+from ..._records import Facts, Finding, Severity
+from ..._records.node import Recovery
 from ..._versions import release, same
 from .check_runner import fact
 from .records import Server

@@ -11,7 +11,8 @@ from collections.abc import Callable
 from ....module_utils._errors import FleetError
 from ....module_utils._version_rules.influxdb import ASSUMED_DEFAULTS_VERSION, META_DB, RESTART_HIDES_NAMES
 from ..._node.changes import swap_id, unfinished
-from ..._records import Facts, NodeInfo
+from ..._records import Facts
+from ..._records.node import NodeInfo
 from ..._toml import slurp_text
 from ..._versions import parse, release
 from . import settings as influxdb_settings

@@ -19,7 +19,8 @@ from typing import Any
 from ..._node.changes import is_current
 from ..._node.checks import finding, of_restart
 from ..._node.installation import of_repositories
-from ..._records import Change, Facts, Finding
+from ..._records import Facts, Finding
+from ..._records.node import Change
 from ..._toml import mask
 from ..._versions import parse, same
 from .checks import check

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..._records import Facts, Finding, Node
+from ..._records import Facts, Finding
+from ..._records.node import Node
 
 
 class Server(Node, total=False):

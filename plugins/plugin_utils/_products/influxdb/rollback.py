@@ -20,7 +20,8 @@ from ....module_utils._errors import name_list
 from ....module_utils._influxdb.api.metadata import INTERNAL
 from ..._node.changes import is_at, recovery
 from ..._node.checks import finding
-from ..._records import Facts, Finding, Recovery, Severity
+from ..._records import Facts, Finding, Severity
+from ..._records.node import Recovery
 from ..._versions import parse, release
 from . import keys, restored_users
 from .node import SWAP_ID

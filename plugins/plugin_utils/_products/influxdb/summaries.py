@@ -10,7 +10,8 @@ import difflib
 from typing import Any
 
 from ..._node.changes import package_facts, revision_facts
-from ..._records import Facts, NodeSummary
+from ..._records import Facts
+from ..._records.node import NodeSummary
 from .checks import backup_bytes
 from .records import InfluxNode
 

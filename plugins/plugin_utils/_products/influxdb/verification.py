@@ -22,7 +22,8 @@ from ....module_utils._evidence import not_checked, unknown
 from ....module_utils._text import byte_size, plural
 from ....module_utils._verdict import ACCEPT_PARTIAL, gaps, objection
 from ..._node.checks import finding
-from ..._records import Facts, Finding, Severity, Verification
+from ..._records import Facts, Finding, Severity
+from ..._records.change import Verification
 from . import estimates, restored_users
 from .records import InfluxNode, Server
 

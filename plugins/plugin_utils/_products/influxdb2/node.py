@@ -9,7 +9,8 @@ from __future__ import annotations
 from typing import cast
 
 from ..._node.changes import swap_id, unfinished
-from ..._records import Change, Facts
+from ..._records import Facts
+from ..._records.node import Change
 from ..influxdb.node import add_server_info
 from ..influxdb.records import InfluxNode
 

@@ -27,7 +27,8 @@ from ....module_utils._version_rules.influxdb import V1_13
 from ....module_utils._version_rules.influxdb_clustered import CHECKS_KEY_MODE, NEEDS_SHARED_SECRET, TWO_REPLICAS
 from ..._node.changes import is_current
 from ..._node.checks import finding, of_restart, some
-from ..._records import Change, Facts, Finding, Severity
+from ..._records import Facts, Finding, Severity
+from ..._records.node import Change
 from ..._versions import release, same
 from ..influxdb import mutual_tls
 from ..influxdb.records import EnterpriseNode

@@ -21,7 +21,9 @@ from typing import Any
 from ....module_utils._release import is_open_cluster, number
 from ....module_utils._version_rules.influxdb_clustered import CLUSTER, ENTERPRISE
 from ..._node.changes import open_entry, package_facts, recovery, revision_facts, swap_id, unfinished, unverified
-from ..._records import Facts, NodeSummary, Recovery, Verification
+from ..._records import Facts
+from ..._records.change import Verification
+from ..._records.node import NodeSummary, Recovery
 from ..._toml import MARK, parse, slurp_text
 from ..._versions import release, revisions_of, same
 from ..influxdb import arguments as influxdb_arguments

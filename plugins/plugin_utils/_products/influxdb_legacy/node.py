@@ -18,7 +18,8 @@ from ....module_utils._errors import FleetError
 from ....module_utils._release import canonical
 from ....module_utils._version_rules.influxdb import SHARD_SPACES
 from ..._node.changes import open_entry, package_facts, recovery, swap_id, unfinished
-from ..._records import Change, Facts, Node, NodeInfo, NodeSummary, Recovery
+from ..._records import Facts
+from ..._records.node import Change, Node, NodeInfo, NodeSummary, Recovery
 from ..._toml import slurp_text
 from ..._versions import parse, same
 from .config import inputs, quiet, settings

@@ -23,7 +23,8 @@ from ....module_utils._errors import FleetError, problem_of
 from ....module_utils._influxdb.legacy.migration import go_duration
 from ....module_utils._text import plural
 from ..._node.checks import finding, rollback_package_findings, some
-from ..._records import Change, Facts, Finding
+from ..._records import Facts, Finding
+from ..._records.node import Change
 from ..._versions import same
 from .config import check_settings
 from .inputs import check_inputs

@@ -21,7 +21,8 @@ from ....module_utils._evidence import not_checked, unknown
 from ....module_utils._influxdb.legacy.fingerprint import metadata_objects, unpack
 from ....module_utils._text import plural
 from ..._node.checks import finding, some
-from ..._records import Change, Facts, Finding
+from ..._records import Facts, Finding
+from ..._records.node import Change
 from ..._toml import slurp_text
 from ..._versions import same
 from .config import settings

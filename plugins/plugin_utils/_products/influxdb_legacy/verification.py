@@ -15,7 +15,8 @@ from ....module_utils._verdict import objection
 from ..._node.changes import read_note
 from ..._node.checks import some
 from ..._node.query_record import query_record
-from ..._records import Facts, Verification
+from ..._records import Facts
+from ..._records.change import Verification
 from .node import SWAP_ID, LegacyNode, is_migration
 
 

@@ -16,7 +16,8 @@ from typing import Any
 from ....module_utils._influxdb.join.record import JOINED
 from ....module_utils._text import plural
 from ..._node.changes import package_facts
-from ..._records import Change, Facts, NodeSummary, Recovery
+from ..._records import Facts
+from ..._records.node import Change, NodeSummary, Recovery
 from ..influxdb.records import InfluxNode
 from ..influxdb_enterprise import inventory
 from ..influxdb_enterprise.node import DATA

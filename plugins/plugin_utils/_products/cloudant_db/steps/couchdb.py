@@ -25,7 +25,8 @@ from .....module_utils._verdict import ACCEPT_PARTIAL
 from ...._node import packages
 from ...._node.changes import read_note
 from ...._node.checks import blocker_messages, finding, rollback_package_findings
-from ...._records import Change, Finding, Result
+from ...._records import Finding, Result
+from ...._records.node import Change
 from .. import compatibility, formats, lockout
 from ..balancers import drain_findings, drain_gaps, health_check_findings
 from ..clients import client_findings

@@ -19,7 +19,8 @@ from .....module_utils._verdict import objection
 from ...._node.changes import read_note
 from ...._node.gates import require_complete
 from ...._node.query_record import query_record
-from ...._records import Facts, Finding, Result, Verification
+from ...._records import Facts, Finding, Result
+from ...._records.change import Verification
 from ..node import has_raft
 from ..scope import InfluxServer
 from ..verification import (

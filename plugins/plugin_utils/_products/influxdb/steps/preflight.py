@@ -20,7 +20,8 @@ from .....module_utils._evidence import unknown
 from ...._node import packages
 from ...._node.checks import finding
 from ...._plan.unknowns import can_inspect
-from ...._records import Change, Facts
+from ...._records import Facts
+from ...._records.node import Change
 from ..indexes import rollback_index_findings
 from ..node import has_raft
 from ..preflight import METASTORE_LOST, node_findings, with_copies

@@ -13,7 +13,8 @@ from functools import partial
 
 from .....module_utils._errors import split_remedy
 from ...._node.checks import finding
-from ...._records import Change, Facts
+from ...._records import Facts
+from ...._records.node import Change
 from ..preflight import rehearsed
 from ..scope import InfluxDB, InfluxServer
 from .service import service_options

@@ -10,7 +10,8 @@ from typing import Any
 
 from .....module_utils._errors import FleetError
 from ...._node.images import access_remedy
-from ...._records import Change, Facts
+from ...._records import Facts
+from ...._records.node import Change
 from ..node import has_raft
 from ..preflight import rehearsed
 from ..scope import InfluxDB

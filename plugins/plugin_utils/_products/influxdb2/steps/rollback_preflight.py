@@ -20,7 +20,8 @@ from .....module_utils._errors import problem_of, split_remedy
 from .....module_utils._evidence import not_checked, unknown
 from ...._node.checks import finding, of_restart
 from ...._plan.unknowns import can_inspect
-from ...._records import Change, Facts, Finding
+from ...._records import Facts, Finding
+from ...._records.node import Change
 from ...._toml import slurp_text
 from ...influxdb.checks import check
 from ...influxdb.settings import settings as v1_settings

@@ -16,7 +16,8 @@ from ...._node import packages
 from ...._node.changes import read_note
 from ...._node.readiness import PROBE_SECONDS
 from ...._node.state import api_answer, node_state, record_state
-from ...._records import Change, Result
+from ...._records import Result
+from ...._records.node import Change
 from .. import preflight as checks
 from ..node import MIGRATES, PATHS, backup_paths, cluster_of, configured, ready, rollback_state, summary
 from ..rollback import resume_findings, rollback_findings

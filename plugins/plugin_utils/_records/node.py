@@ -2,36 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The records that steps keep in facts.
-
-Ansible passes plain dictionaries, so only mypy checks these types. A record that is built in steps has total=False.
-"""
+"""The records of what was detected on a node."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any, Literal, TypedDict
+from typing import TypedDict
 
-Facts = Mapping[str, Any]
-"""Any other mapping, usually a module's result, whose keys the module documents."""
-
-Result = dict[str, Any]
-"""The result of a module, or its arguments."""
-
-HostVars = Mapping[str, Facts]
-"""The variables of each host, by name."""
-
-Severity = Literal["error", "blocker", "warning", "info"]
-"""An error stops the run. A blocker stops it unless its id is in fleet_accept."""
-
-
-class Finding(TypedDict):
-    """An item of fleet_findings. meta/findings describes the ids."""
-
-    id: str
-    severity: Severity
-    message: str
-    remedy: str
+from . import Facts, ModuleResult, Result
+from .packages import PlanPackage
 
 
 class Change(TypedDict):
@@ -94,7 +73,7 @@ class NodeSummary(TypedDict, total=False):
     package_manager: str
     binary: str  # the server's path in an archive install
     instance: str  # distinguishes several servers on one machine
-    package: Facts | None  # the target package
+    package: PlanPackage | None  # the target package
     revision: list[str]  # the installed and the new package version, if they differ in nothing else
     path: str  # the upgrade path, if the versions do not determine it
     cluster: str
@@ -109,27 +88,71 @@ class NodeSummary(TypedDict, total=False):
     moved: bool  # all data has been moved
 
 
-class Verification(TypedDict, total=False):
-    """fleet_fingerprint and proved.json: the result of a data comparison. module_utils/_verdict.py evaluates it."""
+class Usage(TypedDict, total=False):
+    """fleet_usage: how clients use a server. module_utils/_clients/usage.py describes the keys and their entries."""
 
-    level: str  # what was compared: points, series, metadata, documents, ...
-    method: str  # snapshot, query, ...; at the level points, "counts" or none means that no value was read
-    before: Facts  # counts by name; "covered" of "buckets" says how much of the data was read
-    after: Facts
-    differences: list[str]  # one sentence for each loss
-    sentence: str  # what was compared, and how much
-    skipped: list[str]  # what was not compared, and why
-    notes: list[str]  # observations that are not losses, such as client activity
-    partial_accepted: bool  # through fleet_accept
-    differences_accepted: bool
+    time: float
+    since: float
+    sources: list[str]
+    gaps: list[str]
+    horizons: list[Result]
+    uses: list[Result]
+    counts_writes: bool
+    log: Result
+    before_upgrade: Result
 
 
-class Outcome(TypedDict, total=False):
-    """fleet_outcome and fleet_failure: how the run ended for a node."""
+class StateSpace(TypedDict):
+    bytes: int
+    exclusive_bytes: int  # not shared with live data
 
-    status: str  # docs/report.md lists the values
-    phase: str
+
+class StagedName(TypedDict):
+    name: str
+    version: str
+
+
+class Leftover(TypedDict):
+    kind: str  # file, process or package
+    name: str
+
+
+class StateInfo(ModuleResult, total=False):
+    """The result of node_state_info."""
+
+    unfinished: list[str]
+    lock_target: str
+    staged: list[StagedName]
+    footprint: list[Leftover]
+    space: StateSpace | None
+
+
+class Lock(TypedDict, total=False):
+    """A node's lock file. Its times are by the node's clock."""
+
+    run_id: str
+    target: str
+    path: str
+    user: str
+    controller: Facts  # identity() in action/node_lock.py
+    acquired: float
+    renewed: float
+    unreadable: bool
+
+
+class LockResult(ModuleResult, total=False):
+    """The result of node_lock."""
+
+    lock: Lock | None
+    resumed: bool
+    former: Lock | None
     reason: str
-    source: str  # the version before a change that an earlier run made, and this run only verified
-    downtime: float | None  # seconds; None if unknown
-    downtime_at_least: bool  # its start is unknown, or it has not ended
+    held_by: Lock
+    age: float
+    unfinished: bool
+
+
+class Slurped(ModuleResult, total=False):
+    """The result of ansible.builtin.slurp."""
+
+    content: str  # in Base64
