@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from .._records import Facts
+from .records import Evidence, NodeFinding, Phase
 
 # The findings that say that data is damaged or lost, that the change loses some, or that a loss would go unnoticed.
 FINDINGS = (
@@ -31,22 +31,24 @@ CAVEAT = "apart from accepted damage or loss"
 _COMPARING_PHASES = ("verify", "compare", "finish", "rollback")
 
 
-def finding_ids(findings: Sequence[Facts]) -> list[str]:
+def finding_ids(findings: Sequence[NodeFinding]) -> list[str]:
     """Return those of FINDINGS that were accepted."""
-    accepted = {finding["id"] for finding in findings if finding["accepted"]}
+    accepted = {finding["id"] for finding in findings if finding["id"] and finding["accepted"]}
     return sorted(accepted.intersection(FINDINGS))
 
 
-def with_caveats(node: Facts) -> Facts:
+def with_caveats(node: Evidence) -> Evidence:
     """Return a node's evidence with the caveat wherever it calls the data verified."""
-    timeline = [{**entry, "detail": phase_detail(entry["phase"], entry["detail"])} for entry in node["timeline"]]
+    timeline: list[Phase] = [
+        {**entry, "detail": phase_detail(entry["phase"], entry["detail"])} for entry in node["timeline"]
+    ]
     comparison = node["fingerprint"]
     if comparison:
         comparison = {**comparison, "sentence": _qualified(comparison["sentence"])}
     return {**node, "timeline": timeline, "fingerprint": comparison}
 
 
-def phase_detail(phase: str, detail: str | None) -> str | None:
+def phase_detail(phase: str | None, detail: str | None) -> str | None:
     """Return a phase's result, with the caveat if it calls the data verified."""
     if phase in _COMPARING_PHASES:
         return _qualified(detail)

@@ -17,11 +17,10 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 
 from ...module_utils._verdict import ACCEPT_PARTIAL
-from .._records import Facts
 from . import fold, status
 from . import formatting as fmt
 from .handback import TITLE, handback
-from .records import NodeReport
+from .records import Advice, NodeFinding, NodeReport, PlanFindingReport, PlanReport, RunDetails
 
 _RUN_AGAIN = "the same playbook again: it inspects every node and resumes where this run stopped."
 AGAIN = f"Run {_RUN_AGAIN}"
@@ -64,8 +63,8 @@ class _Context:
                 self.failures_by_cluster.setdefault(node["cluster"], []).append(failure)
 
 
-def advice(run: Facts, plan: Facts | None, nodes: Sequence[NodeReport]) -> list[Facts]:
-    """Return the next steps as {nodes, status, steps}, the most urgent first."""
+def advice(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]) -> list[Advice]:
+    """Return the next steps, the most urgent first."""
     if status.is_provisional(plan, nodes):
         return [_general_entry([_UNFINISHED, AGAIN])]
     if run["unfinished"]:
@@ -111,11 +110,11 @@ def _lacks_snapshot_space(node: NodeReport) -> bool:
     return any(finding["id"] == "snapshot-space" for finding in node["findings"])
 
 
-def _general_entry(steps: list[str]) -> Facts:
+def _general_entry(steps: list[str]) -> Advice:
     return {"nodes": [], "status": None, "steps": steps}
 
 
-def _run_steps(run: Facts, plan: Facts | None, nodes: Sequence[NodeReport]) -> list[str]:
+def _run_steps(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]) -> list[str]:
     """Return the next steps that belong to no single node."""
     if plan is None:
         if any(node["status"] == "unknown" for node in nodes):
@@ -143,10 +142,10 @@ def _run_steps(run: Facts, plan: Facts | None, nodes: Sequence[NodeReport]) -> l
     return [_AFTER_UPGRADE]
 
 
-def _node_entries(run: Facts, plan: Facts | None, nodes: Sequence[NodeReport]) -> list[Facts]:
+def _node_entries(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]) -> list[Advice]:
     """Return the steps of single nodes. Nodes with the same status and steps share an entry."""
     context = _Context(nodes, status.is_rollback(plan))
-    entries: dict[tuple[str, ...], Facts] = {}
+    entries: dict[tuple[str, ...], Advice] = {}
     for node in nodes:
         steps_for = _STEPS_BY_STATUS.get(node["status"])
         if steps_for is None or _is_covered(node, run, plan):
@@ -159,7 +158,7 @@ def _node_entries(run: Facts, plan: Facts | None, nodes: Sequence[NodeReport]) -
     return list(entries.values())
 
 
-def _is_covered(node: NodeReport, run: Facts, plan: Facts | None) -> bool:
+def _is_covered(node: NodeReport, run: RunDetails, plan: PlanReport | None) -> bool:
     """Return whether the advice for the whole run already covers a node."""
     if plan is None or status.is_refused(plan):
         if node["status"] == "refused":
@@ -168,17 +167,18 @@ def _is_covered(node: NodeReport, run: Facts, plan: Facts | None) -> bool:
     return status.is_dry(run) and node["status"] == "later"
 
 
-def plan_remedies(plan: Facts, offers_accept: bool = True) -> list[str]:
+def plan_remedies(plan: PlanReport, offers_accept: bool = True) -> list[str]:
     """Return each remedy of the findings that stop a plan once, with its nodes."""
     stopping = [finding for finding in plan["findings"] if status.stops(finding)]
     steps = []
     if fold.is_large(plan["nodes"]):
         for group in fold.findings(stopping):
             remedy = group.example(group.first["remedy"] or group.first["message"])
-            steps.append(_remedy({**group.first, "remedy": remedy}, group.nodes, offers_accept))
+            example: PlanFindingReport = {**group.first, "remedy": remedy}
+            steps.append(_remedy(example, group.nodes, offers_accept))
         return steps
 
-    alike: dict[tuple[str, ...], list[Facts]] = {}
+    alike: dict[tuple[str | None, ...], list[PlanFindingReport]] = {}
     for finding in stopping:
         key = (finding["id"], finding["severity"], finding["remedy"] or finding["message"])
         alike.setdefault(key, []).append(finding)
@@ -187,12 +187,12 @@ def plan_remedies(plan: Facts, offers_accept: bool = True) -> list[str]:
     return steps
 
 
-def _remedies(findings: Sequence[Facts]) -> list[str]:
+def _remedies(findings: Sequence[NodeFinding]) -> list[str]:
     """Return a step for each finding that stops a run."""
     return [_remedy(finding, nodes=[]) for finding in findings if status.stops(finding)]
 
 
-def _remedy(finding: Facts, nodes: Sequence[str], offers_accept: bool = True) -> str:
+def _remedy(finding: NodeFinding, nodes: Sequence[str | None], offers_accept: bool = True) -> str:
     names = [name for name in dict.fromkeys(nodes) if name]  # a finding about the whole run has no node
     remedy = fmt.clause(finding["remedy"] or finding["message"])
     step = f"{finding['id']}: {remedy}."
@@ -215,11 +215,11 @@ def _backup_location(node: NodeReport, context: _Context) -> str:
     """Describe where a node's backup and old package are."""
     kept = []
     backup = node["backup"]
-    if backup and backup.get("path"):
+    if backup and backup["path"]:
         caveat = "" if backup["verified"] else " (not verified)"
         kept.append(f"the backup in {backup['path']}{caveat}")
     package = node["rollback_package"]
-    if package and package.get("path"):
+    if package and package["path"]:
         kept.append(f"the {fmt.staged_kind(package)} of {package['version'] or 'the old version'} in {package['path']}")
     if kept:
         return f"Kept on the node: {' and '.join(kept)}."

@@ -14,11 +14,12 @@ import base64
 import hashlib
 import json
 import zlib
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from ...module_utils import _limits
 from ...module_utils._errors import FleetError
+from .records import Report
 
 PREFIX = "fleet_artifact_"
 _NAME_DIGITS = 12
@@ -30,7 +31,7 @@ def job_name(path: str, direction: str, hosts: Sequence[str]) -> str:
     return PREFIX + hashlib.sha256(identity.encode()).hexdigest()[:_NAME_DIGITS]
 
 
-def artifact(report: Mapping[str, Any], plan: Any) -> dict[str, Any]:
+def artifact(report: Report, plan: Any) -> dict[str, Any]:
     """Return the artifact of a job."""
     # The verdict stays readable, so it must not look like a template.
     verdict = report["verdict"].replace("{", "(").replace("}", ")")

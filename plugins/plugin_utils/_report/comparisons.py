@@ -12,8 +12,8 @@ from typing import NamedTuple
 from ...module_utils._service.rule import ACCEPTED, ANNOUNCED, EDITED, UNEXPECTED
 from ...module_utils._text import plural
 from ...module_utils._verdict import gaps, objection, summary
-from .._records import Facts
 from . import formatting as fmt
+from .records import NodeReport, ServiceChangeReport
 
 
 class Section(NamedTuple):
@@ -56,7 +56,7 @@ _KINDS = {
 }
 
 
-def data(node: Facts) -> str:
+def data(node: NodeReport) -> str:
     """Summarize a node's data comparison."""
     text = summary(node["fingerprint"])
     # Older reports hold the upgrade's comparison where the rollback made none.
@@ -67,7 +67,7 @@ def data(node: Facts) -> str:
     return text
 
 
-def data_details(node: Facts) -> list[Section]:
+def data_details(node: NodeReport) -> list[Section]:
     """Return the details of a node's data comparison, leaving out empty sections."""
     record = node["fingerprint"]
     upgrade_record = node["upgrade_fingerprint"]
@@ -76,19 +76,19 @@ def data_details(node: Facts) -> list[Section]:
         result = [data(node)]
         if record["sentence"]:
             result.append(record["sentence"])
-        if record.get("method"):
+        if record["method"]:
             result.append(f"method: {record['method']}")
         sections.append(Section("Comparison after the rollback" if upgrade_record else "Comparison", result))
-        sections.append(Section("Differences", record.get("differences")))
+        sections.append(Section("Differences", record["differences"]))
         sections.append(Section("Not compared", gaps(record)))
-        sections.append(Section("Notes", record.get("notes")))
+        sections.append(Section("Notes", record["notes"]))
     if upgrade_record:
         heading = "Differences on the new version, before the rollback"
-        sections.append(Section(heading, upgrade_record.get("differences")))
+        sections.append(Section(heading, upgrade_record["differences"]))
     return [section for section in sections if section.lines]
 
 
-def count_rows(node: Facts) -> list[CountRow]:
+def count_rows(node: NodeReport) -> list[CountRow]:
     """Return a row for every count that either of a node's fingerprints has."""
     if not node["fingerprint"]:
         return []
@@ -101,12 +101,12 @@ def count_rows(node: Facts) -> list[CountRow]:
     return rows
 
 
-def service(node: Facts) -> str:
+def service(node: NodeReport) -> str:
     """Summarize a node's service comparison."""
-    record = node.get("service")
+    record = node["service"]
     if not record or not record["compared"]:
         return "not compared"
-    counts = Counter(change["status"] for change in record["changes"] if not _is_client_traffic(change))
+    counts = Counter(change["status"] or "" for change in record["changes"] if not _is_client_traffic(change))
     if counts[UNEXPECTED]:
         return "differs"
     parts = [plural(count, _CHANGES[status].noun) for status, count in sorted(counts.items())]
@@ -115,30 +115,30 @@ def service(node: Facts) -> str:
     return ", ".join(parts) or "same"
 
 
-def _is_client_traffic(change: Facts) -> bool:
+def _is_client_traffic(change: ServiceChangeReport) -> bool:
     """Return whether a change only says that a client wrote or deleted data. The node's details list it."""
-    return bool(change["kind"] == "answers" and change["status"] == EDITED)
+    return change["kind"] == "answers" and change["status"] == EDITED
 
 
-def service_details(node: Facts) -> list[Section]:
+def service_details(node: NodeReport) -> list[Section]:
     """Return the details of a node's service comparison and its clients, leaving out empty sections."""
-    record = node.get("service")
+    record = node["service"]
     sections = []
     if record:
         kinds = ", ".join(_KINDS.get(kind, kind) for kind in record["compared"])
         if kinds:
             sections.append(Section("Comparison", [service(node), f"compared: {kinds}"]))
         for status, words in _CHANGES.items():
-            changes = [change["text"] for change in record["changes"] if change["status"] == status]
+            changes = [change["text"] or "?" for change in record["changes"] if change["status"] == status]
             sections.append(Section(words.heading, changes))
         sections.append(Section("Not compared", record["not_compared"]))
     sections.append(client_details(node))
     return [section for section in sections if section.lines]
 
 
-def client_details(node: Facts) -> Section:
+def client_details(node: NodeReport) -> Section:
     """Return what became of a node's clients. The section may be empty."""
-    record = node.get("clients")
+    record = node["clients"]
     lines = []
     if record:
         lines = [*record["problems"], *record["notes"]]

@@ -16,9 +16,12 @@ from collections.abc import Callable, Hashable, Iterable, Sequence, Sized
 from functools import lru_cache
 from typing import Generic, NamedTuple, TypeVar
 
-from .._records import Facts
+from .._records.plan import PlanEntry, PlanFinding
+from .records import Line, PlanEntryReport, PlanFindingReport
 
 Item = TypeVar("Item")
+_Finding = TypeVar("_Finding", PlanFinding, PlanFindingReport)
+_Entry = TypeVar("_Entry", PlanEntry, PlanEntryReport)
 
 SMALL_FLEET = 20
 """Up to this many nodes, nothing is folded."""
@@ -125,12 +128,12 @@ def line_trait(text: str, nodes: Sequence[str]) -> Trait:
     return Trait(_shape(Trait(None, first_word, nodes)), text, nodes)
 
 
-def lines(entries: Sequence[Facts], key: str = "text") -> list[Facts]:
-    """Fold entries that have nodes, and a text under key."""
-    alike = groups(entries, lambda entry: line_trait(entry[key], entry["nodes"]))
+def lines(entries: Sequence[Line]) -> list[Line]:
+    """Fold the lines that are alike."""
+    alike = groups(entries, lambda entry: line_trait(entry["text"], entry["nodes"]))
     if len(alike) > _MAX_LINES:  # the first words are names, such as those of clients or files
-        alike = groups(entries, lambda entry: Trait(None, entry[key], entry["nodes"]))
-    return [{"nodes": group.nodes, key: group.example(group.first[key])} for group in alike]
+        alike = groups(entries, lambda entry: Trait(None, entry["text"], entry["nodes"]))
+    return [{"nodes": group.nodes, "text": group.example(group.first["text"])} for group in alike]
 
 
 def texts(nodes_by_text: dict[str, list[str]]) -> dict[str, list[str]]:
@@ -139,23 +142,23 @@ def texts(nodes_by_text: dict[str, list[str]]) -> dict[str, list[str]]:
     return {entry["text"]: entry["nodes"] for entry in entries}
 
 
-def findings(entries: Iterable[Facts]) -> list[Group[Facts]]:
-    """Group findings that have the key node. Those of the fewest nodes come first."""
+def findings(entries: Iterable[_Finding]) -> list[Group[_Finding]]:
+    """Group findings. Those of the fewest nodes come first."""
     return sorted(groups(entries, _finding_trait), key=lambda group: len(group.nodes))
 
 
-def _finding_trait(finding: Facts) -> Trait:
+def _finding_trait(finding: _Finding) -> Trait:
     node = finding["node"] or ""
     kind = (finding["id"], finding["severity"], finding["accepted"], bool(node))
     return Trait(kind, f"{finding['message']} {finding['remedy']}", [node])
 
 
-def plan_entries(entries: Iterable[Facts]) -> list[Group[Facts]]:
+def plan_entries(entries: Iterable[_Entry]) -> list[Group[_Entry]]:
     """Group a plan's nodes: the refused ones first, then the smallest groups."""
     alike = groups(entries, _entry_trait)
     return sorted(alike, key=lambda group: (group.first["state"] != "refused", len(group.nodes)))
 
 
-def _entry_trait(entry: Facts) -> Trait:
-    kind = tuple(entry[key] for key in ("state", "from", "to", "path", "one_way"))
+def _entry_trait(entry: _Entry) -> Trait:
+    kind = (entry["state"], entry["from"], entry["to"], entry["path"], entry["one_way"])
     return Trait((kind, bool(entry["reason"])), entry["reason"] or "", [entry["name"] or "?"])

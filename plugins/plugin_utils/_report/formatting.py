@@ -9,12 +9,23 @@ from __future__ import annotations
 import datetime
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import groupby
-from typing import NamedTuple
+from typing import NamedTuple, TypedDict
 
 from ...module_utils._text import byte_size, plural
-from .._records import Facts
 from . import fold
 from .normalize import HOOKS
+from .records import (
+    AnyNode,
+    ConfigReport,
+    Line,
+    NodeFinding,
+    NodeReport,
+    PackageReport,
+    Phase,
+    PlanReport,
+    RollbackPackageReport,
+    SnapshotReport,
+)
 
 # The number of names to list in a sentence, and in a heading or a list.
 FEW = 3
@@ -62,14 +73,8 @@ _SWAP_STEPS = {
     "ready": "wait until ready",
     "stay": "check stability",
 }
-_SNAPSHOT_MODES = {"link": "hard links, pinning up to", "copy": "a copy of"}
+_SNAPSHOT_MODES: dict[str | None, str] = {"link": "hard links, pinning up to", "copy": "a copy of"}
 
-CONFIG_TERMS = {
-    "renamed": "Renamed",
-    "dropped": "Dropped",
-    "carried": "Carried",
-    "defaults": "Changed defaults",
-}
 # Product labels by prefix of a path or package name, most specific first.
 _PRODUCTS = (
     ("influxdb_enterprise", "InfluxDB Enterprise"),
@@ -201,7 +206,7 @@ def tone(status: str) -> str:
     return _STATUS_STYLES[status].tone
 
 
-def wave_span(nodes: Iterable[Facts]) -> str:
+def wave_span(nodes: Iterable[AnyNode]) -> str:
     """Return the wave of nodes, a range such as "2-40", or "" if they have none."""
     waves = [node["wave"] for node in nodes if node["wave"]]
     if not waves:
@@ -211,7 +216,7 @@ def wave_span(nodes: Iterable[Facts]) -> str:
     return f"{min(waves)}-{max(waves)}"
 
 
-def cluster(nodes: Sequence[Facts]) -> str:
+def cluster(nodes: Sequence[AnyNode]) -> str:
     """Return the cluster that all nodes are in, or ""."""
     if len({node["cluster"] for node in nodes}) > 1:
         return ""
@@ -225,7 +230,7 @@ def phase(name: str | None) -> str:
     return name or "phase"
 
 
-def phase_duration(entry: Facts) -> str:
+def phase_duration(entry: Phase) -> str:
     """Format the duration of a phase."""
     if entry["status"] == "skipped":
         return "–"
@@ -245,27 +250,40 @@ def swap_step(name: str | None) -> str:
     return _SWAP_STEPS.get(name, name).replace("_", " ")
 
 
-def downtime(node: Facts) -> str:
+def downtime(node: NodeReport) -> str:
     """Format a node's downtime, with "at least" if it may have been longer."""
-    outcome = node["outcome"] or {}
+    outcome = node["outcome"]
+    if not outcome:
+        return seconds(node["downtime"])
     # Of an unreachable node, only the downtime of its finished swaps is known.
-    is_partial = outcome.get("status") == "unreachable" and node["downtime"]
-    if outcome.get("downtime_at_least") or is_partial:
+    is_partial = outcome["status"] == "unreachable" and node["downtime"]
+    if outcome["downtime_at_least"] or is_partial:
         return f"at least {seconds(node['downtime'])}"
     return seconds(node["downtime"])
 
 
-def snapshot(facts: Facts) -> str:
+def snapshot(facts: SnapshotReport) -> str:
     """Describe the disk space that a snapshot takes."""
     return f"{_SNAPSHOT_MODES.get(facts['mode'], 'up to')} {size(facts['bytes'])}"
 
 
-def staged_kind(staged: Facts) -> str:
+def staged_kind(staged: RollbackPackageReport) -> str:
     """Return whether the old version is kept as an "image" or as a "package"."""
-    return "image" if staged.get("source") == "image" else "package"
+    return "image" if staged["source"] == "image" else "package"
 
 
-def finding(entry: Facts) -> str:
+def config_lists(config: ConfigReport) -> dict[str, list[str]]:
+    """Return the changed settings by their label, without the empty lists."""
+    lists = {
+        "Renamed": config["renamed"],
+        "Dropped": config["dropped"],
+        "Carried": config["carried"],
+        "Changed defaults": config["defaults"],
+    }
+    return {label: settings for label, settings in lists.items() if settings}
+
+
+def finding(entry: NodeFinding) -> str:
     """Return a finding as a sentence or two."""
     accepted = ", accepted" if entry["accepted"] else ""
     text = f"{entry['id']} ({entry['severity']}{accepted}): {clause(entry['message'])}."
@@ -274,12 +292,7 @@ def finding(entry: Facts) -> str:
     return text
 
 
-def client_problem(entry: Facts) -> str:
-    """Return a line of the report's list of client problems."""
-    return f"{hosts(entry['nodes'])}: {entry['problem']}"
-
-
-def node_line(entry: Facts) -> str:
+def node_line(entry: Line) -> str:
     """Return a line of a list whose entries have nodes and text."""
     return f"{hosts(entry['nodes'])}: {entry['text']}"
 
@@ -299,14 +312,14 @@ def product(*candidates: str | None) -> str | None:
     return None
 
 
-def versions(node: Facts) -> list[str | None]:
+def versions(node: NodeReport) -> list[str | None]:
     """Return a node's versions before and after, with the package revision if only that changes."""
-    if not node.get("revisions"):
+    if not node["revisions"]:
         return [node["from"], node["to"]]
     return [f"{node['to']} ({revision})" for revision in node["revisions"]]
 
 
-def target(node: Facts) -> str:
+def target(node: AnyNode) -> str:
     """Return a node's target, such as "InfluxDB 1.4.3", or "" if it is unknown."""
     if not node["to"]:
         return ""
@@ -319,7 +332,7 @@ def target(node: Facts) -> str:
     return f"{label} {node['to']}" if label else node["to"]
 
 
-def target_versions(nodes: Iterable[Facts]) -> str:
+def target_versions(nodes: Iterable[AnyNode]) -> str:
     """List the nodes' distinct targets, or count them if there are many."""
     distinct = dict.fromkeys(target(node) for node in nodes)
     known = [label for label in distinct if label]
@@ -333,12 +346,12 @@ def target_versions(nodes: Iterable[Facts]) -> str:
 # Plans.
 
 
-def title(plan: Facts | None) -> str:
+def title(plan: PlanReport | None) -> str:
     """Return the report's title."""
     return TITLES[plan["direction"] if plan else "upgrade"]
 
 
-def targets(plan: Facts | None) -> str:
+def targets(plan: PlanReport | None) -> str:
     """Return a plan's targets, or the installed versions if it changes no node."""
     if not plan:
         return ""
@@ -368,30 +381,39 @@ def image_label(name: str) -> str:
     return reference
 
 
-def packages(plan: Facts) -> list[Facts]:
-    """Return a plan's distinct packages as {kind, label, sha256, nodes}."""
-    entries: dict[str, Facts] = {}
+class PackageUse(TypedDict):
+    """A package or an image, and the nodes that get it."""
+
+    kind: str
+    label: str
+    sha256: str | None
+    nodes: list[str]
+
+
+def packages(plan: PlanReport) -> list[PackageUse]:
+    """Return a plan's distinct packages."""
+    entries: dict[str, PackageUse] = {}
     for node in plan["nodes"]:
         if not node["package"]:
             continue
         identity = repr(node["package"])
         if identity not in entries:
             entries[identity] = _package_entry(node["package"])
-        entries[identity]["nodes"].append(node["name"])
+        entries[identity]["nodes"].append(node["name"] or "?")
     return list(entries.values())
 
 
-def _package_entry(package: Facts) -> Facts:
+def _package_entry(package: PackageReport) -> PackageUse:
     image = image_label(package["name"] or "")
     if image:
         return {"kind": "Image", "label": image, "sha256": package["sha256"], "nodes": []}
-    parts = [package[key] for key in ("name", "version", "arch") if package[key]]
+    parts = [part for part in (package["name"], package["version"], package["arch"]) if part]
     if package["size"] is not None:
         parts.append(size(package["size"]))
     return {"kind": "Package", "label": " ".join(parts), "sha256": package["sha256"], "nodes": []}
 
 
-def footprint(plan: Facts | None) -> list[str]:
+def footprint(plan: PlanReport | None) -> list[str]:
     """List what the run does besides installing the package, each side effect once and with its nodes."""
     if not plan:
         return []
@@ -416,6 +438,6 @@ def snapshot_space(sizes: Mapping[str, int | None]) -> str:
     return f"about {names(shares, most)}, until you run dbfleet.upgrade.cleanup"
 
 
-def planned_snapshots(plan: Facts) -> str:
+def planned_snapshots(plan: PlanReport) -> str:
     """Describe the snapshot space of a report's plan."""
-    return snapshot_space({node["name"]: node["snapshot_bytes"] for node in plan["nodes"]})
+    return snapshot_space({node["name"] or "?": node["snapshot_bytes"] for node in plan["nodes"]})

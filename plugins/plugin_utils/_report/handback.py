@@ -9,9 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from ...module_utils._errors import name_list
-from .._records import Facts
 from . import formatting as fmt
-from .records import NodeReport
+from .records import FileChange, HandbackReport, HandbackSteps, NodeReport
 from .status import was_changed
 
 TITLE = "Update your configuration management"
@@ -20,9 +19,9 @@ _SETTINGS_SHOWN = 6
 _FILE_ACTIONS = {"created": "Keep the new file", "edited": "Adopt the changes to", "removed": "Do not restore"}
 
 
-def handback(nodes: Sequence[NodeReport]) -> list[Facts]:
+def handback(nodes: Sequence[NodeReport]) -> list[HandbackSteps]:
     """Return entries of nodes, owners and steps. Each step appears once, under the nodes that need it."""
-    records: dict[str, Facts] = {}
+    records: dict[str, HandbackReport] = {}
     for node in nodes:
         record = node["handback"]
         if record and _is_due(node, record):
@@ -36,7 +35,7 @@ def handback(nodes: Sequence[NodeReport]) -> list[Facts]:
     for step, hosts in hosts_by_step.items():
         steps_by_hosts.setdefault(tuple(hosts), []).append(step)
 
-    entries: list[Facts] = []
+    entries: list[HandbackSteps] = []
     for group, steps in steps_by_hosts.items():
         owners: set[str] = set()
         for host in group:
@@ -45,7 +44,7 @@ def handback(nodes: Sequence[NodeReport]) -> list[Facts]:
     return entries
 
 
-def heading(entry: Facts) -> str:
+def heading(entry: HandbackSteps) -> str:
     """Return the nodes of an entry, and the tools that were found to manage them."""
     nodes = fmt.hosts(entry["nodes"], fmt.MANY)
     if not entry["owners"]:
@@ -53,7 +52,7 @@ def heading(entry: Facts) -> str:
     return f"{nodes} (found: {', '.join(entry['owners'])})"
 
 
-def _is_due(node: NodeReport, record: Facts) -> bool:
+def _is_due(node: NodeReport, record: HandbackReport) -> bool:
     """Return whether the operator should act on a node's record now."""
     if node["status"] == "rollback_failed":
         # A node that is down must be repaired first.
@@ -66,7 +65,7 @@ def _is_due(node: NodeReport, record: Facts) -> bool:
     return True
 
 
-def _steps(record: Facts) -> Iterator[str]:
+def _steps(record: HandbackReport) -> Iterator[str]:
     if record["package"]:
         instead = f", and no longer {record['replaces']}" if record["replaces"] else ""
         yield f"Require {record['package']} at version {record['version']}{instead}."
@@ -86,9 +85,10 @@ def _steps(record: Facts) -> Iterator[str]:
         yield f"Check the package and its settings on the host. They could not be read: {fmt.clause(record['error'])}."
 
 
-def _file_step(file: Facts) -> str:
-    action = _FILE_ACTIONS.get(file["change"], "Review")
-    edits = [f"{verb} {name_list(file[verb], _SETTINGS_SHOWN)}" for verb in ("set", "unset") if file[verb]]
+def _file_step(file: FileChange) -> str:
+    action = _FILE_ACTIONS.get(file["change"] or "", "Review")
+    settings = {"set": file["set"], "unset": file["unset"]}
+    edits = [f"{verb} {name_list(names, _SETTINGS_SHOWN)}" for verb, names in settings.items() if names]
     if not edits:
         return f"{action} {file['path']}."
     return f"{action} {file['path']} ({'; '.join(edits)})."

@@ -15,11 +15,11 @@ import jinja2
 from markupsafe import Markup
 
 from ...module_utils._text import plural
-from .._records import Facts
+from .._records.plan import PlanStep
 from . import clients, comparisons, fold, handback, not_checked, overview, release_notes, scheduled_work
 from . import formatting as fmt
 from .normalize import PHASES
-from .records import NodeReport, Report
+from .records import BackupReport, NodeReport, PlanEntryReport, PlanFindingReport, PlanReport, Report
 from .status import (
     FAILURES,
     GOOD,
@@ -53,7 +53,7 @@ _SOURCES = {
     "image": "saved from the running container",
     "rebuilt": "rebuilt from the files on the node",
 }
-_ACTIONS = {"nothing": "verify only", "refused": "refused", "later": "postponed"}
+_ACTIONS: dict[str | None, str] = {"nothing": "verify only", "refused": "refused", "later": "postponed"}
 
 # The maximum number of failed nodes whose details start expanded.
 _MAX_EXPANDED = 5
@@ -72,6 +72,11 @@ class _Mark(NamedTuple):
 
     style: str
     label: str
+
+
+class _PlanRow(NamedTuple):
+    waves: str
+    entry: PlanEntryReport
 
 
 class _DiffLine(NamedTuple):
@@ -135,7 +140,6 @@ def page(report: Report) -> str:
         plan_findings=_plan_findings(plan, nodes),
         accepted=_accepted_findings(nodes),
         queue=_plan_rows(plan),
-        config_terms=fmt.CONFIG_TERMS.items(),
         step_groups=_step_groups(plan),
     )
 
@@ -226,7 +230,7 @@ def _expanded_positions(nodes: Sequence[NodeReport]) -> list[int]:
     return failed[:_MAX_EXPANDED]
 
 
-def _plan_rows(plan: Facts | None) -> list[Facts]:
+def _plan_rows(plan: PlanReport | None) -> list[_PlanRow]:
     """Return the plan's nodes in wave order, those without a wave last. A large fleet is folded instead."""
     if not plan:
         return []
@@ -234,20 +238,21 @@ def _plan_rows(plan: Facts | None) -> list[Facts]:
         return [_folded_plan_row(group) for group in fold.plan_entries(plan["nodes"])]
     with_wave = [node for node in plan["nodes"] if node["wave"] is not None]
     without_wave = [node for node in plan["nodes"] if node["wave"] is None]
-    return sorted(with_wave, key=lambda node: node["wave"]) + without_wave
+    with_wave.sort(key=lambda node: node["wave"] or 0)
+    return [_PlanRow(fmt.wave_span([node]), node) for node in with_wave + without_wave]
 
 
-def _folded_plan_row(group: fold.Group[Facts]) -> Facts:
-    return {
+def _folded_plan_row(group: fold.Group[PlanEntryReport]) -> _PlanRow:
+    together: PlanEntryReport = {
         **group.first,
         "name": fmt.names(group.nodes, 1),
-        "wave": fmt.wave_span(group.items),
         "reason": group.example(group.first["reason"]),
         "disk_needed": max(entry["disk_needed"] or 0 for entry in group.items),
     }
+    return _PlanRow(fmt.wave_span(group.items), together)
 
 
-def _plan_findings(plan: Facts | None, nodes: Sequence[NodeReport]) -> list[Facts]:
+def _plan_findings(plan: PlanReport | None, nodes: Sequence[NodeReport]) -> list[PlanFindingReport]:
     """Return the plan's findings that no node's details show."""
     if not plan:
         return []
@@ -255,37 +260,37 @@ def _plan_findings(plan: Facts | None, nodes: Sequence[NodeReport]) -> list[Fact
     return [finding for finding in plan["findings"] if finding["node"] not in names]
 
 
-def _accepted_findings(nodes: Sequence[NodeReport]) -> list[Facts]:
+def _accepted_findings(nodes: Sequence[NodeReport]) -> dict[str | None, list[str]]:
     """Return the accepted findings by id, each with the nodes it was accepted for."""
-    names_by_id: dict[str, list[str]] = {}
+    names_by_id: dict[str | None, list[str]] = {}
     for node in nodes:
         for finding in node["findings"]:
             if finding["accepted"]:
                 names_by_id.setdefault(finding["id"], []).append(node["name"])
-    return [{"id": finding_id, "names": fmt.hosts(names)} for finding_id, names in names_by_id.items()]
+    return names_by_id
 
 
-def _step_groups(plan: Facts | None) -> list[Facts]:
-    """Group the plan's nodes by their steps."""
+def _step_groups(plan: PlanReport | None) -> list[tuple[str, list[PlanStep]]]:
+    """Return each distinct list of steps, after the names of its nodes."""
     if not plan:
         return []
-    nodes_by_steps: dict[str, list[Facts]] = {}
+    nodes_by_steps: dict[str, list[PlanEntryReport]] = {}
     for node in plan["nodes"]:
         if node["steps"]:
             nodes_by_steps.setdefault(repr(node["steps"]), []).append(node)
-    groups: list[Facts] = []
+    groups = []
     for nodes in nodes_by_steps.values():
-        names = [node["name"] for node in nodes]
-        groups.append({"steps": nodes[0]["steps"], "names": fmt.hosts(names)})
+        names = [node["name"] or "?" for node in nodes]
+        groups.append((fmt.hosts(names), nodes[0]["steps"]))
     return groups
 
 
 # The template's filters.
 
 
-def _version_change(node: Facts) -> str:
+def _version_change(versions: Sequence[str | None]) -> str:
     """Format a node's version change, or its unchanged version."""
-    before, after = fmt.versions(node)
+    before, after = versions
     if after and before == after:
         return after
     return f"{before or '?'} → {after or '?'}"
@@ -297,7 +302,7 @@ def _summary(node: NodeReport) -> str:
     if node["cluster"] and node["cluster"] != node["name"]:
         parts.append(node["cluster"])
     if node["from"] or node["to"]:
-        parts.append(_version_change(node))
+        parts.append(_version_change(fmt.versions(node)))
     if node["downtime"] is not None:
         parts.append(f"{fmt.downtime(node)} down")
     if node["data"] != "not_compared":
@@ -315,15 +320,14 @@ def _particulars(node: NodeReport, row: overview.Row) -> str:
     if node["downtime"] is not None:
         parts.append(f"{fmt.downtime(node)} down")
     for finding in node["findings"]:
-        is_notable = finding["id"] and finding["severity"] != "info"
-        if is_notable and finding["id"] not in parts:
+        if finding["id"] and finding["severity"] != "info" and finding["id"] not in parts:
             parts.append(finding["id"])
     if node["reason"] and node["reason"] != row.reason:
         parts.append(node["reason"])
     return " · ".join(parts)
 
 
-def _action(node: Facts, plan: Facts) -> str:
+def _action(node: PlanEntryReport, plan: PlanReport) -> str:
     """Return a node's planned action."""
     if node["state"] != "upgrade":
         return _ACTIONS.get(node["state"], node["state"] or "–")
@@ -353,7 +357,7 @@ def _counted(count: str, what: str) -> str:
     return f"{count} {what}"
 
 
-def _backup_size(backup: Facts) -> str:
+def _backup_size(backup: BackupReport) -> str:
     parts = []
     if backup["bytes"] is not None:
         parts.append(fmt.size(backup["bytes"]))
@@ -396,6 +400,7 @@ _FILTERS: dict[str, Callable[..., Any]] = {
     "cluster": fmt.cluster,
     "compared": comparisons.count_rows,
     "comparison": comparisons.data_details,
+    "config_lists": fmt.config_lists,
     "data": comparisons.data,
     "diff_lines": _diff_lines,
     "has_problem": _has_problem,
@@ -427,6 +432,7 @@ _FILTERS: dict[str, Callable[..., Any]] = {
     "timestamp": fmt.timestamp,
     "tone": fmt.tone,
     "version_change": _version_change,
+    "versions": fmt.versions,
     "wave_sizes": fmt.wave_sizes,
     "wave_span": fmt.wave_span,
 }

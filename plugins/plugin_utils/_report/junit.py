@@ -12,10 +12,9 @@ from __future__ import annotations
 import xml.etree.ElementTree as ET
 from collections.abc import Sequence
 
-from .._records import Facts
 from . import comparisons
 from . import formatting as fmt
-from .records import NodeReport, Report
+from .records import NodeReport, Phase, Report
 from .status import GOOD, WAITING
 
 _DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n'
@@ -75,10 +74,11 @@ def _node_cases(node: NodeReport, cluster: str) -> list[ET.Element]:
     return cases
 
 
-def _phase_case(entry: Facts, classname: str) -> ET.Element:
+def _phase_case(entry: Phase, classname: str) -> ET.Element:
     name = fmt.phase(entry["phase"])
-    is_timed = entry["started"] is not None and entry["ended"] is not None
-    seconds = entry["ended"] - entry["started"] if is_timed else 0.0
+    seconds = 0.0
+    if entry["started"] is not None and entry["ended"] is not None:
+        seconds = entry["ended"] - entry["started"]
     case = _new_case(classname, name, seconds)
     if entry["status"] in ("failed", "unfinished"):
         _mark_failed(case, entry["status"], entry["detail"] or f"{name}: {entry['status']}")

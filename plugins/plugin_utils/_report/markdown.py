@@ -12,10 +12,20 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 
-from .._records import Facts
 from . import clients, comparisons, fold, handback, not_checked, overview, release_notes, scheduled_work
 from . import formatting as fmt
-from .records import NodeReport, Report
+from .records import (
+    Advice,
+    ClientProblem,
+    HandbackSteps,
+    Line,
+    NodeFinding,
+    NodeReport,
+    PlanReport,
+    Report,
+    RunReport,
+    SwapStepReport,
+)
 from .status import GOOD, is_dry, started_waves
 
 # Markup characters. Backslash escapes also work in tables.
@@ -115,14 +125,14 @@ def _head(report: Report) -> str:
     return f"# {fmt.title(report['plan'])}\n\n{mark} **{escaped(report['verdict'])}**"
 
 
-def _clients(problems: Sequence[Facts]) -> str:
+def _clients(problems: Sequence[ClientProblem]) -> str:
     if not problems:
         return ""
-    lines = _bullets(fmt.client_problem(entry) for entry in problems)
+    lines = _bullets(fmt.node_line(entry) for entry in clients.lines(problems))
     return _paragraphs([f"## ⚠️ {clients.TITLE}", lines, clients.LEAD])
 
 
-def _section(title: str, entries: Sequence[Facts]) -> str:
+def _section(title: str, entries: Sequence[Line]) -> str:
     if not entries:
         return ""
     lines = _bullets(fmt.node_line(entry) for entry in entries)
@@ -135,13 +145,13 @@ def _release_notes(notes: Sequence[str]) -> str:
     return _paragraphs([f"## {release_notes.TITLE}", _bullets(notes)])
 
 
-def _next_steps(entries: Sequence[Facts]) -> str:
+def _next_steps(entries: Sequence[Advice]) -> str:
     if not entries:
         return ""
     lines = ["## What to do next", ""]
     for entry in entries:
         steps = escaped(" ".join(entry["steps"]))
-        if entry["nodes"]:
+        if entry["status"]:
             nodes = escaped(fmt.hosts(entry["nodes"], fmt.MANY))
             lines.append(f"- **{nodes}** ({fmt.STATUS_LABELS[entry['status']]}): {steps}")
         else:
@@ -149,7 +159,7 @@ def _next_steps(entries: Sequence[Facts]) -> str:
     return "\n".join(lines)
 
 
-def _handback(entries: Sequence[Facts]) -> str:
+def _handback(entries: Sequence[HandbackSteps]) -> str:
     if not entries:
         return ""
     lists = [_titled_list(escaped(handback.heading(entry)), entry["steps"]) for entry in entries]
@@ -233,7 +243,7 @@ def _phase_table(node: NodeReport) -> str:
     return _table(["Phase", "Status", "Duration", "Detail"], rows)
 
 
-def _findings(findings: Sequence[Facts]) -> str:
+def _findings(findings: Sequence[NodeFinding]) -> str:
     return _titled_list("Findings", [fmt.finding(finding) for finding in findings])
 
 
@@ -248,7 +258,7 @@ def _swap(node: NodeReport) -> str:
     return _paragraphs([escaped(text), _titled_list("Notes", swap["notes"])])
 
 
-def _swap_step(step: Facts) -> str:
+def _swap_step(step: SwapStepReport) -> str:
     text = f"{fmt.swap_step(step['name'])} {fmt.seconds(step['seconds'])}"
     if step["status"] not in ("ok", None):
         text += f" ({step['status']})"
@@ -277,7 +287,9 @@ def _config(node: NodeReport) -> str:
     config = node["config"]
     if not config:
         return ""
-    parts = [_titled_list(f"Configuration: {label.lower()}", config[term]) for term, label in fmt.CONFIG_TERMS.items()]
+    parts = [
+        _titled_list(f"Configuration: {label.lower()}", lines) for label, lines in fmt.config_lists(config).items()
+    ]
     if config["diff"]:
         parts.append(block(config["diff"], "diff"))
     return _paragraphs(parts)
@@ -304,7 +316,7 @@ def _plan(report: Report) -> str:
     return _paragraphs(parts)
 
 
-def _targets(plan: Facts) -> str:
+def _targets(plan: PlanReport) -> str:
     """List the plan's targets, packages and snapshot space."""
     lines = []
     targets = fmt.targets(plan)
@@ -333,7 +345,7 @@ def _waves(waves: Sequence[Sequence[str]], report: Report) -> str:
     return "Waves:\n\n" + "\n".join(lines)
 
 
-def _run(run: Facts) -> str:
+def _run(run: RunReport) -> str:
     facts = {
         "Run": run["id"],
         "Started": fmt.timestamp(run["started"]),

@@ -14,13 +14,12 @@ It cannot notice a missing job that was not a slice.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from itertools import zip_longest
 
 from ...module_utils._errors import FleetError
-from .._records import Facts
 from .model import build
-from .records import Report
+from .records import NodeOutcome, NodeReport, PlanReport, Report, RunDetails
 from .status import is_dry
 
 # A slice is named NUMBER/COUNT. A longer count is ignored.
@@ -44,8 +43,7 @@ def merge(reports: Sequence[Report]) -> Report:
         if names:
             parts.append(_reduced_to(names, report))
 
-    run = _merged_run([part["run"] for part in parts])
-    run = {**run, "unfinished": any(part["outcome"] == "unfinished" for part in parts)}
+    run = _merged_run(parts)
     nodes = []
     for part in parts:
         may_be_planned = run["plan_only"] or part["run"]["unfinished"]
@@ -60,7 +58,7 @@ def _precedence(report: Report) -> tuple[bool, float]:
     return is_real, report["run"]["ended"] or 0
 
 
-def _require_all_slices(reports: Sequence[Facts]) -> None:
+def _require_all_slices(reports: Sequence[Report]) -> None:
     present = {report["run"]["slice"] for report in reports if report["run"]["slice"]}
     counts = set()
     for name in present:
@@ -75,7 +73,7 @@ def _require_all_slices(reports: Sequence[Facts]) -> None:
         raise FleetError(f"There is no report of slice {', '.join(missing)}", "a report of every slice")
 
 
-def _reduced_to(names: set[str], report: Facts) -> Facts:
+def _reduced_to(names: set[str], report: Report) -> Report:
     """Return a report with only the named nodes."""
     plan = report["plan"]
     if plan:
@@ -84,7 +82,7 @@ def _reduced_to(names: set[str], report: Facts) -> Facts:
     return {**report, "plan": plan, "nodes": nodes}
 
 
-def _plan_reduced_to(names: set[str], plan: Facts) -> Facts:
+def _plan_reduced_to(names: set[str], plan: PlanReport) -> PlanReport:
     entries = [entry for entry in plan["nodes"] if entry["name"] in names]
     waves = []
     for wave in plan["waves"]:
@@ -94,40 +92,55 @@ def _plan_reduced_to(names: set[str], plan: Facts) -> Facts:
     return {**plan, "nodes": entries, "waves": waves, "findings": findings}
 
 
-def _with_outcome(node: Facts, may_be_planned: bool) -> Facts:
+def _with_outcome(node: NodeReport, may_be_planned: bool) -> NodeReport:
     """Return a node with an outcome, so that the merged report keeps a status that followed from the job's own plan."""
     if node["status"] == "planned" and not may_be_planned:
-        return {**node, "outcome": {"status": "unknown", "reason": "It was planned, but no job reported its upgrade"}}
+        return {**node, "outcome": _outcome("unknown", None, "It was planned, but no job reported its upgrade")}
     if node["outcome"]:
         return node
-    return {**node, "outcome": {"status": node["status"], "phase": node["phase"], "reason": node["reason"]}}
+    return {**node, "outcome": _outcome(node["status"], node["phase"], node["reason"])}
 
 
-def _merged_run(runs: Sequence[Facts]) -> Facts:
+def _outcome(status: str, phase: str | None, reason: str | None) -> NodeOutcome:
+    return {
+        "status": status,
+        "phase": phase,
+        "reason": reason,
+        "downtime": None,
+        "downtime_at_least": False,
+        "upgrade_seconds": None,
+    }
+
+
+def _merged_run(reports: Sequence[Report]) -> RunDetails:
+    runs = [report["run"] for report in reports]
     starts = [run["started"] for run in runs if run["started"]]
     ends = [run["ended"] for run in runs if run["ended"]]
     undone = set()
     for run in runs:
         undone.update(run["undoes"])
     return {
-        "id": _joined(runs, "id"),
+        "id": _joined(run["id"] for run in runs),
         "undoes": sorted(undone),
-        "controller": _joined(runs, "controller"),
-        "user": _joined(runs, "user"),
-        "collection_version": _joined(runs, "collection_version"),
-        "path": _joined(runs, "path"),
+        "controller": _joined(run["controller"] for run in runs),
+        "user": _joined(run["user"] for run in runs),
+        "collection_version": _joined(run["collection_version"] for run in runs),
+        "path": _joined(run["path"] for run in runs),
         "started": min(starts, default=None),
         "ended": max(ends, default=None),
         "plan_only": all(is_dry(run) for run in runs),
+        "check": False,
+        "slice": None,
+        "unfinished": any(report["outcome"] == "unfinished" for report in reports),
     }
 
 
-def _merged_plan(plans: Sequence[Facts]) -> Facts | None:
+def _merged_plan(plans: Sequence[PlanReport]) -> PlanReport | None:
     if not plans:
         return None
     if len({plan["direction"] for plan in plans}) > 1:
         raise FleetError(
-            f"The reports are of different operations: {_joined(plans, 'direction')}",
+            f"The reports are of different operations: {_joined(plan['direction'] for plan in plans)}",
             remedy="merge each kind separately",
         )
     entries = []
@@ -141,7 +154,7 @@ def _merged_plan(plans: Sequence[Facts]) -> Facts | None:
         **plans[0],
         "nodes": entries,
         "findings": findings,
-        "path": _joined(plans, "path"),
+        "path": _joined(plan["path"] for plan in plans),
         "waves": _merged_waves(plans),
         "notes": list(dict.fromkeys(notes)),
         "verdict": _merged_verdict(plans),
@@ -149,7 +162,7 @@ def _merged_plan(plans: Sequence[Facts]) -> Facts | None:
     }
 
 
-def _merged_waves(plans: Sequence[Facts]) -> list[list[str]]:
+def _merged_waves(plans: Sequence[PlanReport]) -> list[list[str]]:
     """Join the plans' first waves, their second waves, and so on."""
     merged = []
     waves_of_plans = [plan["waves"] for plan in plans]
@@ -161,7 +174,7 @@ def _merged_waves(plans: Sequence[Facts]) -> list[list[str]]:
     return merged
 
 
-def _merged_verdict(plans: Sequence[Facts]) -> str | None:
+def _merged_verdict(plans: Sequence[PlanReport]) -> str | None:
     """Return the first of go, refused and nothing that any plan has."""
     verdicts = {plan["verdict"] for plan in plans}
     for verdict in ("go", "refused", "nothing"):
@@ -170,7 +183,6 @@ def _merged_verdict(plans: Sequence[Facts]) -> str | None:
     return None
 
 
-def _joined(records: Sequence[Facts], key: str) -> str:
-    """List the distinct values of a key."""
-    values = [record[key] for record in records if record[key]]
-    return ", ".join(dict.fromkeys(values))
+def _joined(values: Iterable[str | None]) -> str:
+    """List the distinct values that are known."""
+    return ", ".join(value for value in dict.fromkeys(values) if value)

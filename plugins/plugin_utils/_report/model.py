@@ -15,17 +15,26 @@ from __future__ import annotations
 import json
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from typing import Any
 
 from ...module_utils._errors import FleetError
 from ...module_utils._verdict import coverage
-from .._records import Facts
 from .._versions import revisions_of
 from . import accepted_loss, normalize, not_checked
 from .advice import advice
 from .clients import problems as client_problems
 from .handback import handback
-from .records import NodeReport, Report
+from .records import (
+    Evidence,
+    NodeFinding,
+    NodeReport,
+    Phase,
+    PlanEntryReport,
+    PlanFindingReport,
+    PlanReport,
+    Report,
+    RunDetails,
+    Totals,
+)
 from .run_outcome import run_outcome
 from .sanitize import to_builtin, without_secrets
 from .status import (
@@ -41,14 +50,11 @@ from .verdict import is_ok, verdict
 SCHEMA = 1
 
 
-def build(run: Any, plan: Any, nodes: Any) -> Report:
+def build(run: object, plan: object, nodes: object) -> Report:
     """Return the report of a run, with secrets masked. Any input may be missing."""
     inputs = without_secrets(to_builtin({"run": run, "plan": plan, "nodes": nodes}))
-    the_run: Facts | None = normalize.read_run(inputs["run"])
-    if the_run is None:
-        # A record with every key, and no values.
-        the_run = normalize.read_run({"id": None})
-    the_plan: Facts | None = normalize.read_plan(inputs["plan"])
+    the_run = normalize.read_run(inputs["run"])
+    the_plan = normalize.read_plan(inputs["plan"])
     results = _node_reports(the_run, the_plan, normalize.read_nodes(inputs["nodes"]))
     return {
         "schema": SCHEMA,
@@ -89,7 +95,7 @@ def _not_a_report(origin: str, found: object) -> FleetError:
     )
 
 
-def _duration(run: Facts) -> float | None:
+def _duration(run: RunDetails) -> float | None:
     if run["started"] is None or run["ended"] is None:
         return None
     return max(0.0, run["ended"] - run["started"])
@@ -98,12 +104,12 @@ def _duration(run: Facts) -> float | None:
 class _PlanIndex:
     """A plan's parts by node. Each node sees only its own findings and cluster, which keeps the cost linear."""
 
-    def __init__(self, plan: Facts | None, evidence: Mapping[str, Facts]) -> None:
+    def __init__(self, plan: PlanReport | None, evidence: Mapping[str, Evidence]) -> None:
         self._plan = plan
-        self._entries: dict[str, Facts] = {}
+        self._entries: dict[str | None, PlanEntryReport] = {}
         self._waves: dict[str, int] = {}
-        self._findings: dict[str, list[Facts]] = {}
-        self._clusters: dict[str | None, list[Facts]] = {}
+        self._findings: dict[str | None, list[PlanFindingReport]] = {}
+        self._clusters: dict[str | None, list[PlanEntryReport]] = {}
         if plan is None:
             return
 
@@ -113,29 +119,30 @@ class _PlanIndex:
                 self._waves[name] = number
         for finding in plan["findings"]:
             self._findings.setdefault(finding["node"], []).append(finding)
-        for name, entry in self._entries.items():
+        for entry in self._entries.values():
             # The run can postpone a node that the plan did not.
-            if name and _was_postponed(evidence[name]):
+            if entry["name"] and _was_postponed(evidence[entry["name"]]):
                 entry = {**entry, "state": "later"}
             self._clusters.setdefault(entry["cluster"], []).append(entry)
 
-    def entry_of(self, name: str) -> Facts:
-        """Return a node's plan entry. That of a node outside the plan has only the key wave."""
-        return {**self._entries.get(name, {}), "wave": self._waves.get(name)}
+    def entry_of(self, name: str) -> PlanEntryReport:
+        """Return a node's plan entry. That of a node outside the plan has no values."""
+        entry = self._entries.get(name) or normalize.empty_plan_entry()
+        return {**entry, "wave": self._waves.get(name)}
 
-    def plan_for(self, name: str) -> Facts | None:
+    def plan_for(self, name: str) -> PlanReport | None:
         """Return the plan with only the findings of a node and the entries of its cluster."""
         if self._plan is None:
             return None
-        cluster = self._entries.get(name, {}).get("cluster")
+        cluster = self.entry_of(name)["cluster"]
         return {**self._plan, "findings": self._findings.get(name, []), "nodes": self._clusters.get(cluster, [])}
 
 
-def _was_postponed(node: Facts) -> bool:
+def _was_postponed(node: Evidence) -> bool:
     return bool(node["outcome"] and node["outcome"]["status"] == "later")
 
 
-def _node_reports(run: Facts, plan: Facts | None, reported: Sequence[Facts]) -> list[NodeReport]:
+def _node_reports(run: RunDetails, plan: PlanReport | None, reported: Sequence[Evidence]) -> list[NodeReport]:
     """Return all planned or reported nodes, worst status first, then in plan order."""
     evidence = _evidence_by_node(plan, reported)
     index = _PlanIndex(plan, evidence)
@@ -143,22 +150,22 @@ def _node_reports(run: Facts, plan: Facts | None, reported: Sequence[Facts]) -> 
     return sorted(results, key=lambda node: STATUSES.index(node["status"]))
 
 
-def _evidence_by_node(plan: Facts | None, reported: Sequence[Facts]) -> dict[str, Facts]:
+def _evidence_by_node(plan: PlanReport | None, reported: Sequence[Evidence]) -> dict[str, Evidence]:
     """Return what each node reported, the planned nodes first. One that reported nothing gets an empty record."""
     planned_names = []
     if plan:
         planned_names = [entry["name"] for entry in plan["nodes"] if entry["name"]]
     empty_records = normalize.read_nodes([{"name": name} for name in planned_names])
 
-    evidence: dict[str, Facts] = {record["name"]: record for record in empty_records}
+    evidence = {record["name"]: record for record in empty_records}
     for node in reported:
         if node["name"]:
-            timeline = [{**entry, "status": phase_status(entry)} for entry in node["timeline"]]
+            timeline: list[Phase] = [{**entry, "status": phase_status(entry)} for entry in node["timeline"]]
             evidence[node["name"]] = {**node, "timeline": timeline}
     return evidence
 
 
-def _node_report(node: Facts, planned: Facts, run: Facts, plan: Facts | None) -> NodeReport:
+def _node_report(node: Evidence, planned: PlanEntryReport, run: RunDetails, plan: PlanReport | None) -> NodeReport:
     """Combine a node's evidence, plan entry and status."""
     findings = _findings(node, plan)
     loss = accepted_loss.finding_ids(findings)
@@ -167,16 +174,16 @@ def _node_report(node: Facts, planned: Facts, run: Facts, plan: Facts | None) ->
     result = derive_status(node, planned, plan, is_dry(run))
     return {
         "name": node["name"],
-        "cluster": node["cluster"] or planned.get("cluster"),
-        "from": node["from"] or planned.get("from"),
-        "to": planned.get("to") or node["to"],
+        "cluster": node["cluster"] or planned["cluster"],
+        "from": node["from"] or planned["from"],
+        "to": planned["to"] or node["to"],
         "revisions": _revisions(planned, plan),
-        "path": planned.get("path"),
-        "product": planned.get("product"),
+        "path": planned["path"],
+        "product": planned["product"],
         "wave": planned["wave"],
-        "planned": planned.get("state"),
-        "one_way": planned.get("one_way", False),
-        "moves": planned.get("moves", False),
+        "planned": planned["state"],
+        "one_way": planned["one_way"],
+        "moves": planned["moves"],
         "status": result.status,
         "phase": _phase(node, result.status),
         "reason": result.reason,
@@ -199,7 +206,7 @@ def _node_report(node: Facts, planned: Facts, run: Facts, plan: Facts | None) ->
     }
 
 
-def _phase(node: Facts, status: str) -> str | None:
+def _phase(node: Evidence, status: str) -> str | None:
     """Return the phase that the outcome names, or else the last one of a failed or lost node."""
     if node["outcome"] and node["outcome"]["phase"]:
         return node["outcome"]["phase"]
@@ -208,7 +215,7 @@ def _phase(node: Facts, status: str) -> str | None:
     return None
 
 
-def _downtime(node: Facts) -> float | None:
+def _downtime(node: Evidence) -> float | None:
     """Return the downtime of the outcome, or else that of the swap."""
     if node["outcome"] and node["outcome"]["downtime"] is not None:
         return node["outcome"]["downtime"]
@@ -217,22 +224,22 @@ def _downtime(node: Facts) -> float | None:
     return None
 
 
-def _revisions(planned: Facts, plan: Facts | None) -> list[str]:
+def _revisions(planned: PlanEntryReport, plan: PlanReport | None) -> list[str]:
     """Return the package revisions before and after, if the version stays."""
-    change_id = planned.get("backup_id") or ""
+    change_id = planned["backup_id"] or ""
     revisions = [revision for revision in revisions_of(change_id) if revision]
     if is_rollback(plan):
         revisions.reverse()
     return revisions
 
 
-def _findings(node: Facts, plan: Facts | None) -> list[Facts]:
+def _findings(node: Evidence, plan: PlanReport | None) -> list[NodeFinding]:
     """Return a node's distinct findings, without the key node. plan has only this node's findings."""
     findings = node["findings"]
     if plan:
         # The plan's come first, and so take precedence, because they record acceptance.
         findings = [*plan["findings"], *findings]
-    distinct: dict[tuple[str, str], Facts] = {}
+    distinct: dict[tuple[str | None, str | None], NodeFinding] = {}
     for finding in findings:
         identity = (finding["id"], finding["message"])
         # A repeated finding keeps its first content, and takes its last position.
@@ -241,11 +248,17 @@ def _findings(node: Facts, plan: Facts | None) -> list[Facts]:
     return [_without_node(finding) for finding in distinct.values()]
 
 
-def _without_node(finding: Facts) -> Facts:
-    return {key: value for key, value in finding.items() if key != "node"}
+def _without_node(finding: NodeFinding) -> NodeFinding:
+    return {
+        "id": finding["id"],
+        "severity": finding["severity"],
+        "message": finding["message"],
+        "remedy": finding["remedy"],
+        "accepted": finding["accepted"],
+    }
 
 
-def _totals(nodes: Sequence[NodeReport]) -> Facts:
+def _totals(nodes: Sequence[NodeReport]) -> Totals:
     """Count the nodes by status, count those that are done by comparison result, and sum the downtime."""
     by_status = Counter(node["status"] for node in nodes)
     by_comparison = Counter(node["data"] for node in nodes if node["status"] == "done")

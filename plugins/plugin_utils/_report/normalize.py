@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Normalizes a report's run, plan and nodes to the keys and types of docs/report.schema.json.
+"""Normalizes a report's run, plan and nodes to the keys and types that records.py declares.
 
 Hosts fail midway and templates turn numbers into strings. An unusable value becomes None, so that a report is always
 written. A reader is a function that takes any value; record() and rows() combine readers into those of whole records.
@@ -13,9 +13,10 @@ from __future__ import annotations
 import json
 import math
 from collections.abc import Callable, Mapping
-from typing import Any
+from typing import Any, get_args, get_origin, get_type_hints, is_typeddict
 
 from .._records import Facts
+from .records import BackupReport, ConfigReport, Evidence, PlanEntryReport, PlanReport, RunDetails
 from .sanitize import without_secrets
 
 Reader = Callable[[Any], Any]
@@ -167,141 +168,52 @@ def rows(reader: Reader) -> Reader:
     return read
 
 
-# The readers of each record, by key. Their order is that of the keys in report.json.
-_finding = {"id": text, "severity": text, "message": text, "remedy": text, "accepted": flag}
-_fingerprint = {
-    "level": text,
-    "before": counts,
-    "after": counts,
-    "differences": texts,
-    "method": text,
-    "sentence": text,
-    "skipped": texts,
-    "notes": texts,
-    "partial_accepted": flag,
-    "differences_accepted": flag,
+_READERS_BY_TYPE: dict[object, Reader] = {
+    str: lambda value: text(value) or "",
+    str | None: text,
+    int | None: integer,
+    float | None: number,
+    bool: flag,
+    list[str]: texts,
+    dict[str, float | str]: counts,
 }
-_service = {
-    "compared": texts,
-    "not_compared": texts,
-    "not_checked": texts,
-    "changes": rows(record({"kind": text, "text": text, "status": text})),
-}
-_snapshot = {"path": text, "mode": text, "bytes": integer}
-_backup = {
-    "kind": text,
-    "path": text,
-    "bytes": integer,
-    "files": integer,
-    "verified": checks,
-    "snapshot": record(_snapshot),
-}
-_config = {
-    "renamed": rows(setting),
-    "dropped": rows(setting),
-    "carried": rows(setting),
-    "defaults": rows(changed_default),
-    "diff": text,
-}
-_handback: dict[str, Reader] = {
-    "package": text,
-    "version": text,
-    "replaces": text,
-    "retired": text,
-    "error": text,
-    "image": text,
-    "definition": text,
-    "data_owner": text,
-    "held": flag,
-    "pins": texts,
-    "owners": texts,
-    "files": rows(record({"path": text, "change": text, "set": texts, "unset": texts})),
-}
-_swap_step = {"name": text, "started": number, "seconds": number, "status": text}
-_swap = {"steps": rows(record(_swap_step)), "downtime": number, "outcome": text, "error": text, "notes": texts}
-_phase = {"phase": text, "started": number, "ended": number, "status": text, "detail": text}
-_outcome = {
-    "status": text,
-    "phase": text,
-    "reason": text,
-    "downtime": number,
-    "downtime_at_least": flag,
-    "upgrade_seconds": number,
-}
-_package = {"name": text, "version": text, "arch": text, "sha256": text, "size": integer}
-_plan_node = {
-    "name": text,
-    "cluster": text,
-    "from": text,
-    "to": text,
-    "path": text,
-    "product": text,
-    "role": text,
-    "state": text,
-    "reason": text,
-    "wave": integer,
-    "steps": rows(record({"name": text, "reversible": flag})),
-    "one_way": flag,
-    "moves": flag,
-    "after": text,
-    "disk_needed": integer,
-    "snapshot_bytes": integer,
-    "backup_id": text,
-    "footprint": texts,
-    "package": record(_package),
+# The keys whose input has another form than their type suggests.
+_READERS_BY_KEY: dict[tuple[object, str], Reader] = {
+    (BackupReport, "verified"): checks,
+    (ConfigReport, "renamed"): rows(setting),
+    (ConfigReport, "dropped"): rows(setting),
+    (ConfigReport, "carried"): rows(setting),
+    (ConfigReport, "defaults"): rows(changed_default),
+    (PlanReport, "direction"): direction,
 }
 
-read_run = record(
-    {
-        "id": text,
-        "started": number,
-        "ended": number,
-        "controller": text,
-        "user": text,
-        "collection_version": text,
-        "path": text,
-        "check": flag,
-        "plan_only": flag,
-        "unfinished": flag,
-        "slice": text,
-        "undoes": texts,
-    }
-)
 
-read_plan = record(
-    {
-        "schema": text,
-        "direction": direction,
-        "path": text,
-        "nodes": rows(record(_plan_node)),
-        "waves": rows(texts),
-        "findings": rows(record({"node": text, **_finding})),
-        "notes": texts,
-        "verdict": text,
-        "verdict_reason": text,
-    }
-)
+def _reader_of(declared: object) -> Reader:
+    """Return the reader of a type: one of _READERS_BY_TYPE, a record, a list, or a record that may be None."""
+    if declared in _READERS_BY_TYPE:
+        return _READERS_BY_TYPE[declared]
+    if is_typeddict(declared):
+        readers = {}
+        for key, value_type in get_type_hints(declared).items():
+            readers[key] = _READERS_BY_KEY.get((declared, key)) or _reader_of(value_type)
+        return record(readers)
+    inner_reader = _reader_of(get_args(declared)[0])
+    if get_origin(declared) is list:
+        return rows(inner_reader)
+    return inner_reader
 
-read_nodes = rows(
-    record(
-        {
-            "name": text,
-            "cluster": text,
-            "from": text,
-            "to": text,
-            "outcome": record(_outcome),
-            "fingerprint": record(_fingerprint),
-            "upgrade_fingerprint": record(_fingerprint),
-            "service": record(_service),
-            "clients": record({"problems": texts, "notes": texts}),
-            "scheduled_work": record({"made_up": texts, "missed": texts}),
-            "backup": record(_backup),
-            "rollback_package": record({"path": text, "source": text, "version": text}),
-            "config": record(_config),
-            "handback": record(_handback),
-            "swap": record(_swap),
-            "timeline": rows(record(_phase)),
-            "findings": rows(record(_finding)),
-        }
-    )
-)
+
+read_plan: Callable[[object], PlanReport | None] = _reader_of(PlanReport)
+read_nodes: Callable[[object], list[Evidence]] = _reader_of(list[Evidence])
+_read_run = _reader_of(RunDetails)
+_read_plan_entry = _reader_of(PlanEntryReport)
+
+
+def read_run(value: object) -> RunDetails:
+    """Read the record of a run. A missing one has every key, and no values."""
+    return _read_run(value) or _read_run({"id": None})
+
+
+def empty_plan_entry() -> PlanEntryReport:
+    """Return the entry of a node outside the plan."""
+    return _read_plan_entry({"name": None})

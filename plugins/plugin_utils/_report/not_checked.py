@@ -7,14 +7,13 @@
 from collections.abc import Sequence
 
 from ...module_utils._evidence import is_gap
-from .._records import Facts
-from .records import NodeReport
+from .records import Line, NodeReport
 from .status import stops
 
 TITLE = "Not checked"
 
 
-def entries(nodes: Sequence[NodeReport]) -> list[Facts]:
+def entries(nodes: Sequence[NodeReport]) -> list[Line]:
     """Return each line with the nodes to which it applies."""
     names_by_text: dict[str, list[str]] = {}
     for node in nodes:
@@ -27,7 +26,7 @@ def _lines(node: NodeReport) -> list[str]:
     lines = []
     for finding in node["findings"]:
         # A finding that stops the run is shown as a decision instead.
-        if is_gap(finding) and not stops(finding):
+        if finding["id"] and is_gap(finding) and not stops(finding):
             lines.append(finding["message"] or finding["id"])
     if node["fingerprint"]:
         lines += [f"Data not compared: {text}" for text in node["fingerprint"]["skipped"]]

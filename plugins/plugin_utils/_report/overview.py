@@ -10,13 +10,12 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from .._records import Facts
-from . import comparisons, fold, scheduled_work
+from . import clients, comparisons, fold, scheduled_work
 from . import formatting as fmt
-from .records import NodeReport, Report
+from .records import Advice, HandbackSteps, Line, NodeReport, PlanFindingReport, Report
 from .status import FAILURES, STATUSES
 
-_SEVERITY_RANKS = {"error": 0, "blocker": 1, "warning": 2}
+_SEVERITY_RANKS: dict[str | None, int] = {"error": 0, "blocker": 1, "warning": 2}
 
 
 class Row(NamedTuple):
@@ -72,53 +71,58 @@ def with_folded_lists(report: Report) -> Report:
     """Return the report with its advice and its other lists folded."""
     if not fold.is_large(report["nodes"]):
         return report
+    problems = fold.lines(clients.lines(report["clients"]))
     return {
         **report,
-        "clients": fold.lines(report["clients"], "problem"),
+        "clients": [{"nodes": line["nodes"], "problem": line["text"]} for line in problems],
         "not_checked": fold.lines(report["not_checked"]),
-        "next": [_joined_steps(group) for group in fold.groups(report["next"], _advice_trait)],
+        "next": [_joined_advice(group) for group in fold.groups(report["next"], _advice_trait)],
         "handback": [_joined_handback(group) for group in fold.groups(report["handback"], _handback_trait)],
     }
 
 
-def _advice_trait(entry: Facts) -> fold.Trait:
+def _advice_trait(entry: Advice) -> fold.Trait:
     text = " ".join(entry["steps"])
     # Advice for the whole run has no status, and is not folded.
     return fold.Trait(entry["status"] or text, text, entry["nodes"])
 
 
-def _handback_trait(entry: Facts) -> fold.Trait:
+def _handback_trait(entry: HandbackSteps) -> fold.Trait:
     return fold.line_trait(" ".join(entry["steps"]), entry["nodes"])
 
 
-def _joined_steps(group: fold.Group[Facts]) -> Facts:
+def _joined_steps(group: fold.Group[Advice] | fold.Group[HandbackSteps]) -> list[str]:
     steps = list(group.first["steps"])
     if group.varies:
         steps.append(f"These are the steps for {group.nodes[0]}. report.json has those for the others.")
-    return {**group.first, "nodes": group.nodes, "steps": steps}
+    return steps
 
 
-def _joined_handback(group: fold.Group[Facts]) -> Facts:
+def _joined_advice(group: fold.Group[Advice]) -> Advice:
+    return {"nodes": group.nodes, "status": group.first["status"], "steps": _joined_steps(group)}
+
+
+def _joined_handback(group: fold.Group[HandbackSteps]) -> HandbackSteps:
     owners = set()
     for entry in group.items:
         owners.update(entry["owners"])
-    return {**_joined_steps(group), "owners": sorted(owners)}
+    return {"nodes": group.nodes, "owners": sorted(owners), "steps": _joined_steps(group)}
 
 
-def scheduled(nodes: Sequence[NodeReport]) -> list[Facts]:
+def scheduled(nodes: Sequence[NodeReport]) -> list[Line]:
     """Return the lines about scheduled work."""
     entries = scheduled_work.entries(nodes)
     return fold.lines(entries) if fold.is_large(nodes) else entries
 
 
-def findings(nodes: Sequence[NodeReport]) -> list[Facts]:
+def findings(nodes: Sequence[NodeReport]) -> list[PlanFindingReport]:
     """Return the findings of a large fleet, the most severe first. A small one has them in each node's details."""
     if not fold.is_large(nodes):
         return []
-    entries = []
+    entries: list[PlanFindingReport] = []
     for node in nodes:
         entries += [{**finding, "node": node["name"]} for finding in node["findings"]]
-    folded: list[Facts] = []
+    folded: list[PlanFindingReport] = []
     for group in fold.findings(entries):
         message = group.example(group.first["message"])
         folded.append({**group.first, "node": fmt.hosts(group.nodes), "message": message})

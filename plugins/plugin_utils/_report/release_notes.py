@@ -12,15 +12,14 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from ...module_utils._evidence import noted_difference
-from .._records import Facts
-from .records import NodeReport, Report
+from .records import AnyFinding, NodeFinding, NodeReport, Report
 
 TITLE = "Release notes"
 PREFIX = "Release note: "
 """Marks those among a plan's notes."""
 
 
-def texts(findings: Iterable[Facts], plan_notes: Iterable[str] = ()) -> list[str]:
+def texts(findings: Iterable[AnyFinding], plan_notes: Iterable[str] = ()) -> list[str]:
     """Return each release note among some findings and a plan's notes once."""
     notes = [note.removeprefix(PREFIX) for note in plan_notes if note.startswith(PREFIX)]
     for finding in findings:
@@ -35,7 +34,7 @@ def other_notes(plan_notes: Iterable[str]) -> list[str]:
 
 
 def of_report(report: Report) -> list[str]:
-    findings: list[Facts] = []
+    findings: list[NodeFinding] = []
     for node in report["nodes"]:
         findings += node["findings"]
     if not report["plan"]:

@@ -8,13 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from .._records import Facts
 from . import status
-from .records import NodeReport
+from .records import NodeReport, PlanReport, RunDetails
 from .verdict import is_ok
 
 
-def run_outcome(run: Facts, plan: Facts | None, nodes: Sequence[NodeReport]) -> str:
+def run_outcome(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]) -> str:
     """Return complete, planned, paused, partial, refused, failed or unfinished."""
     if run["unfinished"] or status.is_provisional(plan, nodes):
         return "unfinished"
@@ -31,7 +30,7 @@ def run_outcome(run: Facts, plan: Facts | None, nodes: Sequence[NodeReport]) -> 
     return "failed"
 
 
-def _went_on_without_refused(plan: Facts | None, nodes: Sequence[NodeReport]) -> bool:
+def _went_on_without_refused(plan: PlanReport | None, nodes: Sequence[NodeReport]) -> bool:
     if plan is None or plan["verdict"] not in ("go", "nothing"):
         return False
     bad = [node for node in nodes if node["status"] in status.BAD]

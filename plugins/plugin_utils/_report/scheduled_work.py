@@ -6,17 +6,18 @@
 
 from collections.abc import Sequence
 
-from .._records import Facts
-from .records import NodeReport
+from .records import Line, NodeReport
 
 TITLE = "Scheduled work around the restart"
+MISSED = "Not backfilled"
 
 
-def entries(nodes: Sequence[NodeReport]) -> list[Facts]:
+def entries(nodes: Sequence[NodeReport]) -> list[Line]:
     """Return one line for each job of each node. Those that still need the operator come first."""
-    lines: list[Facts] = []
-    for key, label in (("missed", "Not backfilled"), ("made_up", "Backfilled")):
-        for node in nodes:
-            if node["scheduled_work"]:
-                lines += [{"nodes": [node["name"]], "text": f"{label}: {text}"} for text in node["scheduled_work"][key]]
-    return lines
+    missed: list[Line] = []
+    backfilled: list[Line] = []
+    for node in nodes:
+        if work := node["scheduled_work"]:
+            missed += [{"nodes": [node["name"]], "text": f"{MISSED}: {text}"} for text in work["missed"]]
+            backfilled += [{"nodes": [node["name"]], "text": f"Backfilled: {text}"} for text in work["made_up"]]
+    return missed + backfilled

@@ -18,7 +18,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from ...module_utils._verdict import coverage, depth, objection
-from .._records import Facts
+from .records import AnyFinding, Evidence, NodeReport, Phase, PlanEntryReport, PlanReport, RunDetails
 
 GOOD = ("done", "nothing")
 WAITING = ("planned", "later", "waiting")
@@ -52,78 +52,78 @@ class Result(NamedTuple):
     reason: str | None
 
 
-def is_dry(run: Facts) -> bool:
+def is_dry(run: RunDetails) -> bool:
     """Return whether the run was in check mode or plan only."""
-    return bool(run["check"] or run["plan_only"])
+    return run["check"] or run["plan_only"]
 
 
-def is_rollback(plan: Facts | None) -> bool:
+def is_rollback(plan: PlanReport | None) -> bool:
     """Return whether the run is a rollback or recovery. A run without a plan counts as an upgrade."""
     return plan is not None and plan["direction"] != "upgrade"
 
 
-def is_refused(plan: Facts | None) -> bool:
+def is_refused(plan: PlanReport | None) -> bool:
     """Return whether a plan was made, and refused."""
     return plan is not None and plan["verdict"] == "refused"
 
 
-def is_provisional(plan: Facts | None, nodes: Sequence[Facts]) -> bool:
+def is_provisional(plan: PlanReport | None, nodes: Sequence[NodeReport]) -> bool:
     """Return whether this is the report that a run writes at its start."""
     if plan is not None or not nodes:
         return False
     return all(node["status"] == "unknown" and node["outcome"] for node in nodes)
 
 
-def missed_deadline(node: Facts) -> bool:
+def missed_deadline(node: NodeReport) -> bool:
     """Return whether fleet_deadline postponed a node, and not a pause or the replacement of a canary."""
-    return bool(node["status"] == "later" and "fleet_deadline" in (node["reason"] or ""))
+    return node["status"] == "later" and "fleet_deadline" in (node["reason"] or "")
 
 
-def is_restored(node: Facts, in_rollback: bool) -> bool:
+def is_restored(node: NodeReport, in_rollback: bool) -> bool:
     """Return whether a swap has started the old version. In a rollback or a recovery, an earlier run's swap counts."""
     if not node["swap"]:
         return False
-    outcome = node["swap"].get("outcome")
+    outcome = node["swap"]["outcome"]
     if outcome == "restored":
         return True
     return in_rollback and outcome == "unchanged" and not node["one_way"]
 
 
-def was_changed(node: Facts) -> bool:
+def was_changed(node: Evidence) -> bool:
     """Return whether the run started to change a node."""
     return any(entry["phase"] in _CHANGING_PHASES for entry in _entered_phases(node))
 
 
-def may_have_changed(node: Facts) -> bool:
+def may_have_changed(node: NodeReport) -> bool:
     """Return whether the report must not say that a node is unchanged."""
     return node["status"] in ("done", "relapsed", "unknown") or was_changed(node)
 
 
-def took_its_turn(node: Facts) -> bool:
+def took_its_turn(node: NodeReport) -> bool:
     """Return whether a node took part in its wave."""
     return bool(node["wave"]) and node["status"] not in NOT_STARTED and node["phase"] != "stage"
 
 
-def started_waves(nodes: Sequence[Facts]) -> set[int]:
+def started_waves(nodes: Sequence[NodeReport]) -> set[int]:
     """Return the numbers of the waves that ran, or are under way."""
-    return {node["wave"] for node in nodes if took_its_turn(node)}
+    return {node["wave"] for node in nodes if node["wave"] and took_its_turn(node)}
 
 
-def is_fully_verified(node: Facts) -> bool:
+def is_fully_verified(node: NodeReport) -> bool:
     """Return whether all of a node's data was verified by content: not a part of it, its counts or its metadata."""
-    if node["accepted_loss"]:
+    if node["accepted_loss"] or not node["fingerprint"]:
         return False
-    return bool(node["data"] == "same" and depth(node["fingerprint"]) == "content")
+    return node["data"] == "same" and depth(node["fingerprint"]) == "content"
 
 
-def stops(finding: Facts) -> bool:
+def stops(finding: AnyFinding) -> bool:
     """Return whether a finding stops the run."""
     return finding["severity"] in ("error", "blocker") and not finding["accepted"]
 
 
-def phase_status(entry: Facts) -> str:
+def phase_status(entry: Phase) -> str:
     """Return ok, failed, skipped or unfinished. An unrecognized status counts as failed."""
-    status: str | None = entry["status"]
+    status = entry["status"]
     if status in ("failed", "skipped", "unfinished"):
         return status
     if entry["started"] is not None and entry["ended"] is None:
@@ -131,23 +131,23 @@ def phase_status(entry: Facts) -> str:
     return "ok" if status == "ok" else "failed"
 
 
-def last_phase(node: Facts) -> str | None:
+def last_phase(node: Evidence) -> str | None:
     """Return the last phase that a node is known to have entered."""
     entered = _entered_phases(node)
     return entered[-1]["phase"] if entered else None
 
 
-def _entered_phases(node: Facts) -> list[Facts]:
+def _entered_phases(node: Evidence) -> list[Phase]:
     return [entry for entry in node["timeline"] if entry["status"] != "skipped"]
 
 
-def _last_entry(node: Facts, phase: str) -> Facts | None:
+def _last_entry(node: Evidence, phase: str) -> Phase | None:
     """Return the node's latest timeline entry for a phase."""
     entries = [entry for entry in _entered_phases(node) if entry["phase"] == phase]
     return entries[-1] if entries else None
 
 
-def derive_status(node: Facts, planned: Facts, plan: Facts | None, dry: bool) -> Result:
+def derive_status(node: Evidence, planned: PlanEntryReport, plan: PlanReport | None, dry: bool) -> Result:
     """Return a node's status and reason. planned is its plan entry, which may be empty."""
     outcome = node["outcome"]
     if not outcome or not outcome["status"]:
@@ -163,16 +163,16 @@ def derive_status(node: Facts, planned: Facts, plan: Facts | None, dry: bool) ->
         overruled = _require_comparison(node, status, planned, plan)
     if overruled is not None:
         return overruled
-    return Result(status, outcome["reason"] or planned.get("reason"))
+    return Result(status, outcome["reason"] or planned["reason"])
 
 
-def _check_comparison(node: Facts, status: str, plan: Facts | None) -> Result | None:
+def _check_comparison(node: Evidence, status: str, plan: PlanReport | None) -> Result | None:
     """Overrule a good or waiting outcome whose comparison is partial or differs, unless that was accepted."""
     # The outcome cannot account for it: in a cluster, the comparison arrives after the outcome.
     if status not in (*GOOD, "waiting"):
         return None
     comparison = node["fingerprint"]
-    if coverage(comparison) == "not_compared":
+    if not comparison or coverage(comparison) == "not_compared":
         return None
     problem = objection(comparison)
     if not problem:
@@ -184,7 +184,7 @@ def _check_comparison(node: Facts, status: str, plan: Facts | None) -> Result | 
     return Result("unverified", problem)
 
 
-def _check_timeline(node: Facts, status: str, dry: bool) -> Result | None:
+def _check_timeline(node: Evidence, status: str, dry: bool) -> Result | None:
     """Overrule a successful outcome that the node's timeline does not support."""
     if status not in GOOD:
         return None
@@ -193,19 +193,21 @@ def _check_timeline(node: Facts, status: str, dry: bool) -> Result | None:
         if entry and entry["status"] != "ok":
             return Result("failed", f"Its {label} did not succeed: {entry['detail'] or 'no details were reported'}")
     if status == "nothing" and not dry:
-        was_verified = _last_entry(node, "verify") is not None or node["outcome"]["phase"] == "verify"
-        if not was_verified:
+        ended_in_verify = node["outcome"] and node["outcome"]["phase"] == "verify"
+        if not ended_in_verify and _last_entry(node, "verify") is None:
             return Result("unknown", "No change was needed, but the node was not verified")
     return None
 
 
-def _require_comparison(node: Facts, status: str, planned: Facts, plan: Facts | None) -> Result | None:
+def _require_comparison(
+    node: Evidence, status: str, planned: PlanEntryReport, plan: PlanReport | None
+) -> Result | None:
     """Overrule "done" for a node that was changed and never compared."""
     if status != "done" or coverage(node["fingerprint"]) != "not_compared":
         return None
     members = []
     if plan:
-        members = [entry for entry in plan["nodes"] if entry["cluster"] == planned.get("cluster")]
+        members = [entry for entry in plan["nodes"] if entry["cluster"] == planned["cluster"]]
     if any(member["state"] == "later" for member in members):
         reason = "The data is compared after the last node of the cluster, and the run paused before that node"
         return Result("waiting", reason)
@@ -218,9 +220,9 @@ def _require_comparison(node: Facts, status: str, planned: Facts, plan: Facts | 
     return Result("rollback_unverified" if is_rollback(plan) else "unverified", reason)
 
 
-def _without_outcome(node: Facts, planned: Facts, plan: Facts | None, dry: bool) -> Result:
+def _without_outcome(node: Evidence, planned: PlanEntryReport, plan: PlanReport | None, dry: bool) -> Result:
     """Derive the status of a node without an outcome from the plan and its timeline."""
-    state = planned.get("state")
+    state = planned["state"]
     if state in ("refused", "later"):
         return Result(state, planned["reason"])
     if was_changed(node):
@@ -229,7 +231,7 @@ def _without_outcome(node: Facts, planned: Facts, plan: Facts | None, dry: bool)
         return Result("held", "No plan was made, so the node was not changed")
     if is_refused(plan):
         for finding in plan["findings"]:
-            if finding["node"] == planned.get("name") and stops(finding):
+            if finding["node"] == planned["name"] and stops(finding):
                 return Result("refused", finding["message"])
         return Result("held", "The plan was refused, so the node was not changed")
     if dry and state == "upgrade":
@@ -246,10 +248,10 @@ def _without_outcome(node: Facts, planned: Facts, plan: Facts | None, dry: bool)
     return Result("unknown", "The node reported no result")
 
 
-def _was_only_staged(node: Facts) -> bool:
+def _was_only_staged(node: Evidence) -> bool:
     """Return whether successful staging was the node's last phase."""
     entered = _entered_phases(node)
     if not entered:
         return False
     last = entered[-1]
-    return bool(last["phase"] == "stage" and last["status"] == "ok")
+    return last["phase"] == "stage" and last["status"] == "ok"

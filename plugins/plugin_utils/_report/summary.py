@@ -11,10 +11,9 @@ from collections.abc import Container, Iterable, Iterator, Sequence
 
 from ...module_utils._errors import split_remedy
 from ...module_utils._text import plural
-from .._records import Facts
 from . import clients, comparisons, fold, handback, next_steps, not_checked, overview, release_notes, scheduled_work
 from . import formatting as fmt
-from .records import NodeReport, Report
+from .records import ClientProblem, HandbackSteps, Line, NodeReport, PlanReport, Report
 from .status import BAD, GOOD, is_dry, is_refused, stops
 from .verdict import PARTIAL_PREFIX
 
@@ -77,7 +76,7 @@ def _with_new_gaps(report: Report) -> Report:
         return report
     printed = {(finding["node"], finding["message"]) for finding in report["plan"]["findings"]}
     refused = {node["name"] for node in report["nodes"] if node["status"] == "refused"}
-    gaps: list[Facts] = []
+    gaps: list[Line] = []
     for entry in report["not_checked"]:
         nodes = [name for name in entry["nodes"] if name not in refused and (name, entry["text"]) not in printed]
         if nodes:
@@ -85,13 +84,13 @@ def _with_new_gaps(report: Report) -> Report:
     return {**report, "not_checked": gaps}
 
 
-def _stopping_findings(plan: Facts | None) -> dict[str, str]:
+def _stopping_findings(plan: PlanReport | None) -> dict[str, str]:
     """Return the ids of the plan's findings that stop the run, by their message without its remedy."""
     if not plan:
         return {}
     ids = {}
     for finding in plan["findings"]:
-        if stops(finding):
+        if stops(finding) and finding["id"] and finding["message"]:
             description, _remedy = split_remedy(finding["message"])
             ids[description] = finding["id"]
     return ids
@@ -131,12 +130,12 @@ def _nodes_by_error(report: Report) -> dict[str, list[str]]:
     return errors
 
 
-def _client_lines(problems: Sequence[Facts]) -> list[str]:
+def _client_lines(problems: Sequence[ClientProblem]) -> list[str]:
     if not problems:
         return []
     lines = ["", f"WARNING: {clients.TITLE}"]
-    for entry in problems:
-        lines += _WRAPPER.wrap(fmt.client_problem(entry))
+    for entry in clients.lines(problems):
+        lines += _WRAPPER.wrap(fmt.node_line(entry))
     lines.append(f"  {clients.LEAD}")
     return lines
 
@@ -168,7 +167,7 @@ def _cells(row: overview.Row, with_service: bool) -> list[str]:
     return cells
 
 
-def _section(title: str, entries: Sequence[Facts]) -> list[str]:
+def _section(title: str, entries: Sequence[Line]) -> list[str]:
     if not entries:
         return []
     lines = ["", f"{title}:"]
@@ -179,7 +178,7 @@ def _section(title: str, entries: Sequence[Facts]) -> list[str]:
     return lines
 
 
-def _handback_lines(entries: Sequence[Facts]) -> list[str]:
+def _handback_lines(entries: Sequence[HandbackSteps]) -> list[str]:
     if not entries:
         return []
     lines = ["", handback.TITLE, handback.LEAD]

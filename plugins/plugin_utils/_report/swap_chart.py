@@ -10,10 +10,9 @@ from typing import NamedTuple
 
 from markupsafe import Markup
 
-from .._records import Facts
 from . import formatting as fmt
-from .records import NodeReport
-from .timeline import outages, step_end
+from .records import NodeReport, SwapStepReport
+from .timeline import outages, step_end, step_start
 
 _STEP_TONES = {"ok": "good", "done": "good", "skipped": "wait", None: "good"}
 
@@ -54,7 +53,7 @@ def swap_steps(node: NodeReport) -> list[StepRow]:
         return []
     steps = node["swap"]["steps"]
     started = [step for step in steps if step["started"] is not None]
-    start = min((step["started"] for step in started), default=0.0)
+    start = min((step_start(step) for step in started), default=0.0)
     end = max((step_end(step) for step in started), default=0.0)
     axis = _Axis(start, max(end - start, _MIN_SECONDS))
 
@@ -64,7 +63,7 @@ def swap_steps(node: NodeReport) -> list[StepRow]:
     return [_step_row(step, axis, shading) for step in steps]
 
 
-def _step_row(step: Facts, axis: _Axis, shading: Markup) -> StepRow:
+def _step_row(step: SwapStepReport, axis: _Axis, shading: Markup) -> StepRow:
     tone = _STEP_TONES.get(step["status"], "bad")
     if step["started"] is None:
         offset = "–"

@@ -11,10 +11,9 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from ...module_utils._text import plural
-from .._records import Facts
 from . import comparisons
 from . import formatting as fmt
-from .records import NodeReport, Report
+from .records import NodeReport, PlanEntryReport, PlanReport, Report, RunReport
 from .status import is_fully_verified, is_rollback, started_waves, stops, was_changed
 
 
@@ -44,7 +43,7 @@ def _has_changes(report: Report) -> bool:
     return any(was_changed(node) for node in report["nodes"])
 
 
-def _duration_tile(run: Facts) -> Tile:
+def _duration_tile(run: RunReport) -> Tile:
     if run["seconds"] is None:
         return Tile("Duration", "–")
     return Tile(
@@ -52,23 +51,23 @@ def _duration_tile(run: Facts) -> Tile:
     )
 
 
-def _nodes_to_change(plan: Facts) -> list[Facts]:
+def _nodes_to_change(plan: PlanReport) -> list[PlanEntryReport]:
     return [node for node in plan["nodes"] if node["state"] == "upgrade"]
 
 
-def _planned_tile(plan: Facts) -> Tile:
+def _planned_tile(plan: PlanReport) -> Tile:
     term = "To roll back" if is_rollback(plan) else "To upgrade"
     share = f"{len(_nodes_to_change(plan))} of {len(plan['nodes'])}"
     return Tile(term, share, f"{plural(len(plan['waves']), 'wave')} planned")
 
 
-def _findings_tile(plan: Facts) -> Tile:
+def _findings_tile(plan: PlanReport) -> Tile:
     blocking = [finding for finding in plan["findings"] if stops(finding)]
     note = f"{len(blocking)} blocking" if blocking else "none blocking"
     return Tile("Findings", str(len(plan["findings"])), note)
 
 
-def _disk_tile(plan: Facts) -> Tile:
+def _disk_tile(plan: PlanReport) -> Tile:
     nodes = _nodes_to_change(plan)
     if not nodes:
         return Tile("Disk needed", "–")

@@ -17,10 +17,9 @@ from typing import NamedTuple
 from markupsafe import Markup
 
 from ...module_utils._text import plural
-from .._records import Facts
 from . import formatting as fmt
 from .normalize import HOOKS, PHASES
-from .records import NodeReport, Report
+from .records import NodeReport, Phase, Report, SwapStepReport
 from .status import took_its_turn
 
 # Tick intervals in seconds.
@@ -168,24 +167,31 @@ def style(phase: str | None) -> str:
     return "other"
 
 
-def timed_phases(node: NodeReport) -> list[Facts]:
+def timed_phases(node: NodeReport) -> list[Phase]:
     """Return a node's phases that have a start or end time."""
     return [entry for entry in node["timeline"] if entry["started"] is not None or entry["ended"] is not None]
 
 
-def start_time(entry: Facts) -> float:
+def start_time(entry: Phase) -> float:
     """Return a phase's start time, or its end time if the start is unknown."""
-    return float(entry["ended"] if entry["started"] is None else entry["started"])
+    if entry["started"] is None:
+        return entry["ended"] or 0.0
+    return entry["started"]
 
 
-def _end_time(entry: Facts, axis: Axis) -> float:
+def _end_time(entry: Phase, axis: Axis) -> float:
     """Return a phase's end time. An unfinished phase extends to the end of the axis."""
-    return axis.end if entry["ended"] is None else float(entry["ended"])
+    return axis.end if entry["ended"] is None else entry["ended"]
 
 
-def step_end(step: Facts) -> float:
+def step_start(step: SwapStepReport) -> float:
+    """Return the start time of a swap's step that has started."""
+    return step["started"] or 0.0
+
+
+def step_end(step: SwapStepReport) -> float:
     """Return the end time of a swap's step that has started."""
-    return float(step["started"] + (step["seconds"] or 0.0))
+    return step_start(step) + (step["seconds"] or 0.0)
 
 
 def outages(node: NodeReport) -> list[Outage]:
@@ -204,21 +210,21 @@ def outages(node: NodeReport) -> list[Outage]:
         return []
     if stop_positions:
         stop = steps[stop_positions[0]]
-        return [Outage(stop["started"], downtime)]
+        return [Outage(step_start(stop), downtime)]
     return [Outage(step_end(steps[-1]) - downtime, downtime)]
 
 
-def _is_stop(step: Facts) -> bool:
-    name: str = step["name"] or ""
+def _is_stop(step: SwapStepReport) -> bool:
+    name = step["name"] or ""
     return name.startswith(("stop", "undo_stop"))
 
 
-def _outages_between_stops(steps: Sequence[Facts], stop_positions: Sequence[int]) -> list[Outage]:
+def _outages_between_stops(steps: Sequence[SwapStepReport], stop_positions: Sequence[int]) -> list[Outage]:
     """Return an outage for each stop. It lasts until the last step before the next stop ends."""
     next_positions = [*stop_positions[1:], len(steps)]
     spans = []
     for position, next_position in zip(stop_positions, next_positions, strict=True):
-        start = steps[position]["started"]
+        start = step_start(steps[position])
         last_step = steps[next_position - 1]
         spans.append(Outage(start, step_end(last_step) - start))
     return spans
@@ -254,7 +260,7 @@ def _description(nodes: Sequence[NodeReport], axis: Axis) -> str:
     )
 
 
-def wave_phases(nodes: Iterable[NodeReport]) -> list[Facts]:
+def wave_phases(nodes: Iterable[NodeReport]) -> list[Phase]:
     """Return the timed phases that nodes went through in their wave."""
     phases = []
     for node in nodes:
@@ -263,7 +269,7 @@ def wave_phases(nodes: Iterable[NodeReport]) -> list[Facts]:
     return phases
 
 
-def time_span(phases: Sequence[Facts], axis: Axis) -> tuple[float, float]:
+def time_span(phases: Sequence[Phase], axis: Axis) -> tuple[float, float]:
     """Return when the first of some phases started, and the last one ended."""
     return min(start_time(entry) for entry in phases), max(_end_time(entry, axis) for entry in phases)
 
@@ -341,7 +347,7 @@ def labeled_row(label: RowLabel, bars: Sequence[Markup], geometry: Geometry, top
     )
 
 
-def _phase_bar(entry: Facts, axis: Axis, top: float) -> Markup:
+def _phase_bar(entry: Phase, axis: Axis, top: float) -> Markup:
     """Return the bar of a phase, with a cross behind it if the phase failed."""
     left = axis.x(start_time(entry))
     right = axis.x(_end_time(entry, axis))

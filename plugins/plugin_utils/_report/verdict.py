@@ -21,11 +21,10 @@ from typing import NamedTuple
 from ...module_utils._errors import split_remedy
 from ...module_utils._text import plural
 from ...module_utils._verdict import RESTORED, depth
-from .._records import Facts
 from . import fold, status
 from . import formatting as fmt
 from .normalize import HOOKS
-from .records import NodeReport
+from .records import NodeReport, PlanReport, RunDetails
 
 Nodes = Sequence[NodeReport]
 
@@ -81,7 +80,7 @@ _UNVERIFIED = {"differs": "differs", "partly": "was only partly compared", "not_
 PARTIAL_PREFIX = re.compile(r"^The data was (only partly|not) compared\. ?")
 
 
-def is_ok(run: Facts, plan: Facts | None, nodes: Nodes) -> bool:
+def is_ok(run: RunDetails, plan: PlanReport | None, nodes: Nodes) -> bool:
     """Return whether every node has positive evidence of its planned result."""
     if run["unfinished"]:
         return False
@@ -90,7 +89,7 @@ def is_ok(run: Facts, plan: Facts | None, nodes: Nodes) -> bool:
     return all(node["status"] in (*status.GOOD, *status.WAITING) for node in nodes)
 
 
-def verdict(run: Facts, plan: Facts | None, nodes: Nodes) -> str:
+def verdict(run: RunDetails, plan: PlanReport | None, nodes: Nodes) -> str:
     """Return the verdict on a run as one sentence, or a few short ones."""
     if status.is_provisional(plan, nodes):
         return f"The state of {_names(nodes)} is unknown{_because(nodes[0]['reason'])}"
@@ -285,7 +284,7 @@ def _claim(node: NodeReport) -> str:
 # A dry run.
 
 
-def _preview(run: Facts, nodes: Nodes, is_rollback: bool) -> str:
+def _preview(run: RunDetails, nodes: Nodes, is_rollback: bool) -> str:
     """Say what a real run would do, without a full stop."""
     planned = _with_status(nodes, "planned")
     unchanged = _with_status(nodes, "nothing")
