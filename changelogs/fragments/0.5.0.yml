@@ -1,70 +1,35 @@
 ---
-release_summary: A rollout stops itself and can span runs. A run intervenes less, and its plan lists what it writes.
+release_summary: A rollout can span several runs, and stops when nodes fail. If you upgraded InfluxDB with 0.4.0, check its backfilled values as
+  ``docs/porting.md`` describes.
 breaking_changes:
-  - influxdb, influxdb2 - only missing values of plain downsampling are backfilled. Checks, notifications, later steps of a chain and other work are listed.
-  - cloudant_db - a single CouchDB no longer enters maintenance mode, where right passwords got 401. It is verified while it serves, and stopped if it
-    gives wrong answers or widens access. A member that reaches no peer is stopped too.
   - A run stops once at least two nodes have failed and they outnumber those that have succeeded. ``fleet_max_failures`` sets another budget.
-  - A changed node that crashes or stops answering is ``relapsed``. It holds the rollout, also in later runs (``node-relapsed``).
-  - A saved plan accepts only the blockers that it showed.
+  - An upgraded node that crashes or stops responding gets the status ``relapsed``. It stops the rollout, also in later runs.
+  - A saved plan accepts only the blockers that it showed. If an older plan accepted a blocker about several retention policies, save it again.
   - With ``fleet_deadline``, nodes are staged wave by wave, and a run that has no time for any node fails.
+  - influxdb, influxdb2 - only missing values of plain downsampling are backfilled. Other skipped work is listed in the report.
+  - cloudant_db - a single CouchDB no longer enters maintenance mode, where it refused valid logins. It is verified while it serves, and stopped if it
+    gives wrong answers or wider access. A member that reaches no peer is stopped too.
 minor_changes:
-  - "``fleet_waves`` gives growing waves that continue across runs, and ``failed-before`` names a node's earlier failure."
-  - "``fleet_skip_refused`` leaves out bad hosts, and a part of a saved plan can run."
+  - "``fleet_waves`` sets growing waves that continue across runs."
+  - "``fleet_skip_refused`` leaves out refused hosts, and ``--limit`` runs a part of a saved plan."
   - "``fleet_rollback_run`` undoes one run."
-  - "``fleet_accept`` takes ``ID@HOST``, and ``fleet_package`` a package for each architecture."
-  - Reports have an ``outcome`` and are written before each wave. Large ones fold similar nodes, and the page filters by name and status.
-  - Plans list the side effects of rollbacks and backfills.
-  - influxdb2 - stop the server with SIGINT, so that it saves its own field index. No run edits a server's ``fields.idx``.
-  - The reads before and after a change span InfluxDB's shards. On 2.x they include Flux, and buckets without a DBRP mapping.
-  - influxdb2 - ``replication-expires`` names replications whose unsent writes the other version would discard.
-  - influxdb2 - a conversion names measurements with a tag ``_field`` or ``_measurement``, and blocks if they are still written.
-  - cloudant_db - ``peruser-stalls`` names deleted users that stop ``couch_peruser`` after a restart.
-  - The trial server parses the queries in the request log of InfluxDB 1.x. One that only the running version accepts blocks with ``trial-queries``.
-  - What holds for every server between two versions is in the report's release notes. The console prints each line of "Not checked" once.
-  - Warnings about InfluxDB's clients name the affected field, database or retention policy, and are left out if the server rules them out.
-  - Finished one-off clients, and continuous queries that missed nothing, are no longer listed on the console.
-  - Preflight tries the readiness probe that the upgrade will use (``ready-probe``).
-  - "``fleet_target_version`` accepts a rebuild of CouchDB, such as 3.5.2.1."
-  - influxdb_enterprise - a data node that loses its FIPS build fails its verification.
-  - influxdb_to_enterprise - preflight names a continuous query whose numbers the cluster would round. ``influxdb_metadata`` lists it in ``different``.
-  - Thousands of CouchDB databases or InfluxDB measurements take far fewer requests. ``cloudant_cluster_info`` has the option ``security``.
-  - With the inmem index, the trial no longer counts a shard only because the server was restarted.
-  - The console output ends with what to do next. A refusal ends with its remedies, and a small fleet gets one estimate.
-  - In a plan's ``notes``, the differences between two versions begin with "Release note".
-  - CouchDB plans warn only of defaults that refuse requests, and name the design documents that another JavaScript engine affects.
-    ``node-alone`` and ``api-removed`` are information, and so is ``users-limited`` if it concerns only the primary user.
-  - Under "Not checked", a client that has not returned is named with its database. Finished shell sessions are left out.
-  - Preflight refuses an InfluxDB 1.13 API that requires a client certificate (``api-tls``).
-  - For InfluxDB Enterprise, staging refuses a standard build over a FIPS build.
-  - The manual names the pages for each product, and ``docs/paths.md`` shows what each path was tested on.
-  - Modules use less CPU on nodes with Python 3, and the data check of InfluxDB reads fewer indexes twice.
-  - Findings about several retention policies name their databases. If a saved plan accepted such a blocker, save and review the plan again.
+  - "``fleet_accept`` takes ``ID@HOST``, and ``fleet_package`` takes a package for each architecture."
+  - Reports have an ``outcome``, and are written before each wave. Above 20 nodes, the readable reports group similar nodes.
+  - Plans list the side effects of rollbacks and backfills. General differences between two versions are now release notes instead of warnings.
+  - The new findings ``replication-expires``, ``peruser-stalls`` and ``ready-probe`` can stop a run.
+  - InfluxDB - a run also stops for a logged query that the new version cannot parse, a tag that 2.x refuses, an API that requires client
+    certificates, or the loss of a FIPS build.
+  - influxdb2 - the server is stopped with SIGINT, so that it saves its field index.
+  - Servers with thousands of databases or measurements need far fewer requests.
 bugfixes:
-  - A failed ``after_node`` hook no longer takes an upgraded node of Cloudant Local out of service.
-  - Every warning from staging is printed.
-  - A wrong CouchDB password and a stopped HAProxy each get one error, without advice about other causes.
-  - CouchDB's downtime includes the stop of a node that failed verification.
-  - An image without a build for the node's architecture gets the right advice.
-  - The ``influx`` command of InfluxDB 2 is no longer reported as the clients ``Sha`` and ``Date``.
-  - The InfluxDB backfill no longer replaces stored values, or computes from expired points. The porting guide shows how to repair such values.
-  - Units that systemd stops together with the database are started again.
-  - A shard that expires or is dropped no longer fails a backup or a conversion.
-  - A missing ``/var/tmp``, an incomplete ``SHOW STATS``, a briefly slow data node or a name that begins with a dot no longer hides a loss.
-  - The check of tag indexes keeps to ``fleet_bandwidth``.
-  - The service comparison waits for CouchDB's replications to start, and repeats a TLS handshake that was reset.
-  - The collection's own requests in CouchDB's log no longer count as clients.
-  - Locks no longer expire while their run lives. A run leaves a node alone if it has lost its lock, or if another run has changed it since the preflight.
-  - An invalid variable no longer leaves the report of an earlier run, and Ansible's recap blames the hosts that failed.
+  - The InfluxDB backfill no longer replaces stored values, or computes them from partly expired data.
+  - InfluxDB's verification no longer misses a loss because of a missing ``/var/tmp``, incomplete statistics, a slow data node or a name that begins
+    with a dot.
   - A report no longer calls data with accepted damage verified.
-  - An automatic rollback no longer keeps the unit of a repacked package whose checksums are outdated.
-  - The start times of processes are right in LXC containers.
-  - A private CA without ``keyUsage`` works on Python 3.13 and later, and TLS errors quote their reason.
-  - A stalled backup is ended on hosts with uutils, such as Ubuntu 26.04.
-  - Settings of InfluxDB 1.13 that the collection does not know are kept.
-  - A 32-bit node is told that no build of InfluxDB follows 1.8.10.
-  - A replica whose error has no text no longer counts as healthy, and a meta node that answers 401 counts as started.
-  - On InfluxDB 2, partial writes are no longer reported as stopped, nor Telegraf as a second client named Go.
-  - A stored field named ``time`` is no longer reported as unserved data.
-  - A rejected request without a user is no longer ascribed to every user at its address.
-  - A CouchDB view that times out is named, instead of a server that does not respond.
+  - A run renews its locks, and leaves a node alone if it has lost that node's lock.
+  - Units that systemd stops together with the database are started again.
+  - A failed ``after_node`` hook no longer takes a node of Cloudant Local out of service.
+  - A shard that expires during the run no longer fails a backup or a conversion.
+  - Unknown settings of InfluxDB 1.13 are kept.
+  - A private CA without ``keyUsage`` works on Python 3.13 and later.
+  - Fix several false warnings about clients.
