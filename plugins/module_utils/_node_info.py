@@ -69,8 +69,9 @@ def describe(options, run, now, root=""):
     """
     state_dir = options["state_dir"]
     init = init_system(run, root)
-    own = _product(options, options, init, run, root)
-    others = [_product(names, options, init, run, root) for names in options["others"]]
+    own_names = {key: options[key] for key in ("package", "program", "service")}
+    own = _describe_product(own_names, options, init, run, root)
+    others = [_describe_product(names, options, init, run, root) for names in options["others"]]
     packages = [product["package"] for product in [own] + others]
     node = dict(
         own,
@@ -83,11 +84,15 @@ def describe(options, run, now, root=""):
     return {"node": node, "others": others, "files": files}
 
 
-def _product(names, options, init, run, root):
+def _describe_product(names, options, init, run, root):
     # type: (Dict[str, Any], Dict[str, Any], str, Runner, str) -> Dict[str, Any]
-    """Return the package, service, processes and environment of one product. names: package, program, service."""
+    """Return the package, service, processes and environment of one product.
+
+    names: its package, program and service.
+    options: those that hold for every product: environment_prefix, state_dir and survey.
+    """
     if runtime().selection:
-        return _product_in_container(names, options, run)
+        return _describe_container(names, options, run)
     proc = root + "/proc"
     processes = procfs.find(names["program"], proc)
     service_info = service(names["service"], init, processes, run, root)
@@ -120,9 +125,9 @@ def _product(names, options, init, run, root):
     return product
 
 
-def _product_in_container(names, options, run):
+def _describe_container(names, options, run):
     # type: (Dict[str, Any], Dict[str, Any], Runner) -> Dict[str, Any]
-    """Return _product() for a container, whose image stands for the package, and whose definition for the unit."""
+    """Return _describe_product() for a container, whose image stands for the package, and whose definition for the unit."""
     container = runtime()  # type: Any
     selection = container.selection
     version = selection["version"] if names["package"] == selection["package"] else None

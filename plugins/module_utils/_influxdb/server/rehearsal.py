@@ -316,7 +316,7 @@ class Sandbox(object):
                 more = to_native(log.readline().decode("utf-8", "replace"))
                 line += more
                 if not self.address:
-                    self.address = "".join("127.0.0.1:" + port for port in self.listens.findall(line))
+                    self.address = self._address_in(line)
                 if progress.advanced():
                     deadline = monotonic() + timeout
                 if monotonic() > deadline:
@@ -324,6 +324,14 @@ class Sandbox(object):
                 if not more:
                     self.ensure_running(PAUSE)
         return True
+
+    def _address_in(self, line):
+        # type: (str) -> str
+        """Return the address of the API if a line of the log announces it, or else ""."""
+        match = self.listens.search(line)
+        if not match:
+            return ""
+        return "127.0.0.1:" + match.group(1)
 
     def ensure_running(self, seconds):
         # type: (float) -> None

@@ -42,7 +42,7 @@ class Container(object):
 def product(monkeypatch, container, **names):
     monkeypatch.setattr(_node_info, "runtime", lambda: container)
     monkeypatch.setattr(restart, "is_newer", lambda _path, _started: True)
-    return _node_info._product(dict(OPTIONS, **names), OPTIONS, "systemd", None, "")
+    return _node_info._describe_product(dict(OPTIONS, **names), OPTIONS, "systemd", None, "")
 
 
 def test_the_image_is_the_package_and_the_first_process_is_the_service(monkeypatch):
