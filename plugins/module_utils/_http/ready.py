@@ -90,6 +90,28 @@ def json_field(body, field):
     return to_native(value) if isinstance(value, type(u"")) else ""
 
 
+def _send_get(connection, target):
+    # type: (HTTPConnection, str) -> Any
+    """Send a GET without credentials, and return the response. Raises HTTPException if the peer does not speak HTTP."""
+    connection.request("GET", target, headers={"Connection": "close", "User-Agent": USER_AGENT})
+    response = connection.getresponse()
+    if response.version < HTTP_1_0:  # Python 2.7 accepts any text as an HTTP 0.9 response
+        raise HTTPException("not an HTTP response")
+    return response
+
+
+def speaks_http(connected, target):
+    # type: (socket.socket, str) -> bool
+    """Return whether the peer of a socket responds to a GET, with any status. Raises EnvironmentError."""
+    connection = HTTPConnection("localhost")  # only for the header Host
+    connection.sock = connected
+    try:
+        _send_get(connection, target).close()
+    except HTTPException:
+        return False
+    return True
+
+
 class Probe(object):
     """Probes one URL. version "" accepts any version; certificate: PEM file with the server's own certificate.
 
@@ -149,10 +171,7 @@ class Probe(object):
 
     def _get(self, connection):
         # type: (HTTPConnection) -> ProbeResult
-        connection.request("GET", self._target, headers={"Connection": "close", "User-Agent": USER_AGENT})
-        response = connection.getresponse()
-        if response.version < HTTP_1_0:  # Python 2.7 accepts any text as an HTTP 0.9 response
-            raise HTTPException("not an HTTP response")
+        response = _send_get(connection, self._target)
         if self._field and response.status != UNAUTHORIZED:
             reported = json_field(response.read(BODY_LIMIT), self._field)
         else:

@@ -21,11 +21,9 @@ import contextlib
 import socket
 import time
 
-from ansible.module_utils.common.text.converters import to_bytes
-
 from .._host import procfs
 from .._host.start_needs import bind_error
-from .._http.connection import USER_AGENT
+from .._http.ready import speaks_http
 from .._runtime.current import runtime
 from .._runtime.engine import name_of
 from . import dns, listeners
@@ -152,17 +150,10 @@ def _request_once(api, new_socket, address, port):
             if api.uses_tls:
                 has_answered = listeners.handshake_on(connection) in (ON, ALERT)
             else:
-                has_answered = _speaks_http(connection, api.path)
+                has_answered = speaks_http(connection, api.path)
     except EnvironmentError as error:
         return "no answer ({0})".format(_reason(error))
     return ANSWERS if has_answered else "accepts the connection, but does not answer"
-
-
-def _speaks_http(connection, path):
-    # type: (socket.socket, str) -> bool
-    request = "GET {0} HTTP/1.0\r\nHost: localhost\r\nUser-Agent: {1}\r\n\r\n".format(path, USER_AGENT)
-    connection.sendall(to_bytes(request))
-    return connection.recv(65535).startswith(b"HTTP/")
 
 
 def _reason(error):

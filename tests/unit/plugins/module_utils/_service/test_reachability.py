@@ -75,7 +75,12 @@ def resolving(addresses):
 
 
 @pytest.mark.parametrize(
-    "response, expected", [(b"HTTP/1.0 401 No\r\n\r\n", ANSWERS), (b"", "accepts the connection, but does not answer")]
+    "response, expected",
+    [
+        (b"HTTP/1.0 401 No\r\n\r\n", ANSWERS),
+        (b"", "accepts the connection, but does not answer"),
+        (b"SSH-2.0-OpenSSH\r\n", "accepts the connection, but does not answer"),
+    ],
 )
 def test_a_proxy_that_only_accepts_is_no_answer(serve, response, expected):
     bindings = [Binding("8086/tcp", "0.0.0.0", serve(socket.SOCK_STREAM, responding(response)), False)]
