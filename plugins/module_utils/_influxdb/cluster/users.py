@@ -29,6 +29,7 @@ from ..._http import connection
 from ..._http.client import HttpClient
 from ..._version_rules.influxdb_clustered import CLUSTER_VERSION_PATTERN
 from ..formats import meta_file as metastore
+from ..formats import protobuf
 from .leader import find_leader
 from .meta import SERVER, MetaNode
 
@@ -84,10 +85,10 @@ class UserApi(MetaNode):
     def create(self, name, hashed, is_admin):
         # type: (str, str, bool) -> None
         """Request a new user. The response is ignored, so the caller must read the users again."""
-        user = metastore.encode(NAME_FIELD, to_bytes(name))
-        user += metastore.encode(HASH_FIELD, to_bytes(hashed))
-        user += metastore.encode(ADMIN_FIELD, int(is_admin))
-        command = metastore.encode(TYPE_FIELD, CREATE_USER) + metastore.encode(CREATE_USER_FIELD, user)
+        user = protobuf.encode(NAME_FIELD, to_bytes(name))
+        user += protobuf.encode(HASH_FIELD, to_bytes(hashed))
+        user += protobuf.encode(ADMIN_FIELD, int(is_admin))
+        command = protobuf.encode(TYPE_FIELD, CREATE_USER) + protobuf.encode(CREATE_USER_FIELD, user)
         self._exchange("POST", "/execute", command)
 
 

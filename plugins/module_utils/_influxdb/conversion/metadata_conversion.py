@@ -23,6 +23,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..._errors import FleetError, name_list
 from ..formats import meta_file
+from ..formats.protobuf import encode, fields, values_of, without_fields
 from ..v2 import store
 from ..v2.metastore import converted_databases, grants, portable_v1, portable_v2
 
@@ -230,20 +231,20 @@ def _with_shard_groups(v2_meta_db, v1_meta_db, buckets):
     """Return the meta.db of 2.x with the durations and shard groups of 1.x, except deleted groups."""
     v1_policies = _encoded_policies(v1_meta_db)
     databases = []
-    for database in _values(v2_meta_db, DATABASES):
+    for database in values_of(v2_meta_db, DATABASES):
         # The storage engine of 2.x holds each bucket as a database with a single policy.
         bucket_id = _name(database)
         if bucket_id in buckets:
             v1_policy = v1_policies[PolicyName(*buckets[bucket_id])]
-            v2_policy = _values(database, POLICIES)[0]
+            v2_policy = values_of(database, POLICIES)[0]
             completed = _with_retention_of(v2_policy, v1_policy, _live_groups(v1_policy))
             database = _with_fields(database, {POLICIES: [completed]})
         databases.append(database)
     replacements = {
         DATABASES: databases,
         # 2.x continues from the highest ids of 1.x, so that a rollback finds no id used twice.
-        MAX_GROUP_ID: _values(v1_meta_db, MAX_GROUP_ID),
-        MAX_SHARD_ID: _values(v1_meta_db, MAX_SHARD_ID),
+        MAX_GROUP_ID: values_of(v1_meta_db, MAX_GROUP_ID),
+        MAX_SHARD_ID: values_of(v1_meta_db, MAX_SHARD_ID),
     }
     return _with_fields(v2_meta_db, replacements)
 
@@ -263,9 +264,9 @@ def carried_back(v1_meta_db, v2_meta_db, buckets):
             v2_policies[PolicyName(*buckets[bucket_id])] = v2_policy
 
     databases = []
-    for database in _values(v1_meta_db, DATABASES):
+    for database in values_of(v1_meta_db, DATABASES):
         policies = []
-        for policy in _values(database, POLICIES):
+        for policy in values_of(database, POLICIES):
             counterpart = v2_policies.get(PolicyName(_name(database), _name(policy)))
             if counterpart:
                 policy = _with_retention_of(policy, counterpart, _merged_groups(policy, counterpart))
@@ -274,9 +275,9 @@ def carried_back(v1_meta_db, v2_meta_db, buckets):
 
     highest_ids = {}
     for number in (MAX_GROUP_ID, MAX_SHARD_ID):
-        highest_ids[number] = [max(_values(v1_meta_db, number) + _values(v2_meta_db, number))]
+        highest_ids[number] = [max(values_of(v1_meta_db, number) + values_of(v2_meta_db, number))]
     merged = _with_fields(v1_meta_db, highest_ids)
-    next_index = _values(v1_meta_db, CHANGE_INDEX)[0] + 1
+    next_index = values_of(v1_meta_db, CHANGE_INDEX)[0] + 1
     return _with_fields(merged, {CHANGE_INDEX: [next_index], DATABASES: databases})
 
 
@@ -284,8 +285,8 @@ def _merged_groups(v1_policy, v2_policy):
     # type: (bytes, bytes) -> List[bytes]
     """Return the shard groups of 1.x and the live ones of 2.x, ordered by time. For the same id, that of 2.x counts."""
     # A group that 2.x has deleted stays as it is in 1.x, which expires groups itself.
-    groups = _values(v1_policy, GROUPS) + _live_groups(v2_policy)
-    by_id = {_values(group, GROUP_ID)[0]: group for group in groups}
+    groups = values_of(v1_policy, GROUPS) + _live_groups(v2_policy)
+    by_id = {values_of(group, GROUP_ID)[0]: group for group in groups}
     return sorted(by_id.values(), key=_end_and_start)
 
 
@@ -302,8 +303,8 @@ def _end_and_start(group):
 def _encoded_policies(meta_db):
     # type: (bytes) -> Dict[PolicyName, bytes]
     policies = {}
-    for database in _values(meta_db, DATABASES):
-        for policy in _values(database, POLICIES):
+    for database in values_of(meta_db, DATABASES):
+        for policy in values_of(database, POLICIES):
             policies[PolicyName(_name(database), _name(policy))] = policy
     return policies
 
@@ -311,15 +312,15 @@ def _encoded_policies(meta_db):
 def _live_groups(policy):
     # type: (bytes) -> List[bytes]
     """Return the shard groups that are not deleted. Their time of deletion is 0."""
-    return [group for group in _values(policy, GROUPS) if not _values(group, DELETED_AT)[0]]
+    return [group for group in values_of(policy, GROUPS) if not values_of(group, DELETED_AT)[0]]
 
 
 def _with_retention_of(policy, source, groups):
     # type: (bytes, bytes, List[bytes]) -> bytes
     """Return a policy with the two durations of the policy source, and with these shard groups."""
     replacements = {
-        DURATION: _values(source, DURATION),
-        GROUP_DURATION: _values(source, GROUP_DURATION),
+        DURATION: values_of(source, DURATION),
+        GROUP_DURATION: values_of(source, GROUP_DURATION),
         GROUPS: groups,
     }
     return _with_fields(policy, replacements)
@@ -327,25 +328,14 @@ def _with_retention_of(policy, source, groups):
 
 def _name(message):
     # type: (bytes) -> str
-    names = (value for number, _kind, value in meta_file.fields(message) if number == NAME)
+    names = (value for number, _kind, value in fields(message) if number == NAME)
     return to_native(next(names))
-
-
-def _values(message, wanted_number):
-    # type: (bytes, int) -> List[Any]
-    """Return all values of one field."""
-    return [value for number, _kind, value in meta_file.fields(message) if number == wanted_number]
 
 
 def _with_fields(message, replacements):
     # type: (bytes, Dict[int, List[Any]]) -> bytes
     """Return a message with other values in some fields. An empty list removes the field."""
-    kept = [
-        meta_file.encode(number, value)
-        for number, _kind, value in meta_file.fields(message)
-        if number not in replacements
-    ]
-    return b"".join(kept) + _message(replacements)
+    return without_fields(message, replacements) + _message(replacements)
 
 
 def _message(values_by_number):
@@ -353,5 +343,5 @@ def _message(values_by_number):
     encoded = []
     for number in sorted(values_by_number):
         for value in values_by_number[number]:
-            encoded.append(meta_file.encode(number, value))
+            encoded.append(encode(number, value))
     return b"".join(encoded)

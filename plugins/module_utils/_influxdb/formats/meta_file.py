@@ -26,6 +26,7 @@ import struct
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..._errors import FleetError
+from .protobuf import BYTES, VARINT, encode, fields, values_of, without_fields
 
 try:
     from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
@@ -39,19 +40,13 @@ PRIVILEGES = ("NO PRIVILEGES", "READ", "WRITE", "ALL PRIVILEGES")
 """By their numbers, as SHOW GRANTS writes them (influxql/ast.go, Privilege.String)."""
 PASSWORD_DIGEST_LENGTH = 16
 
-# The wire types of protobuf.
-VARINT, BYTES = 0, 2
-FIXED = {1: 8, 5: 4}
-"""The sizes of the wire types with a fixed width."""
-MAX_VARINT_BYTES = 10
-
 # The numbers of the fields that are also picked from undecoded messages.
 DATABASES_FIELD, USERS_FIELD = 5, 6  # of the metastore
 POLICIES_FIELD, QUERIES_FIELD = 3, 4  # of a database
 SUBSCRIPTIONS_FIELD, FUTURE_LIMIT_FIELD, PAST_LIMIT_FIELD = 6, 7, 8  # of a retention policy
 
 FieldType = collections.namedtuple("FieldType", ["wire_type", "read"])
-"""read: turns what fields() yields for such a field into its value."""
+"""read: turns what protobuf.fields() yields for such a field into its value."""
 Field = collections.namedtuple("Field", ["name", "wire_type", "read", "label"])
 REQUIRED, OPTIONAL, REPEATED = "required", "optional", "repeated"  # the labels
 
@@ -143,15 +138,15 @@ def same_passwords(first, second):
 def password_hashes(message):
     # type: (bytes) -> Dict[str, str]
     """Return the hash of each user in a bare metastore. Hashes must never reach a result or a message."""
-    users = [USER.read(user) for user in _values_of(message, USERS_FIELD)]
+    users = [USER.read(user) for user in values_of(message, USERS_FIELD)]
     return {user["name"]: user["hash"] for user in users}
 
 
 def only_database(message, name):
     # type: (bytes, str) -> bytes
     """Reduce a bare metastore to one database's policies and shards."""
-    reduced = _without_fields(message, (DATABASES_FIELD, USERS_FIELD))
-    for database in _values_of(message, DATABASES_FIELD):
+    reduced = without_fields(message, (DATABASES_FIELD, USERS_FIELD))
+    for database in values_of(message, DATABASES_FIELD):
         if DATABASE.read(database)["name"] == name:
             reduced += encode(DATABASES_FIELD, _only_shards(database))
     return reduced
@@ -160,9 +155,9 @@ def only_database(message, name):
 def _only_shards(database):
     # type: (bytes) -> bytes
     """Return the message of a database without continuous queries, subscriptions and write limits."""
-    reduced = _without_fields(database, (POLICIES_FIELD, QUERIES_FIELD))
-    for policy in _values_of(database, POLICIES_FIELD):
-        reduced_policy = _without_fields(policy, (SUBSCRIPTIONS_FIELD, FUTURE_LIMIT_FIELD, PAST_LIMIT_FIELD))
+    reduced = without_fields(database, (POLICIES_FIELD, QUERIES_FIELD))
+    for policy in values_of(database, POLICIES_FIELD):
+        reduced_policy = without_fields(policy, (SUBSCRIPTIONS_FIELD, FUTURE_LIMIT_FIELD, PAST_LIMIT_FIELD))
         reduced += encode(POLICIES_FIELD, reduced_policy)
     return reduced
 
@@ -340,89 +335,7 @@ def _check_ids(plural_noun, ids, highest):
         raise ValueError("it has {0} up to {1}, but its highest id is {2}".format(plural_noun, max(ids), highest))
 
 
-# Protobuf
-
-
-def fields(message):
-    # type: (bytes) -> Iterator[Tuple[int, int, Any]]
-    """Yield the number, wire type and value of each field of a protobuf message. A value is an integer or bytes."""
-    octets = bytearray(message)
-    end = len(message)
-    position = 0
-    # Most varints are a single byte below 128. This loop runs for every field, so it reads those without a call.
-    while position < end:
-        key = octets[position]
-        if key < 128:
-            position += 1
-        else:
-            key, position = varint(message, position)
-        number = key >> 3
-        wire_type = key & 7
-
-        if wire_type == VARINT or wire_type == BYTES:  # pylint: disable=consider-using-in
-            if position < end and octets[position] < 128:
-                value = octets[position]  # type: Any
-                position += 1
-            else:
-                value, position = varint(message, position)
-            if wire_type == BYTES:  # the varint was their length
-                start = position
-                position += value
-                value = message[start:position]
-        elif wire_type in FIXED:
-            start = position
-            position += FIXED[wire_type]
-            value = message[start:position]
-        else:
-            raise ValueError("it is damaged (unknown wire type {0})".format(wire_type))
-
-        if position > end:
-            raise ValueError("it is truncated")
-        if number == 0:
-            raise ValueError("it is damaged (field number 0)")
-        yield number, wire_type, value
-
-
-def _values_of(message, wanted_number):
-    # type: (bytes, int) -> Iterator[Any]
-    return (value for number, _wire_type, value in fields(message) if number == wanted_number)
-
-
-def _without_fields(message, numbers):
-    # type: (bytes, Tuple[int, ...]) -> bytes
-    return b"".join(encode(number, value) for number, _wire_type, value in fields(message) if number not in numbers)
-
-
-def varint(message, position):
-    # type: (bytes, int) -> Tuple[int, int]
-    """Return the number at a position, and the position after it. Raises ValueError."""
-    value = 0
-    shift = 0
-    for byte in bytearray(message[position : position + MAX_VARINT_BYTES]):
-        value |= (byte & 127) << shift
-        position += 1
-        if byte < 128 and value < (1 << 64):
-            return value, position
-        shift += 7
-    raise ValueError("it is truncated")
-
-
-def encode(number, value):
-    # type: (int, Any) -> bytes
-    """Encode a protobuf field that holds bytes or an integer."""
-    if isinstance(value, bytes):
-        return _encode_varint((number << 3) | BYTES) + _encode_varint(len(value)) + value
-    return _encode_varint((number << 3) | VARINT) + _encode_varint(value)
-
-
-def _encode_varint(number):
-    # type: (int) -> bytes
-    octets = bytearray()
-    while number >= 128:
-        octets.append((number & 127) | 128)
-        number >>= 7
-    octets.append(number)
-    return bytes(octets)
+# Decoding by a schema
 
 
 def _message_type(message_name, *rows):

@@ -21,7 +21,7 @@ import os
 
 from ..._errors import FleetError
 from ..._host.paths import path_text
-from ..formats.meta_file import fields
+from ..formats.protobuf import fields, last_values
 from ..storage.field_index import FIELD, INDEX, MAGIC, NAME, TYPE, content, log_entries
 
 try:
@@ -67,7 +67,7 @@ def _definitions(messages, directory, seen):
                 if number == NAME:
                     measurement_name = value.decode("utf-8", "replace")
                 elif number == FIELD:
-                    parts = {key: part for key, _part_type, part in fields(value)}
+                    parts = last_values(value)
                     yield Field(measurement_name, parts[NAME].decode("utf-8", "replace")), parts[TYPE]
     except (ValueError, LookupError, TypeError, AttributeError):
         raise FleetError("the field index in {0} is damaged".format(path_text(directory)))

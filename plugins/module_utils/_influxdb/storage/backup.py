@@ -33,7 +33,8 @@ from ..._host.error_output import failure_text
 from ..._host.files import digest_of
 from ..._host.paths import os_path, path_text
 from ..._host.store import native, replace, write_json
-from ..formats.meta_file import BYTES, content_of, encode, fields, load, only_database, parse_metastore, shards_of
+from ..formats.meta_file import content_of, load, only_database, parse_metastore, shards_of
+from ..formats.protobuf import BYTES, encode, fields, last_values
 from ..formats.shard import present
 from . import tar_archive
 
@@ -167,7 +168,7 @@ def _reduce_metadata(dest, database):
     manifest = read_manifest(dest, _listed(dest), dict)
     path = os.path.join(dest, os_path(manifest["meta"]["fileName"]))
     unpack_meta(path, manifest["meta"]["size"])  # fails if it is damaged
-    values = {number: value for number, _kind, value in fields(content_of(path))}
+    values = last_values(content_of(path))
     reduced = only_database(values[METASTORE_FIELD], database)
     values[METASTORE_FIELD] = reduced
     replace(path, b"".join(encode(number, value) for number, value in sorted(values.items())))

@@ -24,7 +24,8 @@ from ..._host import files
 from ..formats import column, encoding, keys
 from ..formats import shard as shards
 from ..formats.errors import parsing
-from ..formats.meta_file import content_of, fields
+from ..formats.meta_file import content_of
+from ..formats.protobuf import encode_bytes, fields, last_values, values_of
 from ..storage.field_index import CHANGE_TYPE, FIELD, INDEX, LOG, MAGIC, MEASUREMENTS, NAME, TYPE, log_entries
 
 try:
@@ -36,8 +37,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 DELETE_MEASUREMENT = 1
 """A type of change. The other one adds a field."""
-LENGTH_DELIMITED = 2
-"""The protobuf wire type of bytes and messages."""
 
 VALUE_TYPES = {1: encoding.FLOAT, 2: encoding.INTEGER, 3: encoding.STRING, 4: encoding.BOOLEAN, 9: encoding.UNSIGNED}
 """The type of the stored values, by the number that the index has for it (influxql.DataType)."""
@@ -77,7 +76,7 @@ def _replay(entries, measurements):
         if not entry:
             has_deletion = True
         for _number, _kind, encoded_change in fields(entry):
-            change = _decoded(encoded_change)
+            change = last_values(encoded_change)
             if change.get(CHANGE_TYPE) == DELETE_MEASUREMENT:
                 measurements.pop(change[NAME], None)
                 continue
@@ -97,7 +96,7 @@ def _remove_empty_fields(measurements, names, dirs, path):
     for name in names:
         kept = {}  # type: Dict[bytes, bytes]
         for encoded_field in measurements[name]:
-            field = _decoded(encoded_field)
+            field = last_values(encoded_field)
             if VALUE_TYPES[field[TYPE]] in stored[_without_escapes(name), field[NAME]]:
                 # If both types have values, the live server has misread this log at its start, and uses the first.
                 kept.setdefault(field[NAME], encoded_field)
@@ -113,7 +112,7 @@ def _add_unlogged_fields(measurements, dirs, path):
     type_numbers = {value_type: number for number, value_type in VALUE_TYPES.items()}
     known = set()  # type: Set[Tuple[bytes, bytes]]
     for measurement, encoded_fields in measurements.items():
-        known.update((measurement, _decoded(field)[NAME]) for field in encoded_fields)
+        known.update((measurement, last_values(field)[NAME]) for field in encoded_fields)
     try:
         with parsing(path), shards.Shard(dirs, path) as shard:
             for key, parts in shard.columns():
@@ -123,7 +122,7 @@ def _add_unlogged_fields(measurements, dirs, path):
                     continue
                 for value_type in column.value_types(parts):
                     encoded_type = bytes(bytearray([TYPE << 3, type_numbers[value_type]]))
-                    measurements.setdefault(measurement, []).append(_encoded(NAME, field) + encoded_type)
+                    measurements.setdefault(measurement, []).append(encode_bytes(NAME, field) + encoded_type)
                     known.add((measurement, field))
     except (FleetError, EnvironmentError):  # the trial then reports the other fields as lost
         return
@@ -149,12 +148,6 @@ def _without_escapes(measurement):
     return measurement.replace(b"\\", b"")
 
 
-def _decoded(message):
-    # type: (bytes) -> Dict[int, Any]
-    """Return the last value of each protobuf field, by number."""
-    return {number: value for number, _kind, value in fields(message)}
-
-
 def _read_index(path):
     # type: (str) -> Fields
     """Return the encoded fields by measurement. A missing index has none."""
@@ -165,8 +158,8 @@ def _read_index(path):
         raise ValueError("it is not a field index")
     measurements = {}
     for _number, _kind, measurement in fields(content[len(MAGIC) :]):
-        encoded_fields = [value for number, _wire_type, value in fields(measurement) if number == FIELD]
-        measurements[_decoded(measurement)[NAME]] = encoded_fields
+        encoded_fields = values_of(measurement, FIELD)
+        measurements[last_values(measurement)[NAME]] = encoded_fields
     return measurements
 
 
@@ -174,20 +167,7 @@ def _write_index(path, measurements, owner):
     # type: (str, Fields, Dict[str, Any]) -> None
     parts = [MAGIC]
     for name, known_fields in sorted(measurements.items()):
-        latest = {_decoded(field)[NAME]: field for field in known_fields}
-        encoded_fields = [_encoded(FIELD, latest[field_name]) for field_name in sorted(latest)]
-        parts.append(_encoded(MEASUREMENTS, _encoded(NAME, name) + b"".join(encoded_fields)))
+        latest = {last_values(field)[NAME]: field for field in known_fields}
+        encoded_fields = [encode_bytes(FIELD, latest[field_name]) for field_name in sorted(latest)]
+        parts.append(encode_bytes(MEASUREMENTS, encode_bytes(NAME, name) + b"".join(encoded_fields)))
     files.write_file(io.BytesIO(b"".join(parts)), path, (owner["uid"], owner["gid"], owner["mode"]))
-
-
-def _encoded(number, value):
-    # type: (int, bytes) -> bytes
-    """Encode a protobuf field that holds bytes. Raises TypeError for a number, which a damaged file can have there."""
-    header = bytearray([number << 3 | LENGTH_DELIMITED])
-    # The length is a varint: seven bits a byte, the lowest first. The eighth bit says that more follow.
-    length = len(value)
-    while length > 127:
-        header.append(length & 127 | 128)
-        length >>= 7
-    header.append(length)
-    return bytes(header) + value

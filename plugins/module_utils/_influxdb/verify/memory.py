@@ -31,7 +31,7 @@ from ..._runtime.current import runtime
 from ..._version_rules.influxdb import SHARD_STATISTICS
 from ..api.query import QueryFailed, repeated
 from ..api.timestamps import BILLION, parse_time
-from ..formats.meta_file import varint
+from ..formats.protobuf import varint
 from ..formats.series_file import SERIES
 from ..formats.shard import INDEX_DIRECTORY, unless_removed
 from ..formats.shards import is_skipped_link

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion import conversion
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.meta_file import encode
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.protobuf import encode
 from dbfleet_bench.fleets import Bench
 from dbfleet_bench.whole.figure import Figure
 from dbfleet_bench.whole.rows.bolt import influxd

@@ -13,7 +13,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion import conversion, inspection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import meta_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import meta_file, protobuf
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import store
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.conversion.servers import (
     LATER_TSM,
@@ -68,7 +68,7 @@ def test_what_clients_change_before_the_stop_arrives(server):
     change.before_stop()
     server.v1.join(STORED[2]).write("appended", "a")
     server.v1.join("meta/meta.db").write_binary(
-        stores.awkward(stores.group(7, 14, 7)) + meta_file.encode(*stores.user("late", admin=1))
+        stores.awkward(stores.group(7, 14, 7)) + protobuf.encode(*stores.user("late", admin=1))
     )
     server.original = contents(server.v1)
     change.perform(None)
@@ -231,8 +231,8 @@ def losses(server, backup_dir, restore=False):
 
 def test_a_rollback_that_keeps_the_later_points_names_the_subscriptions(server):
     subscription = stores.message((1, b"kap"), (2, b"ANY"), (3, b"http://ann:secret@kapacitor"))
-    database = stores.database("fed", "räw", stores.policy("räw") + meta_file.encode(6, subscription))
-    server.v1.join("meta/meta.db").write_binary(stores.awkward() + meta_file.encode(*database))
+    database = stores.database("fed", "räw", stores.policy("räw") + protobuf.encode(6, subscription))
+    server.v1.join("meta/meta.db").write_binary(stores.awkward() + protobuf.encode(*database))
     assert losses(server.convert(), server.backup)["subscriptions"] == ['"kap" on "fed"."räw"']
     assert "subscriptions" not in losses(server, server.backup, restore=True)
 

@@ -13,6 +13,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import meta_file as reader
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import protobuf
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import metastore_files as files
 
 HOUR = 3600 * 10**9
@@ -106,7 +107,7 @@ def test_every_cut_of_the_recorded_backup_is_refused():
 def test_cuts_of_the_bare_metastore_are_refused():
     """But for those between the nodes at its very end: what may be missing is not missed. In a backup, the lengths tell."""
     bare = reader.metastore_in(files.meta_00())
-    nodes = b"".join(files.field(number, value) for number, _kind, value in reader.fields(bare) if number in (10, 11))
+    nodes = b"".join(files.field(number, value) for number, _kind, value in protobuf.fields(bare) if number in (10, 11))
     assert bare.endswith(nodes)
     for length in range(len(bare) - len(nodes)):
         with pytest.raises(FleetError):
@@ -134,7 +135,7 @@ def test_other_node_values_are_refused(node):
 
 def test_order_and_unknown_fields_do_not_matter():
     bare = reader.metastore_in(files.meta_00())
-    pairs = [(number, value) for number, _kind, value in reader.fields(bare)]
+    pairs = [(number, value) for number, _kind, value in protobuf.fields(bare)]
     turned = files.message((77, b"\xff\xff"), (78, 9), *pairs[::-1]) + b"\x99\x06" + b"12345678" + b"\x9d\x06" + b"1234"
     assert reader.parse_metastore(turned) == reader.parse_metastore(bare)
 

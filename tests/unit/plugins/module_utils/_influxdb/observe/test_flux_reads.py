@@ -13,7 +13,7 @@ import struct
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.meta_file import encode
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.protobuf import encode
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe import flux_reads
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import flux
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import answers
