@@ -124,9 +124,6 @@ options:
     description: Whether to verify the TLS certificate.
     type: bool
     default: true
-  ca_path:
-    description: PEM file of CA certificates on the node. Defaults to the system's.
-    type: path
   node_local_host:
     description: Address of the node-local HTTP interface (C([httpd] bind_address)).
     type: str

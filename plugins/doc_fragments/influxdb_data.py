@@ -52,10 +52,6 @@ options:
 
     CHANGE = r"""
 options:
-  backup_dir:
-    description: The directory of the change, C(backup/ID) below the state directory. See M(dbfleet.upgrade.node_swap).
-    type: path
-    required: true
   checkpoint:
     description:
       - A directory on the controller for the state of unfinished work, from which the same task continues after an interruption.

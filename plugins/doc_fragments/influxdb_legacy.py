@@ -10,11 +10,6 @@ from __future__ import annotations
 class ModuleDocFragment:
     DOCUMENTATION = r"""
 options:
-  host:
-    description: Name or address of the server, as seen from the host on which the module runs.
-    type: str
-    aliases: [hostname, login_host]
-    default: localhost
   port:
     description: Port of the HTTP API; usually C(8084) for HTTPS.
     type: int
@@ -27,11 +22,6 @@ options:
     description: Whether the certificate of an HTTPS server is verified.
     type: bool
     default: true
-  ca_path:
-    description:
-      - PEM file with the certificate authorities to trust, on the host on which the module runs.
-      - Defaults to the host's CA bundle.
-    type: path
   username:
     description: A cluster administrator. Users of a database have no access.
     type: str

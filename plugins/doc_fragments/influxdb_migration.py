@@ -37,9 +37,6 @@ options:
     description: Whether their certificates are verified.
     type: bool
     default: true
-  ca_path:
-    description: PEM file on the node with the certificate authorities to trust. Without it, those that the node trusts.
-    type: path
   username:
     description: An administrator of the target. Needed only with authentication.
     type: str

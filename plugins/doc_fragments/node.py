@@ -25,6 +25,14 @@ options:
     default: /var/lib/dbfleet
 """
 
+    BACKUP_DIR = r"""
+options:
+  backup_dir:
+    description: The directory of the change, C(backup/ID) below the state directory. See M(dbfleet.upgrade.node_swap).
+    type: path
+    required: true
+"""
+
     BINARY = r"""
 options:
   binary:
@@ -90,6 +98,20 @@ options:
     description: The password of O(username).
     type: str
     aliases: [login_password]
+"""
+
+    URL = r"""
+options:
+  url:
+    description: The server's HTTP API as seen from the node itself. Proxies are not used.
+    type: str
+"""
+
+    CA_PATH = r"""
+options:
+  ca_path:
+    description: PEM file with the certificate authorities to trust, on the host on which the module runs. Defaults to its CA bundle.
+    type: path
 """
 
     RUN_ID = r"""

@@ -22,6 +22,7 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.on_node
   - dbfleet.upgrade.node.state_dir
+  - dbfleet.upgrade.node.ca_path
 attributes:
   check_mode:
     support: none

@@ -21,6 +21,7 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.on_node
   - dbfleet.upgrade.attributes.read_only
+  - dbfleet.upgrade.node.ca_path
 options:
   sole:
     description: Whether to record only shards that have no replica on another node.

@@ -20,6 +20,7 @@ description:
   - Delegate it to the controller to measure the downtime that clients see.
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes
+  - dbfleet.upgrade.node.ca_path
 attributes:
   check_mode:
     support: none
@@ -41,9 +42,6 @@ options:
   url:
     description: The URL. Required with O(state=started).
     type: str
-  ca_path:
-    description: PEM file with the CA certificates for HTTPS. Defaults to the system's.
-    type: path
   interval:
     description: Seconds from one request to the next.
     type: float

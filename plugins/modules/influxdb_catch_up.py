@@ -21,23 +21,10 @@ description:
 options:
   state_dir:
     description: The state directory, in which the swap has recorded its stops.
-    type: path
-    default: /var/lib/dbfleet
   url:
-    description: The server's HTTP API as seen from the node.
-    type: str
     default: http://127.0.0.1:8086
-  certificate:
-    description: For HTTPS, the server's own certificate.
-    type: path
   username:
     description: An administrator of 1.x.
-    type: str
-    aliases: [login_user, login_username]
-  password:
-    description: That user's password.
-    type: str
-    aliases: [login_password]
   timeout:
     description: Seconds to wait for a response. Because a run can take long, at least 600 are granted.
     type: int
@@ -79,6 +66,9 @@ extends_documentation_fragment:
   - dbfleet.upgrade.attributes
   - dbfleet.upgrade.node
   - dbfleet.upgrade.influxdb.token
+  - dbfleet.upgrade.node.api
+  - dbfleet.upgrade.node.state_dir
+  - dbfleet.upgrade.node.url
 """
 
 EXAMPLES = r"""

@@ -19,6 +19,7 @@ description:
   - Uses an internal call of InfluxDB Cluster. On InfluxDB Enterprise it does nothing and returns RV(supported=false).
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_cluster
+  - dbfleet.upgrade.node.ca_path
 attributes:
   check_mode:
     support: full
@@ -28,9 +29,6 @@ options:
     description: Whether the certificates of the meta nodes are verified.
     type: bool
     default: true
-  ca_path:
-    description: PEM file on the node with the certificate authorities to trust. By default, those that the node trusts.
-    type: path
   meta_dir:
     description: Directory of the server's C(meta.db).
     type: path

@@ -44,6 +44,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_migration
   - dbfleet.upgrade.attributes
   - dbfleet.upgrade.node.reconnect
+  - dbfleet.upgrade.node.ca_path
 notes:
   - Needs root, or the user of the service. Measurements that differ are sorted in temporary files in C(/var/tmp).
   - Not tested on InfluxDB Enterprise.

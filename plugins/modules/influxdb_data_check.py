@@ -28,6 +28,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.attributes.read_only
   - dbfleet.upgrade.node.reconnect
   - dbfleet.upgrade.node.api
+  - dbfleet.upgrade.node.backup_dir
 options:
   query_all:
     description:

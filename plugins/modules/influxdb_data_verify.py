@@ -30,6 +30,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.attributes.read_only
   - dbfleet.upgrade.node.reconnect
   - dbfleet.upgrade.node.api
+  - dbfleet.upgrade.node.backup_dir
 seealso:
   - module: dbfleet.upgrade.influxdb_data_check
 """

@@ -29,6 +29,8 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
   - dbfleet.upgrade.attributes.read_only
   - dbfleet.upgrade.influxdb.fingerprint
+  - dbfleet.upgrade.node.ca_path
+  - dbfleet.upgrade.influxdb.host
 options:
   level:
     description:

@@ -20,6 +20,8 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
   - dbfleet.upgrade.influxdb_legacy.storage
   - dbfleet.upgrade.attributes.read_only
+  - dbfleet.upgrade.node.ca_path
+  - dbfleet.upgrade.influxdb.host
 options:
   gather:
     description:

@@ -26,6 +26,8 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy.storage
   - dbfleet.upgrade.attributes
   - dbfleet.upgrade.node.reconnect
+  - dbfleet.upgrade.node.ca_path
+  - dbfleet.upgrade.influxdb.host
 attributes:
   check_mode:
     support: full

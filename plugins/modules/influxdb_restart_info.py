@@ -20,6 +20,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.node.service
   - dbfleet.upgrade.node.api
   - dbfleet.upgrade.node.timeout
+  - dbfleet.upgrade.node.url
 options:
   product:
     description: A single server, or the kind of a cluster's node.
@@ -35,8 +36,6 @@ options:
     type: path
     required: true
   url:
-    description: The server's HTTP API as seen from the node itself.
-    type: str
     required: true
 """
 

@@ -24,6 +24,8 @@ description:
   - The spaces of all databases are read in one request.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
+  - dbfleet.upgrade.node.ca_path
+  - dbfleet.upgrade.influxdb.host
 attributes:
   check_mode:
     support: full

@@ -19,6 +19,8 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
   - dbfleet.upgrade.attributes.read_only
+  - dbfleet.upgrade.node.ca_path
+  - dbfleet.upgrade.influxdb.host
 options:
   database:
     description: The database to list; all by default.

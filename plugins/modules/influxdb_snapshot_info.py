@@ -22,11 +22,8 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_directories
   - dbfleet.upgrade.influxdb_directories.v2
   - dbfleet.upgrade.attributes.read_only
+  - dbfleet.upgrade.node.backup_dir
 options:
-  backup_dir:
-    description: The directory of the change, C(backup/ID) below the state directory.
-    type: path
-    required: true
   check_restore:
     description: Read the whole snapshot and check the disk space, to find out whether it can be restored.
     type: bool

@@ -49,6 +49,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_migration
   - dbfleet.upgrade.attributes
   - dbfleet.upgrade.node.reconnect
+  - dbfleet.upgrade.node.ca_path
 seealso:
   - module: dbfleet.upgrade.influxdb_compare
     description: Compare both sides afterwards.
