@@ -121,7 +121,7 @@ def _is_client_traffic(change: ServiceChangeReport) -> bool:
 
 
 def service_details(node: NodeReport) -> list[Section]:
-    """Return the details of a node's service comparison and its clients, leaving out empty sections."""
+    """Return the details of a node's service comparison, leaving out empty sections."""
     record = node["service"]
     sections = []
     if record:
@@ -132,14 +132,11 @@ def service_details(node: NodeReport) -> list[Section]:
             changes = [change["text"] or "?" for change in record["changes"] if change["status"] == status]
             sections.append(Section(words.heading, changes))
         sections.append(Section("Not compared", record["not_compared"]))
-    sections.append(client_details(node))
     return [section for section in sections if section.lines]
 
 
-def client_details(node: NodeReport) -> Section:
-    """Return what became of a node's clients. The section may be empty."""
+def client_details(node: NodeReport) -> list[Section]:
+    """Return what became of a node's clients, if anything is known."""
     record = node["clients"]
-    lines = []
-    if record:
-        lines = [*record["problems"], *record["notes"]]
-    return Section("Clients after the change", lines)
+    lines = [*record["problems"], *record["notes"]] if record else []
+    return [Section("Clients after the change", lines)] if lines else []

@@ -293,7 +293,9 @@ def finding(entry: NodeFinding) -> str:
 
 
 def node_line(entry: Line) -> str:
-    """Return a line of a list whose entries have nodes and text."""
+    """Return a line's text, after its nodes if it has any."""
+    if not entry["nodes"]:
+        return entry["text"]
     return f"{hosts(entry['nodes'])}: {entry['text']}"
 
 
@@ -413,10 +415,8 @@ def _package_entry(package: PackageReport) -> PackageUse:
     return {"kind": "Package", "label": " ".join(parts), "sha256": package["sha256"], "nodes": []}
 
 
-def footprint(plan: PlanReport | None) -> list[str]:
+def footprint(plan: PlanReport) -> list[str]:
     """List what the run does besides installing the package, each side effect once and with its nodes."""
-    if not plan:
-        return []
     hosts_by_effect: dict[str, list[str]] = {}
     for node in plan["nodes"]:
         if node["state"] in ("upgrade", "nothing"):

@@ -16,13 +16,13 @@ from markupsafe import Markup
 
 from ...module_utils._text import plural
 from .._records.plan import PlanStep
-from . import clients, comparisons, fold, handback, not_checked, overview, release_notes, scheduled_work
+from . import clients, comparisons, fold, handback, overview
 from . import formatting as fmt
 from .normalize import PHASES
-from .records import BackupReport, NodeReport, PlanEntryReport, PlanFindingReport, PlanReport, Report
+from .records import BackupReport, NodeReport, PlanEntryReport, PlanReport, Report
+from .sections import Sections
 from .status import (
     FAILURES,
-    GOOD,
     is_dry,
     is_provisional,
     is_refused,
@@ -100,26 +100,20 @@ def _template() -> jinja2.Template:
 
 def page(report: Report) -> str:
     """Return report.html."""
-    notes = release_notes.of_report(report)
-    report = overview.with_folded_lists(release_notes.removed_from(report))
+    sections = Sections(report)
+    report = sections.report
     plan = report["plan"]
     nodes = report["nodes"]
-    rows = overview.rows(nodes)
-    is_large = fold.is_large(nodes)
-    draw = wave_chart if is_large else timeline
-    if is_large:
+    draw = wave_chart if sections.is_large else timeline
+    if sections.is_large:
         drawn_nodes = failed_nodes(nodes)
         expanded = []
     else:
         drawn_nodes = nodes
         expanded = _expanded_positions(nodes)
     return _template().render(
-        report=report,
-        rows=rows,
-        is_large=is_large,
-        fleet_findings=overview.findings(nodes),
+        **vars(sections),
         banner=banner(report),
-        title=fmt.title(plan),
         eyebrow=_eyebrow(report),
         tiles=tiles(report),
         drawings=[draw(report, WIDE), draw(report, NARROW)],
@@ -129,15 +123,7 @@ def page(report: Report) -> str:
         marks=_legend_marks(drawn_nodes),
         expanded=expanded,
         plan=plan,
-        clients=clients,
-        lists=[
-            ("scheduled", scheduled_work.TITLE, overview.scheduled(nodes)),
-            ("not-checked", not_checked.TITLE, report["not_checked"]),
-        ],
-        release_notes=notes,
-        footprint=fmt.footprint(plan),
         handback=handback,
-        plan_findings=_plan_findings(plan, nodes),
         accepted=_accepted_findings(nodes),
         queue=_plan_rows(plan),
         step_groups=_step_groups(plan),
@@ -250,14 +236,6 @@ def _folded_plan_row(group: fold.Group[PlanEntryReport]) -> _PlanRow:
         "disk_needed": max(entry["disk_needed"] or 0 for entry in group.items),
     }
     return _PlanRow(fmt.wave_span(group.items), together)
-
-
-def _plan_findings(plan: PlanReport | None, nodes: Sequence[NodeReport]) -> list[PlanFindingReport]:
-    """Return the plan's findings that no node's details show."""
-    if not plan:
-        return []
-    names = {node["name"] for node in nodes}
-    return [finding for finding in plan["findings"] if finding["node"] not in names]
 
 
 def _accepted_findings(nodes: Sequence[NodeReport]) -> dict[str | None, list[str]]:
@@ -388,22 +366,18 @@ def _is_in_reason(text: str | None, node: NodeReport) -> bool:
     return fmt.clause(text) in (node["reason"] or "")
 
 
-def _has_problem(node: NodeReport) -> bool:
-    return bool(node["reason"]) and node["status"] not in GOOD
-
-
 _FILTERS: dict[str, Callable[..., Any]] = {
     "action": _action,
     "backup_size": _backup_size,
     "breakable": _breakable,
     "clock": fmt.clock,
+    "client_details": comparisons.client_details,
     "cluster": fmt.cluster,
     "compared": comparisons.count_rows,
     "comparison": comparisons.data_details,
     "config_lists": fmt.config_lists,
     "data": comparisons.data,
     "diff_lines": _diff_lines,
-    "has_problem": _has_problem,
     "has_window": lambda node: bool(outages(node)),
     "icon": fmt.STATUS_ICONS.get,
     "is_in_reason": _is_in_reason,
@@ -429,7 +403,6 @@ _FILTERS: dict[str, Callable[..., Any]] = {
     "summary": _summary,
     "swap_steps": swap_steps,
     "targets": fmt.targets,
-    "timestamp": fmt.timestamp,
     "tone": fmt.tone,
     "version_change": _version_change,
     "versions": fmt.versions,

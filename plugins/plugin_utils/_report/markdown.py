@@ -12,47 +12,37 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 
-from . import clients, comparisons, fold, handback, not_checked, overview, release_notes, scheduled_work
+from . import comparisons, fold, handback, next_steps, overview
 from . import formatting as fmt
-from .records import (
-    Advice,
-    ClientProblem,
-    HandbackSteps,
-    Line,
-    NodeFinding,
-    NodeReport,
-    PlanReport,
-    Report,
-    RunReport,
-    SwapStepReport,
-)
-from .status import GOOD, is_dry, started_waves
+from .records import Advice, HandbackSteps, NodeFinding, NodeReport, PlanReport, Report, SwapStepReport
+from .sections import Listing, Sections
+from .status import is_dry, started_waves
 
 # Markup characters. Backslash escapes also work in tables.
 _MARKUP = re.compile(r"([\\`*_\[\]|~#])")
 _MIN_BLOCK_FENCE = 3
 # For the node details of a large fleet, in characters. Tickets and job summaries limit the size of a text.
 _DETAILS_BUDGET = 30_000
+_NODE_COLUMNS = ("Node", "Cluster", "Wave", "From", "To", "Status", "Downtime", "Data", "Service")
 
 
 def markdown(report: Report) -> str:
     """Return report.md."""
-    notes = release_notes.of_report(report)
-    report = overview.with_folded_lists(release_notes.removed_from(report))
-    nodes = report["nodes"]
-    rows = overview.rows(nodes)
+    sections = Sections(report)
+    report = sections.report
+    mark = "✅" if report["ok"] else "❌"
+    findings = [f"{finding['node']}: {fmt.finding(finding)}" for finding in sections.fleet_findings]
     parts = [
-        _head(report),
-        _clients(report["clients"]),
-        _next_steps(report["next"]),
-        _node_table(rows),
-        _fleet_findings(nodes),
-        _section(scheduled_work.TITLE, overview.scheduled(nodes)),
-        _section(not_checked.TITLE, report["not_checked"]),
-        _release_notes(notes),
-        _node_details(rows, fold.is_large(nodes)),
-        _plan(report),
-        _run(report["run"]),
+        f"# {sections.title}",
+        f"{mark} **{escaped(report['verdict'])}**",
+        _listing(sections.clients, icon="⚠️ "),
+        _section(next_steps.TITLE, _next_steps(report["next"])),
+        _section("Nodes", _table(_NODE_COLUMNS, [_node_row(row) for row in sections.rows])),
+        _section("Findings", _bullets(findings)),
+        *(_listing(listing) for listing in sections.listings),
+        _section("Node details", _node_details(sections.rows, sections.is_large)),
+        _section("Plan", _plan(sections)),
+        _section("Run", _bullets(f"{label}: {value}" for label, value in sections.run.items())),
         _handback(report["handback"]),
     ]
     return _paragraphs(parts) + "\n"
@@ -89,8 +79,10 @@ def _longest_backtick_run(text: str) -> int:
     return max((len(run) for run in re.findall("`+", text)), default=0)
 
 
-def _table(head: Sequence[str], rows: Iterable[Sequence[object]]) -> str:
+def _table(head: Sequence[str], rows: Sequence[Sequence[object]]) -> str:
     """Format a table, escaping the cells of its rows."""
+    if not rows:
+        return ""
     lines = [_table_line(head), _table_line(["---"] * len(head))]
     for row in rows:
         lines.append(_table_line([escaped(cell) for cell in row]))
@@ -112,6 +104,12 @@ def _titled_list(title: str, entries: Sequence[str]) -> str:
     return f"{title}:\n\n{_bullets(entries)}"
 
 
+def _section(title: str, body: str, remark: str = "") -> str:
+    if not body:
+        return ""
+    return _paragraphs([f"## {title}", body, remark])
+
+
 def _paragraphs(parts: Iterable[str]) -> str:
     """Join the parts that are not empty."""
     return "\n\n".join(part for part in parts if part)
@@ -120,35 +118,13 @@ def _paragraphs(parts: Iterable[str]) -> str:
 # The sections of the report.
 
 
-def _head(report: Report) -> str:
-    mark = "✅" if report["ok"] else "❌"
-    return f"# {fmt.title(report['plan'])}\n\n{mark} **{escaped(report['verdict'])}**"
-
-
-def _clients(problems: Sequence[ClientProblem]) -> str:
-    if not problems:
-        return ""
-    lines = _bullets(fmt.node_line(entry) for entry in clients.lines(problems))
-    return _paragraphs([f"## ⚠️ {clients.TITLE}", lines, clients.LEAD])
-
-
-def _section(title: str, entries: Sequence[Line]) -> str:
-    if not entries:
-        return ""
-    lines = _bullets(fmt.node_line(entry) for entry in entries)
-    return _paragraphs([f"## {title}", lines])
-
-
-def _release_notes(notes: Sequence[str]) -> str:
-    if not notes:
-        return ""
-    return _paragraphs([f"## {release_notes.TITLE}", _bullets(notes)])
+def _listing(listing: Listing, icon: str = "") -> str:
+    lines = _bullets(fmt.node_line(line) for line in listing.lines)
+    return _section(icon + listing.title, lines, listing.remark)
 
 
 def _next_steps(entries: Sequence[Advice]) -> str:
-    if not entries:
-        return ""
-    lines = ["## What to do next", ""]
+    lines = []
     for entry in entries:
         steps = escaped(" ".join(entry["steps"]))
         if entry["status"]:
@@ -166,24 +142,10 @@ def _handback(entries: Sequence[HandbackSteps]) -> str:
     return _paragraphs([f"## {handback.TITLE}", handback.LEAD, *lists])
 
 
-def _fleet_findings(nodes: Sequence[NodeReport]) -> str:
-    lines = [f"{finding['node']}: {fmt.finding(finding)}" for finding in overview.findings(nodes)]
-    if not lines:
-        return ""
-    return _paragraphs(["## Findings", _bullets(lines)])
-
-
-def _node_table(rows: Sequence[overview.Row]) -> str:
-    if not rows:
-        return ""
-    head = ["Node", "Cluster", "Wave", "From", "To", "Status", "Downtime", "Data", "Service"]
-    return "## Nodes\n\n" + _table(head, [_node_row(row) for row in rows])
-
-
 def _node_row(row: overview.Row) -> list[object]:
     node = row.node
     status = fmt.STATUS_LABELS[node["status"]]
-    if node["reason"] and node["status"] not in GOOD:
+    if row.has_problem:
         status += f": {fmt.clause(row.reason)}"
     cells = [
         row.name,
@@ -214,32 +176,22 @@ def _node_details(rows: Sequence[overview.Row], is_large: bool) -> str:
             sections.append(f"<details><summary>{escaped(title)}</summary>\n\n{evidence}\n\n</details>")
     if is_large:
         sections.append("report.html lists every node, and report.json has the details of each.")
-    if not sections:
-        return ""
-    return _paragraphs(["## Node details", *sections])
+    return _paragraphs(sections)
 
 
 def _evidence(node: NodeReport) -> str:
-    parts = [_count_table(node)]
-    for section in [*comparisons.data_details(node), comparisons.client_details(node)]:
-        parts.append(_titled_list(section.heading, section.lines))
+    counts = [(row.what, row.before, row.after) for row in comparisons.count_rows(node)]
+    parts = [_table(["Data", "Before", "After"], counts)]
+    parts += [_titled_list(heading, lines) for heading, lines in comparisons.data_details(node)]
+    parts += [_titled_list(heading, lines) for heading, lines in comparisons.client_details(node)]
     parts += [_phase_table(node), _swap(node), _backup(node), _config(node), _findings(node["findings"])]
     return _paragraphs(parts)
-
-
-def _count_table(node: NodeReport) -> str:
-    rows = [(row.what, row.before, row.after) for row in comparisons.count_rows(node)]
-    if not rows:
-        return ""
-    return _table(["Data", "Before", "After"], rows)
 
 
 def _phase_table(node: NodeReport) -> str:
     rows = []
     for entry in node["timeline"]:
         rows.append((fmt.phase(entry["phase"]), entry["status"], fmt.phase_duration(entry), entry["detail"] or ""))
-    if not rows:
-        return ""
     return _table(["Phase", "Status", "Duration", "Detail"], rows)
 
 
@@ -295,24 +247,16 @@ def _config(node: NodeReport) -> str:
     return _paragraphs(parts)
 
 
-def _plan(report: Report) -> str:
-    plan = report["plan"]
+def _plan(sections: Sections) -> str:
+    plan = sections.report["plan"]
     if not plan:
         return ""
     verdict = f"Verdict: {escaped(plan['verdict'] or 'none')}"
     if plan["verdict_reason"]:
         verdict += f" ({escaped(fmt.clause(plan['verdict_reason']))})"
-    # The others are in the details of their nodes.
-    general_findings = [finding for finding in plan["findings"] if not finding["node"]]
-    parts = [
-        "## Plan",
-        f"{verdict}.",
-        _targets(plan),
-        _waves(plan["waves"], report),
-        _titled_list("Side effects", fmt.footprint(plan)),
-        _titled_list("Notes", plan["notes"]),
-        _findings(general_findings),
-    ]
+    parts = [f"{verdict}.", _targets(plan), _waves(plan["waves"], sections.report)]
+    parts += [_titled_list(title, lines) for title, lines in sections.plan_lists.items()]
+    parts.append(_findings(sections.plan_findings))
     return _paragraphs(parts)
 
 
@@ -343,16 +287,3 @@ def _waves(waves: Sequence[Sequence[str]], report: Report) -> str:
             line += " (not started)"
         lines.append(line)
     return "Waves:\n\n" + "\n".join(lines)
-
-
-def _run(run: RunReport) -> str:
-    facts = {
-        "Run": run["id"],
-        "Started": fmt.timestamp(run["started"]),
-        "Duration": fmt.seconds(run["seconds"]),
-        "Controller": run["controller"],
-        "User": run["user"],
-        "Collection": run["collection_version"],
-    }
-    lines = [f"- {name}: {escaped(value)}" for name, value in facts.items() if value]
-    return "## Run\n\n" + "\n".join(lines)

@@ -13,7 +13,7 @@ from typing import NamedTuple
 from . import clients, comparisons, fold, scheduled_work
 from . import formatting as fmt
 from .records import Advice, HandbackSteps, Line, NodeReport, PlanFindingReport, Report
-from .status import FAILURES, STATUSES
+from .status import FAILURES, GOOD, STATUSES
 
 _SEVERITY_RANKS: dict[str | None, int] = {"error": 0, "blocker": 1, "warning": 2}
 
@@ -32,6 +32,10 @@ class Row(NamedTuple):
     @property
     def name(self) -> str:
         return fmt.names([node["name"] for node in self.members], 1)
+
+    @property
+    def has_problem(self) -> bool:
+        return bool(self.reason) and self.node["status"] not in GOOD
 
     @property
     def downtime(self) -> str:

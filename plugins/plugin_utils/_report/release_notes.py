@@ -15,6 +15,7 @@ from ...module_utils._evidence import noted_difference
 from .records import AnyFinding, NodeFinding, NodeReport, Report
 
 TITLE = "Release notes"
+LEAD = "These hold for every server between the two versions. No log shows whether your clients depend on them."
 PREFIX = "Release note: "
 """Marks those among a plan's notes."""
 

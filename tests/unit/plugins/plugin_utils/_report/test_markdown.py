@@ -107,3 +107,18 @@ def test_wording_by_kind_of_run(name: str, expected: list[str]) -> None:
 
 def test_empty_input() -> None:
     assert markdown(build({}, {}, [])).startswith("# Upgrade report\n\n❌ **No plan could be made")
+
+
+def test_an_unfinished_run_has_an_outcome_and_no_duration() -> None:
+    text = markdown(build({"id": "<r>", "started": 0, "ended": 60, "unfinished": True}, {}, []))
+    assert text.partition("## Run\n\n")[2].splitlines() == [
+        "- Run: &lt;r&gt;",
+        "- Started: 1970-01-01 00:00:00 UTC",
+        "- Outcome: unfinished",
+        "- Reported: 1970-01-01 00:01:00 UTC",
+    ]
+
+
+def test_the_plan_has_the_findings_that_no_node_shows() -> None:
+    finding = {"node": "gone", "id": "odd", "severity": "warning", "message": "It is odd"}
+    assert "It is odd" in markdown(build({}, {"verdict": "go", "findings": [finding]}, []))
