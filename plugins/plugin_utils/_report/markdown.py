@@ -183,6 +183,9 @@ def _evidence(node: NodeReport) -> str:
     counts = [(row.what, row.before, row.after) for row in comparisons.count_rows(node)]
     parts = [_table(["Data", "Before", "After"], counts)]
     parts += [_titled_list(heading, lines) for heading, lines in comparisons.data_details(node)]
+    parts += [
+        _titled_list(f"Service: {heading.lower()}", lines) for heading, lines in comparisons.service_details(node)
+    ]
     parts += [_titled_list(heading, lines) for heading, lines in comparisons.client_details(node)]
     parts += [_phase_table(node), _swap(node), _backup(node), _config(node), _findings(node["findings"])]
     return _paragraphs(parts)

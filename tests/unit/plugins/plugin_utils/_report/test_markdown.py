@@ -122,3 +122,9 @@ def test_an_unfinished_run_has_an_outcome_and_no_duration() -> None:
 def test_the_plan_has_the_findings_that_no_node_shows() -> None:
     finding = {"node": "gone", "id": "odd", "severity": "warning", "message": "It is odd"}
     assert "It is odd" in markdown(build({}, {"verdict": "go", "findings": [finding]}, []))
+
+
+def test_the_details_say_how_a_service_differs() -> None:
+    change = {"kind": "settings", "text": "[http] auth-enabled is <unset>", "status": "unexpected"}
+    text = markdown(build({}, {}, [{"name": "a", "service": {"compared": ["settings"], "changes": [change]}}]))
+    assert "Service: differences:\n\n" + r"- \[http\] auth-enabled is &lt;unset&gt;" in text
