@@ -22,13 +22,17 @@ from . import formatting as fmt
 from .handback import TITLE, handback
 from .records import Advice, NodeFinding, NodeReport, PlanFindingReport, PlanReport, RunDetails
 
-_RUN_AGAIN = "the same playbook again: it inspects every node and resumes where this run stopped."
+# The console looks for these parts in the steps, which report.json stores as text.
+SAME_PLAYBOOK = "the same playbook again"
+NOTHING = "Nothing. "
+
+_RUN_AGAIN = f"{SAME_PLAYBOOK}: it inspects every node and resumes where this run stopped."
 AGAIN = f"Run {_RUN_AGAIN}"
 
-_AFTER_UPGRADE = "Nothing. Once you no longer need a rollback, free the disk space with dbfleet.upgrade.cleanup."
-_AFTER_ONE_WAY = "Nothing. Once you no longer need the backups, free the disk space with dbfleet.upgrade.cleanup."
-_AFTER_ROLLBACK = "Nothing. The backups stay on the nodes, and the same upgrade can be run again."
-_AFTER_MIGRATION = "Nothing. The source keeps its data until you remove it."
+_AFTER_UPGRADE = NOTHING + "Once you no longer need a rollback, free the disk space with dbfleet.upgrade.cleanup."
+_AFTER_ONE_WAY = NOTHING + "Once you no longer need the backups, free the disk space with dbfleet.upgrade.cleanup."
+_AFTER_ROLLBACK = NOTHING + "The backups stay on the nodes, and the same upgrade can be run again."
+_AFTER_MIGRATION = NOTHING + "The source keeps its data until you remove it."
 
 UPDATE_OWNERS = f"{TITLE}, as listed at the end of this report."
 
@@ -77,7 +81,7 @@ def advice(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]
         run_steps = []
     has_handback = bool(handback(nodes))
     if has_handback:
-        run_steps = [step.removeprefix("Nothing. ") for step in run_steps]
+        run_steps = [step.removeprefix(NOTHING) for step in run_steps]
 
     entries = []
     if run_steps:
@@ -233,7 +237,7 @@ def _backup_location(node: NodeReport, context: _Context) -> str:
 
 def _failed(node: NodeReport, context: _Context) -> list[str]:
     if node["phase"] == "always":
-        return ["Only the always hook failed. Fix it and run the same playbook again, which repeats the hook."]
+        return [f"Only the always hook failed. Fix it and run {SAME_PLAYBOOK}, which repeats the hook."]
     if node["phase"] == "hold":
         return [
             "Only the hold failed. Fix the cause and run the upgrade playbook with the node's version and fleet_hold=true."
@@ -325,17 +329,17 @@ def _refused(node: NodeReport, context: _Context) -> list[str]:
     remedies = _remedies(node["findings"])
     if remedies:
         return [*remedies, AGAIN]
-    if (node["reason"] or "").startswith("Left out with its cluster"):
+    if (node["reason"] or "").startswith(status.LEFT_OUT):
         return ["Not changed, because another node of its cluster was refused. Fix that node.", AGAIN]
     return ["Not changed. Fix the cause.", AGAIN]
 
 
 def _later(node: NodeReport, context: _Context) -> list[str]:
     if status.missed_deadline(node):
-        return ["Not started before fleet_deadline. Run the same playbook again with a new deadline."]
+        return [f"Not started before fleet_deadline. Run {SAME_PLAYBOOK} with a new deadline."]
     if node["phase"] == "gate":
-        return ["Postponed. Run the same playbook again to continue."]
-    return ["Postponed by fleet_pause_after. Run the same playbook again to continue."]
+        return [f"Postponed. Run {SAME_PLAYBOOK} to continue."]
+    return [f"Postponed by fleet_pause_after. Run {SAME_PLAYBOOK} to continue."]
 
 
 def _waiting(node: NodeReport, context: _Context) -> list[str]:

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from . import advice, clients, status
+from . import advice, clients, not_checked, scheduled_work, status
 from . import formatting as fmt
 from .records import Report
 
@@ -39,9 +39,9 @@ def next_steps(report: Report, follows_plan: bool) -> list[str]:
     if leftovers := _leftovers(report):
         lines = [
             f"Look into what is marked {' or '.join(leftovers)}.",
-            *(line.removeprefix("Nothing. ") for line in lines),
+            *(line.removeprefix(advice.NOTHING) for line in lines),
         ]
-    is_said = any("same playbook again" in line for line in lines)
+    is_said = any(advice.SAME_PLAYBOOK in line for line in lines)
     if not report["ok"] and not is_said:
         lines.append(advice.AGAIN)
     return lines
@@ -55,7 +55,7 @@ def _leftovers(report: Report) -> list[str]:
     if report["clients"]:
         labels.append(f'"{clients.TITLE}"')
     if any(node["scheduled_work"] and node["scheduled_work"]["missed"] for node in report["nodes"]):
-        labels.append('"Not backfilled"')
+        labels.append(f'"{scheduled_work.MISSED}"')
     if report["not_checked"]:
-        labels.append('"Not checked"')
+        labels.append(f'"{not_checked.TITLE}"')
     return labels

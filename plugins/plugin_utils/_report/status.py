@@ -41,6 +41,9 @@ FAILURES = tuple(status for status in BAD if status != "held")
 # A node with one of these took no part in its wave.
 NOT_STARTED = ("refused", "held", "planned", "later")
 
+LEFT_OUT = "Left out with its cluster"
+"""How the reason starts if another member of the cluster was refused."""
+
 # A node that entered one of these phases counts as changed.
 _CHANGING_PHASES = ("upgrade", "verify", "rollback")
 

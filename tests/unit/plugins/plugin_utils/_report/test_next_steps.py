@@ -74,3 +74,10 @@ def test_a_broken_client_is_the_first_thing_to_look_into():
     result = {**model.done("a"), "clients": {"problems": ["Telegraf now gets HTTP 401"]}}
     text = ending(build(model.RUN, model.plan(model.row("a")), [result]))
     assert text.startswith('  Look into what is marked "Clients need attention".')
+
+
+@pytest.mark.parametrize(("status", "phase"), [("failed", "always"), ("later", "gate"), ("later", None)])
+def test_a_step_that_asks_for_another_run_is_not_repeated(status, phase):
+    results = [{"name": "a", "outcome": {"status": status, "phase": phase}}, model.bad("b", "failed")]
+    text = ending(build(model.RUN, model.plan(model.row("a"), model.row("b")), results))
+    assert text.count("same playbook again") == 1
