@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from . import advice, clients, not_checked, scheduled_work, status
 from . import formatting as fmt
-from .records import Report
+from .records import NodeReport, Report
 
 TITLE = "What to do next"
 
@@ -37,10 +37,12 @@ def next_steps(report: Report, follows_plan: bool) -> list[str]:
         lines += steps
 
     if leftovers := _leftovers(report):
-        lines = [
-            f"Look into what is marked {' or '.join(leftovers)}.",
-            *(line.removeprefix(advice.NOTHING) for line in lines),
-        ]
+        lines = [line.removeprefix(advice.NOTHING) for line in lines]
+        reminder = f"Look into what is marked {' or '.join(leftovers)}."
+        if report["ok"]:
+            lines.insert(0, reminder)
+        else:  # a failed node is more urgent
+            lines.append(reminder)
     is_said = any(advice.SAME_PLAYBOOK in line for line in lines)
     if not report["ok"] and not is_said:
         lines.append(advice.AGAIN)
@@ -48,14 +50,26 @@ def next_steps(report: Report, follows_plan: bool) -> list[str]:
 
 
 def _leftovers(report: Report) -> list[str]:
-    """Return the labels of what a complete run leaves to the operator."""
-    if report["outcome"] != "complete":
-        return []
+    """Return the labels of what the run leaves to the operator. A rollback can also break a client or miss a task."""
     labels = []
     if report["clients"]:
         labels.append(f'"{clients.TITLE}"')
     if any(node["scheduled_work"] and node["scheduled_work"]["missed"] for node in report["nodes"]):
         labels.append(f'"{scheduled_work.MISSED}"')
-    if report["not_checked"]:
+    if _has_lasting_gaps(report):
         labels.append(f'"{not_checked.TITLE}"')
     return labels
+
+
+def _has_lasting_gaps(report: Report) -> bool:
+    """Return whether a gap is on a node that stays as it is. The next run checks the other nodes again."""
+    if report["outcome"] == "complete":
+        return bool(report["not_checked"])
+    changed = {node["name"] for node in report["nodes"] if _stays_changed(node)}
+    return any(changed.intersection(entry["nodes"]) for entry in report["not_checked"])
+
+
+def _stays_changed(node: NodeReport) -> bool:
+    if node["status"] == "waiting":  # its clients are about to move, or it runs the new version
+        return True
+    return status.may_have_changed(node) and node["status"] not in ("nothing", "rolled_back")

@@ -81,3 +81,22 @@ def test_a_step_that_asks_for_another_run_is_not_repeated(status, phase):
     results = [{"name": "a", "outcome": {"status": status, "phase": phase}}, model.bad("b", "failed")]
     text = ending(build(model.RUN, model.plan(model.row("a"), model.row("b")), results))
     assert text.count("same playbook again") == 1
+
+
+LEFTOVERS = {"clients": {"problems": ["HTTP 401"]}, "scheduled_work": {"missed": ["task sums"]}, "findings": [GAP]}
+
+
+@pytest.mark.parametrize(
+    ("other", "outcome", "position"), [("later", "paused", 0), ("refused", "partial", 1), ("failed", "failed", 1)]
+)
+def test_an_incomplete_run_also_points_to_its_leftovers(other, outcome, position):
+    results = [model.done("a", **LEFTOVERS), model.bad("b", other)]
+    report = build(model.RUN, model.plan(model.row("a"), model.row("b")), results)
+    assert report["outcome"] == outcome
+    reminder = ending(report).splitlines()[position]
+    assert reminder == '  Look into what is marked "Clients need attention" or "Not backfilled" or "Not checked".'
+
+
+def test_a_node_that_was_rolled_back_leaves_its_harm_and_no_gaps():
+    report = build(model.RUN, model.plan(model.row("a")), [{**model.bad("a", "rolled_back"), **LEFTOVERS}])
+    assert 'marked "Clients need attention" or "Not backfilled".' in ending(report)
