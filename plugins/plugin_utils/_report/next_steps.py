@@ -12,9 +12,6 @@ from .records import NodeReport, Report
 
 TITLE = "What to do next"
 
-# The verdict or an error line has the whole advice for these.
-_EXPLAINED_STATUSES = ("held", "waiting")
-
 
 def next_steps(report: Report, follows_plan: bool) -> list[str]:
     """Return the steps. follows_plan: no task output separates a refused plan, with its remedies, from the summary."""
@@ -27,7 +24,7 @@ def next_steps(report: Report, follows_plan: bool) -> list[str]:
 
     lines = []
     for entry in report["next"]:
-        if entry["status"] in _EXPLAINED_STATUSES:
+        if entry["status"] == "held":  # the verdict or an error line has its whole advice
             continue
         steps = [step for step in entry["steps"] if step not in (advice.AGAIN, advice.UPDATE_OWNERS)]
         if entry["status"] == "refused":  # its remedies are in the plan or in an error line

@@ -100,3 +100,8 @@ def test_an_incomplete_run_also_points_to_its_leftovers(other, outcome, position
 def test_a_node_that_was_rolled_back_leaves_its_harm_and_no_gaps():
     report = build(model.RUN, model.plan(model.row("a")), [{**model.bad("a", "rolled_back"), **LEFTOVERS}])
     assert 'marked "Clients need attention" or "Not backfilled".' in ending(report)
+
+
+def test_a_migration_that_waits_ends_with_its_next_step():
+    report = build(model.RUN, model.plan(model.MOVES), [model.WAITS])
+    assert ending(report) == "  a: Switch it on."
