@@ -90,7 +90,10 @@ def table(plan: Plan, with_reason: bool = True, is_compact: bool = False, may_fo
     for title, findings in _findings_by_title(plan).items():
         if not findings:
             continue
-        section = ["", title, *_finding_lines(findings, is_folded, may_fold)]
+        estimates, others = _split_estimates(findings, plan.nodes)
+        # Every node has an estimate, so a small fleet's are folded too.
+        distinct = _distinct_findings(estimates, may_fold, sorts_names=True) + _distinct_findings(others, is_folded)
+        section = ["", title, *_finding_lines(distinct)]
         if plan.verdict == REFUSED and findings[0].stops:
             refusal += section
         else:
@@ -116,7 +119,7 @@ def _findings_by_title(plan: Plan) -> dict[str, list[Finding]]:
         titles = _LEFT_OUT_TITLES
     sections: dict[str, list[Finding]] = {title: [] for title in titles.values()}
     sections[not_checked.TITLE] = []
-    for finding in _largest_estimate_first(plan):
+    for finding in plan.findings:
         if noted_difference(finding.message):
             continue
         if finding.severity == "info" and is_gap(vars(finding)):
@@ -126,14 +129,6 @@ def _findings_by_title(plan: Plan) -> dict[str, list[Finding]]:
         else:
             sections[titles[finding.severity]].append(finding)
     return sections
-
-
-def _largest_estimate_first(plan: Plan) -> list[Finding]:
-    """Return the findings, so that the node with the most data is the example of a folded estimate."""
-    sizes = {node.name: node.snapshot_bytes or 0 for node in plan.nodes}
-    estimates = [finding for finding in plan.findings if finding.id == _ESTIMATE]
-    estimates.sort(key=lambda finding: -sizes.get(finding.node, 0))
-    return estimates + [finding for finding in plan.findings if finding.id != _ESTIMATE]
 
 
 def _title(plan: Plan) -> str:
@@ -255,14 +250,24 @@ def _fit(cell: str, width: int) -> str:
     return cell[: width - 1] + "~"
 
 
-def _distinct_findings(findings: Sequence[Finding], is_folded: bool) -> list[tuple[Finding, str]]:
+def _split_estimates(findings: Sequence[Finding], nodes: Sequence[PlannedNode]) -> tuple[list[Finding], list[Finding]]:
+    """Return the estimates and the other findings. The node with the most data comes first, as the example of a fold."""
+    sizes = {node.name: node.snapshot_bytes or 0 for node in nodes}
+    estimates = [finding for finding in findings if finding.id == _ESTIMATE]
+    estimates.sort(key=lambda finding: -sizes.get(finding.node, 0))
+    return estimates, [finding for finding in findings if finding.id != _ESTIMATE]
+
+
+def _distinct_findings(
+    findings: Sequence[Finding], is_folded: bool, sorts_names: bool = False
+) -> list[tuple[Finding, str]]:
     """Return each finding once, with the names of its nodes."""
     if is_folded:
         folded = []
         for group in fold.findings(vars(finding) for finding in findings):
             first = Finding(**group.first)
             example = replace(first, message=group.example(first.message))
-            names_in_order = sorted(group.nodes) if first.id == _ESTIMATE else group.nodes
+            names_in_order = sorted(group.nodes) if sorts_names else group.nodes
             folded.append((example, _some_names(names_in_order)))
         return folded
     nodes_by_finding: dict[Finding, list[str]] = {}
@@ -271,11 +276,8 @@ def _distinct_findings(findings: Sequence[Finding], is_folded: bool) -> list[tup
     return [(finding, names(nodes, _NODES_SHOWN)) for finding, nodes in nodes_by_finding.items()]
 
 
-def _finding_lines(findings: Sequence[Finding], is_folded: bool, may_fold: bool) -> list[str]:
+def _finding_lines(distinct: Sequence[tuple[Finding, str]]) -> list[str]:
     """List the findings. Those with the same id and remedy stand together, with the remedy once."""
-    # Every node has an estimate, so a small fleet's are folded too.
-    distinct = _distinct_findings([finding for finding in findings if finding.id == _ESTIMATE], may_fold)
-    distinct += _distinct_findings([finding for finding in findings if finding.id != _ESTIMATE], is_folded)
     messages: dict[tuple[str, str], list[str]] = {}
     for finding, nodes in distinct:
         # A finding about the whole run has no node.
