@@ -138,5 +138,6 @@ def service_details(node: NodeReport) -> list[Section]:
 def client_details(node: NodeReport) -> list[Section]:
     """Return what became of a node's clients, if anything is known."""
     record = node["clients"]
-    lines = [*record["problems"], *record["notes"]] if record else []
-    return [Section("Clients after the change", lines)] if lines else []
+    if record and (record["problems"] or record["notes"]):
+        return [Section("Clients after the change", [*record["problems"], *record["notes"]])]
+    return []

@@ -256,8 +256,8 @@ def downtime(node: NodeReport) -> str:
     if not outcome:
         return seconds(node["downtime"])
     # Of an unreachable node, only the downtime of its finished swaps is known.
-    is_partial = outcome["status"] == "unreachable" and node["downtime"]
-    if outcome["downtime_at_least"] or is_partial:
+    is_partial = outcome.get("status") == "unreachable" and node["downtime"]
+    if outcome.get("downtime_at_least") or is_partial:
         return f"at least {seconds(node['downtime'])}"
     return seconds(node["downtime"])
 

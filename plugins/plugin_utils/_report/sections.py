@@ -42,7 +42,9 @@ class Sections:
             Listing("not-checked", not_checked.TITLE, report["not_checked"]),
             Listing("release-notes", release_notes.TITLE, notes, release_notes.LEAD),
         ]
-        self.plan_lists = {"Side effects": fmt.footprint(plan), "Notes": plan["notes"]} if plan else {}
+        self.plan_lists = {}
+        if plan:
+            self.plan_lists = {"Side effects": fmt.footprint(plan), "Notes": plan["notes"]}
         self.plan_findings = _plan_findings(report)
         self.run = _run_facts(report)
 
