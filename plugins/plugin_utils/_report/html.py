@@ -15,11 +15,10 @@ import jinja2
 from markupsafe import Markup
 
 from ...module_utils._text import plural
-from .._records.plan import PlanStep
 from . import clients, comparisons, fold, handback, overview
 from . import formatting as fmt
 from .normalize import PHASES
-from .records import BackupReport, NodeReport, PlanEntryReport, PlanReport, Report
+from .records import BackupReport, NodeReport, PlanEntryReport, PlanReport, PlanStepReport, Report
 from .sections import Sections
 from .status import (
     FAILURES,
@@ -248,7 +247,7 @@ def _accepted_findings(nodes: Sequence[NodeReport]) -> dict[str | None, list[str
     return names_by_id
 
 
-def _step_groups(plan: PlanReport | None) -> list[tuple[str, list[PlanStep]]]:
+def _step_groups(plan: PlanReport | None) -> list[tuple[str, list[PlanStepReport]]]:
     """Return each distinct list of steps, after the names of its nodes."""
     if not plan:
         return []

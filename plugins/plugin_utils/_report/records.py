@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from typing import TypedDict
 
-from .._records.plan import PlanEntry, PlanFinding, PlanStep
+from .._records.plan import PlanEntry, PlanFinding
 
 # A node.
 
@@ -207,6 +207,11 @@ class PlanFindingReport(TypedDict):
     accepted: bool
 
 
+class PlanStepReport(TypedDict):
+    name: str | None
+    reversible: bool
+
+
 class PackageReport(TypedDict):
     name: str | None
     version: str | None
@@ -228,7 +233,7 @@ PlanEntryReport = TypedDict(
         "state": str | None,
         "reason": str | None,
         "wave": int | None,
-        "steps": list[PlanStep],
+        "steps": list[PlanStepReport],
         "one_way": bool,
         "moves": bool,
         "after": str | None,
