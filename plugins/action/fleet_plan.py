@@ -23,6 +23,7 @@ from ..plugin_utils._plan.review import bind_nodes
 from ..plugin_utils._plan.saved import plan_differences
 from ..plugin_utils._plan.table import table
 from ..plugin_utils._records import Result
+from ..plugin_utils._records.plan import Planning
 from ..plugin_utils._report.sanitize import to_builtin
 
 ARGUMENTS: dict[str, Any] = {
@@ -80,13 +81,14 @@ class ActionModule(ControllerAction):
         # An approved plan must not be overwritten by the run that applies it.
         if dest and not self.task.check_mode and not _is_same_file(saved, dest):
             _save(plan, dest)
-        return {
+        result: Planning = {
             "changed": False,
             "plan": plan.to_dict(),
             "verdict": plan.verdict,
             "reason": plan.verdict_reason,
             "table": table(plan, may_fold=False),
         }
+        return dict(result)
 
 
 def _require_match(saved: Plan, plan: Plan) -> Plan:

@@ -28,6 +28,7 @@ from ..plugin_utils._products.influxdb import keys
 from ..plugin_utils._products.influxdb.config import Merge, merge
 from ..plugin_utils._products.influxdb.config_rollback import CarryBack, carry_back
 from ..plugin_utils._records import Result
+from ..plugin_utils._records.container import Container
 from ..plugin_utils._toml import decode, mask
 from ..plugin_utils._versions import release
 
@@ -236,11 +237,11 @@ class ActionModule(Action):
     def _print_config(self, program: str, path: str, quiet: bool = False) -> Result:
         """Run influxd config on a file, in the server's container if it has one, and return rc, stdout and stderr."""
         prefix = ""
-        container = self.task_vars.get("fleet_runtime")
+        container: Container | None = self.task_vars.get("fleet_runtime")
         if container:
             selection = container["selection"]
             program = selection["program"]
-            path = Layout.of(selection).server_path(path)
+            path = Layout.of(dict(selection)).server_path(path)
             prefix = shlex.join(container["command"]) + " "
         return self.shell(prefix + command([program, "config", "-config", path], quiet))
 

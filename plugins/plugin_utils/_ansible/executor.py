@@ -26,6 +26,7 @@ from ansible.plugins.loader import action_loader, connection_loader, module_load
 
 from ...module_utils._runtime import current
 from .._records import Facts, Result
+from .._records.container import Container
 from .action import Base, hiding_file_content, option_variables
 from .compatibility import ANSIBLE_CORE
 from .follower import playbook_alive
@@ -133,7 +134,7 @@ class Executor:
 
     def _runtime_environment(self) -> list[Result]:
         """Return the environment that selects the server's container for a module on the node, if there is one."""
-        container = self._variables.get("fleet_runtime")
+        container: Container | None = self._variables.get("fleet_runtime")
         if not container:
             return []
         return [_as_data({current.VARIABLE: current.encode(container["selection"])})]

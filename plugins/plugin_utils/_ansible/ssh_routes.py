@@ -38,6 +38,7 @@ from ansible.plugins.loader import connection_loader
 from ...module_utils._errors import FleetError, name_list
 from ...module_utils._http import relay, routing
 from ...module_utils._http.connection import HOST_ALIASES
+from .._records.container import Container
 from .action import option_variables
 
 T = TypeVar("T")
@@ -77,7 +78,7 @@ class Node:
         self.uses_ssh = str(plugin).rpartition(".")[2] in SSH_PLUGINS
         self.ssh_host = str(self._first_set("ansible_ssh_host", "ansible_host") or name)
         self.ssh_port = int(self._first_set("ansible_ssh_port", "ansible_port") or SSH_PORT)
-        runtime = self._get("fleet_runtime") or {}
+        runtime: Container = self._get("fleet_runtime") or Container()
         self.inner_address = str(runtime.get("address") or "")
         """The address of a container that does not publish its API."""
 
@@ -190,7 +191,7 @@ class Routes:
             return self._results[function, host]
 
     def _requires_relay(self, host: str) -> bool:
-        runtime = self._task_vars.get("fleet_runtime") or {}
+        runtime: Container = self._task_vars.get("fleet_runtime") or Container()
         if runtime.get("address"):
             self._own.inner_address = runtime["address"]  # the running step may have set it
             owner = self._owner(host)

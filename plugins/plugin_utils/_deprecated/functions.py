@@ -13,6 +13,7 @@ from .._products.influxdb.records import InfluxNode
 from .._products.influxdb.rollback import rollback_state
 from .._records import Facts, HostVars, Result
 from .._records.change import Verification
+from .._records.plan import PlanEntry, PlanRecord
 
 
 def chain(paths: Sequence[str], etc: str) -> list[str]:
@@ -39,7 +40,7 @@ def unproved(hosts: Sequence[str], hostvars: HostVars) -> list[str]:
     return [host for host in hosts if outcomes[host].get("status") not in ("done", "nothing")]
 
 
-def copies_id(node: InfluxNode, plan_node: Facts) -> str:
+def copies_id(node: InfluxNode, plan_node: PlanEntry) -> str:
     """Return the backup id of the planned or the last upgrade, or "none"."""
     if plan_node["state"] == "upgrade":
         return str(plan_node["backup_id"])
@@ -54,7 +55,7 @@ def asked_again(node: InfluxNode, info: Facts) -> InfluxNode:
     return {**node, "server": info}
 
 
-def turn(plan: Facts, name: str) -> list[str]:
+def turn(plan: PlanRecord, name: str) -> list[str]:
     """Return the nodes that share a node's cluster and planned state."""
     groups = {node["name"]: (node["cluster"], node["state"]) for node in plan["nodes"]}
     return [other for other, group in groups.items() if group == groups[name]]
@@ -97,7 +98,7 @@ def without(hosts: Sequence[str], hostvars: HostVars, fact: str) -> list[str]:
     return [host for host in hosts if not hostvars[host].get(fact)]
 
 
-def wave_places(plan: Facts) -> list[dict[str, str]]:
+def wave_places(plan: PlanRecord) -> list[dict[str, str]]:
     """Return a name and an announcement for each wave."""
     waves = plan["waves"]
     places = []

@@ -13,6 +13,7 @@ from .._engine.outcome import passes_gate
 from .._engine.waves import is_ready
 from .._records import Facts, HostVars
 from .._records.change import Outcome
+from .._records.plan import PlanRecord
 
 
 def not_ready(hosts: Sequence[str], hostvars: HostVars) -> list[str]:
@@ -39,7 +40,7 @@ def wave_timing(wave: int, settings: Facts, now: float) -> dict[str, Any]:
     return {"soak": soak, "late": is_late}
 
 
-def queue(plan: Facts) -> list[str]:
+def queue(plan: PlanRecord) -> list[str]:
     """Return the nodes to change, wave by wave."""
     hosts = []
     for wave in plan["waves"]:

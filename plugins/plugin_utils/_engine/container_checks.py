@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Preflight findings about a container. The argument container is the result of node_container.
+"""Preflight findings about a container.
 
 An upgrade replaces the container with a new one, so these checks ask what that would lose or change. Data outside a
 lasting, writable mount is an error, as is a CouchDB node whose identity would change. Edited files and dependent
@@ -25,6 +25,7 @@ from .._node.checks import finding, some
 from .._node.containers import image_required
 from .._node.product import StartNeeds
 from .._records import Facts, Finding
+from .._records.container import Container
 
 
 def without_package(node: Facts) -> list[Finding]:
@@ -46,7 +47,7 @@ def of_state(node: Facts, state_dir: str) -> list[Finding]:
     return [finding("container-ambiguous", "error", message, remedy)]
 
 
-def with_container_paths(findings: Sequence[Finding], container: Facts) -> list[Finding]:
+def with_container_paths(findings: Sequence[Finding], container: Container) -> list[Finding]:
     """Return the findings with NAME:/PATH, as docker cp takes it, in place of the host's copy of a container's file."""
     on_host = container["selection"]["root"] + "/"
     in_container = container["selection"]["name"] + ":/"
@@ -58,9 +59,9 @@ def with_container_paths(findings: Sequence[Finding], container: Facts) -> list[
     return rewritten
 
 
-def of_container(container: Facts, kept: StartNeeds, is_clustered: bool) -> list[Finding]:
+def of_container(container: Container, kept: StartNeeds, is_clustered: bool) -> list[Finding]:
     """Return all findings about replacing a container. kept has the host paths of what the server writes and reads."""
-    storage_problems = _storage_problems(Layout.of(container["selection"]), kept)
+    storage_problems = _storage_problems(Layout.of(dict(container["selection"])), kept)
     return [
         *_check_storage(storage_problems),
         *_check_edited_files(container, storage_problems),
@@ -110,7 +111,7 @@ def _check_storage(storage_problems: Mapping[str, str]) -> Iterator[Finding]:
         yield finding("container-storage", "error", f"The server keeps {name_list(paths)} in {problem}", remedy)
 
 
-def _check_edited_files(container: Facts, reported_paths: Collection[str]) -> Iterator[Finding]:
+def _check_edited_files(container: Container, reported_paths: Collection[str]) -> Iterator[Finding]:
     """Yield a blocker for the files that were edited in the container, except those below a path already reported."""
     edited = []
     for path in container["edited"]:
@@ -127,13 +128,13 @@ def _check_edited_files(container: Facts, reported_paths: Collection[str]) -> It
     yield finding("container-edited", "blocker", f"A new container would lose the changes to {some(edited)}", remedy)
 
 
-def _check_definition(container: Facts) -> Iterator[Finding]:
+def _check_definition(container: Container) -> Iterator[Finding]:
     if container["obstacle"]:
         message, remedy = split_remedy(container["obstacle"])
         yield finding("container-definition", "error", message, remedy)
 
 
-def _check_pending_changes(container: Facts) -> Iterator[Finding]:
+def _check_pending_changes(container: Container) -> Iterator[Finding]:
     """Yield the findings about the container that the definition would create now."""
     vital_differences = container["pending"]
     if differences := vital_differences + container["pending_others"]:
@@ -160,7 +161,7 @@ def _check_pending_changes(container: Facts) -> Iterator[Finding]:
         yield not_checked("whether a new container would be the same", container["not_compared"])
 
 
-def _check_dependents(container: Facts) -> Iterator[Finding]:
+def _check_dependents(container: Container) -> Iterator[Finding]:
     """Yield the findings about containers and clients that would not reach a new container."""
     if dependents := container["dependents"]:
         message = f"These containers share its network or are linked to it, and would lose it: {some(dependents)}"
@@ -193,7 +194,7 @@ def _check_dependents(container: Facts) -> Iterator[Finding]:
         yield finding("container-dependents", "blocker", message, remedy)
 
 
-def _check_erlang_identity(container: Facts, is_clustered: bool) -> Iterator[Finding]:
+def _check_erlang_identity(container: Container, is_clustered: bool) -> Iterator[Finding]:
     if container["changing"].get("name"):
         message = "The Erlang node name has the container's id, so a new container would not find its shards"
         remedy = "recreate the container with its present host name as --hostname"
@@ -204,7 +205,7 @@ def _check_erlang_identity(container: Facts, is_clustered: bool) -> Iterator[Fin
         yield finding("container-identity", "error", message, remedy)
 
 
-def _check_moving_tag(container: Facts) -> Iterator[Finding]:
+def _check_moving_tag(container: Container) -> Iterator[Finding]:
     reference = container["reference"]
     if not reference or not parse(reference).is_moving:
         return

@@ -15,7 +15,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from typing import Any
 
 from ...module_utils._node_state import APPLIED
 from ...module_utils._release import number as release_number
@@ -27,7 +26,10 @@ from .._node.product import recorded_change
 from .._plan.paths import PATHS
 from .._products.registry import BY_ROLE
 from .._records import Facts, Finding, HostVars
-from .._records.node import NodeSummary, Recovery
+from .._records.container import Container
+from .._records.node import Lock, NodeSummary, Recovery
+from .._records.plan import PlannerNode
+from .._records.run import HostSettings
 from .._versions import parse
 from .hooks import configured
 from .packages import moves
@@ -44,18 +46,19 @@ def machine(probe: Facts) -> str:
     return match[1] if match else ""
 
 
-def plan_nodes(hosts: Sequence[str], hostvars: HostVars, direction: str = "upgrade") -> list[dict[str, Any]]:
+def plan_nodes(hosts: Sequence[str], hostvars: HostVars, direction: str = "upgrade") -> list[PlannerNode]:
     """Return the nodes for the planner. A host without facts counts as unreachable."""
     return [_plan_node(host, hostvars[host], direction) for host in hosts]
 
 
-def _plan_node(host: str, facts: Facts, direction: str) -> dict[str, Any]:
+def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
     node: NodeSummary = facts.get("fleet_node") or {}
     recovery: Recovery = facts.get("fleet_kept") or {}
     findings = list(facts.get("fleet_findings") or [])
     version = node.get("version") or ""
 
-    container = facts.get("fleet_runtime") or {}
+    settings: HostSettings = facts["fleet_wish"]
+    container: Container = facts.get("fleet_runtime") or {}
     disk_needed = node.get("disk_needed") or 0
     disk_needed += container.get("unsaved_bytes", 0)  # the running image is saved for a rollback
     machine_id = ""
@@ -69,9 +72,9 @@ def _plan_node(host: str, facts: Facts, direction: str) -> dict[str, Any]:
     return {
         # A path that moves data takes the version of the destination cluster.
         "target_version": str(node.get("target_version") or target_version(facts)),
-        "accept": accepted_ids(facts["fleet_wish"]["accept"]),
+        "accept": accepted_ids(settings["accept"]),
         "package": node.get("package"),
-        "hooks": configured(facts["fleet_wish"]),
+        "hooks": configured(settings),
         "role": facts.get("fleet_role") or "",
         "path": node.get("path") or "",
         "unfinished": recovery.get("unfinished"),
@@ -154,7 +157,7 @@ def role_of(info: Facts, products: Sequence[Facts], direction: str = "", groups:
             installed_roles.append(str(product["role"]))
 
     by_priority = [
-        _role_of_lock(state["lock"] or {}),
+        _role_of_lock(state["lock"]),
         _role_of_change(state),
         _role_of_join(state.get("join") or {}, direction, groups),
         _role_of_unverified(state, installed_roles),
@@ -187,9 +190,9 @@ def _inspected_products(info: Facts) -> list[Facts]:
     return [info["node"], *info["others"]]
 
 
-def _role_of_lock(lock: Facts) -> str:
+def _role_of_lock(lock: Lock | None) -> str:
     """Return the role of the run that has locked the node, or ""."""
-    if lock.get("path") in BY_ROLE:  # a rehearsal locks the node too
+    if lock and lock.get("path") in BY_ROLE:  # a rehearsal locks the node too
         return str(lock["path"])
     return ""
 

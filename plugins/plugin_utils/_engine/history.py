@@ -17,6 +17,8 @@ from dataclasses import dataclass
 from ...module_utils._errors import FleetError
 from ...module_utils._host.journal import NAME
 from .._records import Facts
+from .._records.node import Change
+from .._records.packages import PlanPackage
 from .._versions import revisions_of, same
 
 _RELEVANT = '"event": "started", "phase": "(backup|upgrade|rollback)"|"status": "failed"'
@@ -76,7 +78,7 @@ def _add(entry: Facts, attempt: Attempt) -> None:
         attempt.package = entry["data"]["package"]
 
 
-def package_id(package: Facts | None) -> str:
+def package_id(package: PlanPackage | None) -> str:
     """Return what tells two packages of one version apart, or "" for one from a repository."""
     if not package:
         return ""
@@ -91,7 +93,7 @@ def earlier_failure(attempts: Sequence[Attempt], target: str, package: str) -> A
     return None
 
 
-def installation(attempts: Sequence[Attempt], version: str, change: Facts | None) -> Attempt | None:
+def installation(attempts: Sequence[Attempt], version: str, change: Change | None) -> Attempt | None:
     """Return the attempt that installed what a node runs. change is what a rollback would undo, if anything."""
     for attempt in reversed(attempts):
         if attempt.has_installed and _led_to(attempt, version, change):
@@ -109,7 +111,7 @@ def contributors(attempts: Sequence[Attempt], last: Attempt) -> list[str]:
     return run_ids
 
 
-def _led_to(attempt: Attempt, version: str, change: Facts | None) -> bool:
+def _led_to(attempt: Attempt, version: str, change: Change | None) -> bool:
     if change and attempt.change:
         return attempt.change == change["id"]
     # The versions alone cannot tell one change of the package revision from another.

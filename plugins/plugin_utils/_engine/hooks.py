@@ -11,8 +11,9 @@ from pathlib import Path
 
 from ...module_utils._errors import FleetError
 from .._ansible.invocation import command_line
-from .._records import Facts, HostVars
+from .._records import HostVars
 from .._records.change import Outcome
+from .._records.run import HostSettings
 from .settings import requested
 
 _SUCCESS = ("done", "nothing", "waiting")
@@ -33,7 +34,7 @@ def hook_files(hosts: Sequence[str], hostvars: HostVars) -> dict[str, dict[str, 
     return files_by_host
 
 
-def configured(settings: Facts) -> dict[str, str]:
+def configured(settings: HostSettings) -> dict[str, str]:
     """Return the hooks in a host's settings, as the user wrote them."""
     hooks = settings.get("hooks") or {}
     return {name: str(file) for name, file in hooks.items() if file}

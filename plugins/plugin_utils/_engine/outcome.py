@@ -18,8 +18,10 @@ from collections.abc import Sequence
 
 from ...module_utils._verdict import ACCEPT_PARTIAL, accepted_ids, coverage, gaps, objection, summary
 from .._records import Facts
-from .._records.change import Outcome, Verification
+from .._records.change import Outcome, Service, Swap, Verification
 from .._records.node import NodeSummary
+from .._records.plan import PlanEntry
+from .._records.run import HostSettings
 
 # Released filter functions, which plugins/filter/fleet.py looks up here.
 __all__ = ["accepted_ids", "coverage", "objection", "summary"]
@@ -28,7 +30,7 @@ __all__ = ["accepted_ids", "coverage", "objection", "summary"]
 def comparison(facts: Facts) -> Verification:
     """Return the host's comparison record, marked with what the user accepted by name."""
     record: Verification = {**(facts.get("fleet_fingerprint") or {})}
-    settings = facts.get("fleet_wish") or {}
+    settings: HostSettings = facts.get("fleet_wish") or {}
     accepted = accepted_ids(settings.get("accept"))
     if gaps(record) and ACCEPT_PARTIAL in accepted:
         record["partial_accepted"] = True
@@ -68,7 +70,8 @@ def passes_gate(facts: Facts) -> bool:
 def failure(facts: Facts, reason: str) -> Outcome:
     """Return the outcome of an upgrade that failed for a reason."""
     if "after_node" in facts.get("fleet_hooks_failed", ()):  # the hook recorded the actual error
-        reason = facts["fleet_outcome"]["reason"]
+        outcome: Outcome = facts["fleet_outcome"]
+        reason = outcome["reason"]
     status = "unverified" if _is_only_incomplete(facts, reason) else "failed"
     return {"status": status, "phase": facts["fleet_phase_entered"], "reason": reason}
 
@@ -111,7 +114,8 @@ def _rollback_status(facts: Facts, error: str) -> str:
         return "rollback_failed"
     if node_objection(facts):
         # Recovery finishes a one-way change instead of rolling it back.
-        return "unverified" if facts["fleet_plan_node"]["one_way"] else "rollback_unverified"
+        entry: PlanEntry = facts["fleet_plan_node"]
+        return "unverified" if entry["one_way"] else "rollback_unverified"
     if facts.get("fleet_failure"):
         return "rolled_back"
     return "nothing" if facts.get("fleet_untouched") else "done"
@@ -133,12 +137,12 @@ def _join(sentences: Sequence[str]) -> str:
     return " ".join(sentence for sentence in sentences if sentence)
 
 
-def _service(facts: Facts) -> Facts:
+def _service(facts: Facts) -> Service:
     """Return the result of node_service that the role registered, or {}."""
     return facts.get("fleet_service") or {}
 
 
-def _swap(facts: Facts) -> Facts:
+def _swap(facts: Facts) -> Swap:
     return facts.get("fleet_swap") or {}
 
 

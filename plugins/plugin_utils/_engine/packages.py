@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
 
 from ...module_utils._errors import FleetError
 from .._inputs.values import FROM_PACKAGE
@@ -15,6 +14,8 @@ from .._node.sources import Source, package_sources
 from .._plan.paths import PATHS
 from .._platforms import runs_on
 from .._records import Facts, HostVars
+from .._records.packages import PackageRequest, RequestedPackage
+from .._records.run import HostSettings
 from .settings import requested
 
 
@@ -23,8 +24,8 @@ def moves(path: str) -> bool:
     return any(row.to_product for row in PATHS if row.role == path)
 
 
-def packages(hosts: Sequence[str], hostvars: HostVars, path: str) -> list[dict[str, Any]]:
-    """Return each distinct {package, version} that the hosts request. version is the one to expect, or "" for any."""
+def packages(hosts: Sequence[str], hostvars: HostVars, path: str) -> list[PackageRequest]:
+    """Return each distinct package that the hosts request."""
     distinct = []
     for host in hosts:
         for request in _requests_of(host, requested(host, hostvars), path):
@@ -33,8 +34,8 @@ def packages(hosts: Sequence[str], hostvars: HostVars, path: str) -> list[dict[s
     return distinct
 
 
-def _requests_of(host: str, settings: Facts, path: str) -> list[dict[str, Any]]:
-    """Return the {package, version} of a host's target packages, and then of its rollback packages."""
+def _requests_of(host: str, settings: HostSettings, path: str) -> list[PackageRequest]:
+    """Return a host's target packages, and then its rollback packages."""
     is_migration = moves(path)
     joins_with_package = settings.get("joins") and settings["package"]
     if is_migration and not joins_with_package:
@@ -53,14 +54,14 @@ def _requests_of(host: str, settings: Facts, path: str) -> list[dict[str, Any]]:
     return requests
 
 
-def _request(source: Source, version: str) -> dict[str, Any]:
-    request = {"package": source.options, "version": version}
+def _request(source: Source, version: str) -> PackageRequest:
+    request: PackageRequest = {"package": source.options, "version": version}
     if source.arch:
         request["arch"] = source.arch
     return request
 
 
-def architecture_errors(results: Sequence[Facts]) -> list[str]:
+def architecture_errors(results: Sequence[RequestedPackage]) -> list[str]:
     """Return an error for each result of fleet_package that was given under another architecture than its own."""
     errors = []
     for result in results:
@@ -74,7 +75,7 @@ def architecture_errors(results: Sequence[Facts]) -> list[str]:
     return errors
 
 
-def _expected_version(host: str, settings: Facts, source: Facts) -> str:
+def _expected_version(host: str, settings: HostSettings, source: Facts) -> str:
     """Return the version that a target package must have, or "" if the package decides it."""
     target = str(settings["target_version"] or "")
     remedy = "pass -e fleet_target_version=VERSION, or leave it undefined to use the version of a package file or URL"

@@ -24,12 +24,13 @@ from .._node.checks import blocking_findings, finding
 from .._node.inventory import clusters
 from .._records import Facts, Finding, HostVars, Severity
 from .._records.change import Outcome
+from .._records.run import HostSelection, Peer, PeerLock
 from .._steps.errors import reason
 from .settings import requested
 
 
-def outside_peers(hosts: Sequence[str], hostvars: HostVars, selection: Facts) -> dict[str, list[dict[str, Any]]]:
-    """Return the peers of each host that has any, as {name, required}. start() describes selection."""
+def outside_peers(hosts: Sequence[str], hostvars: HostVars, selection: HostSelection) -> dict[str, list[Peer]]:
+    """Return the peers of each host that has any."""
     in_run = set(hosts)
     # A peer that fleet_hosts excludes is not required to be healthy.
     excluded = set(selection["group"]) - set(selection["matched"])
@@ -46,7 +47,7 @@ def outside_peers(hosts: Sequence[str], hostvars: HostVars, selection: Facts) ->
                 remedy="set Job Slicing to 1 and split the fleet with fleet_slice, or list the members in fleet_cluster_members",
             )
         names = dict.fromkeys([*outside_by_cluster.get(cluster, ()), *declared])
-        peers = [{"name": name, "required": name not in excluded} for name in names if name not in in_run]
+        peers: list[Peer] = [{"name": name, "required": name not in excluded} for name in names if name not in in_run]
         if peers:
             for host in members:
                 peers_by_host[host] = peers
@@ -61,13 +62,13 @@ def _declared_members(hosts: Sequence[str], hostvars: HostVars) -> list[str]:
     return names
 
 
-def peers_to_check(outside: Sequence[Facts], soaked: Sequence[str]) -> list[Facts]:
+def peers_to_check(outside: Sequence[Peer], soaked: Sequence[str]) -> list[Peer]:
     """Return the outside peers, and the earlier nodes that must have survived the soak time."""
-    soaked_peers = [{"name": name, "required": True} for name in soaked]
+    soaked_peers: list[Peer] = [{"name": name, "required": True} for name in soaked]
     return [*outside, *soaked_peers]
 
 
-def peer_findings(locks: Sequence[Facts], infos: Sequence[Facts], direction: str) -> list[Finding]:
+def peer_findings(locks: Sequence[PeerLock], infos: Sequence[Facts], direction: str) -> list[Finding]:
     """Return the findings from the results of node_lock and node_info on the peers."""
     findings = []
     for lock, info in zip(locks, infos, strict=True):
@@ -87,7 +88,7 @@ def peer_findings(locks: Sequence[Facts], infos: Sequence[Facts], direction: str
     return findings
 
 
-def _is_busy(lock: Facts) -> bool:
+def _is_busy(lock: PeerLock) -> bool:
     """Return whether another run may take a peer down, or has done so."""
     if lock.get("reason") != "lock-held":
         return False
@@ -96,7 +97,7 @@ def _is_busy(lock: Facts) -> bool:
     return bool(lock["unfinished"] or lock["age"] < TTL)
 
 
-def _problem(lock: Facts, info: Facts) -> str:
+def _problem(lock: PeerLock, info: Facts) -> str:
     """Return why a peer is unhealthy, as the end of a sentence; or ""."""
     if "lock" not in lock and "held_by" not in lock:
         return f"could not be checked: {reason(lock).rstrip('.')}"

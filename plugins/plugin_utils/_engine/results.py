@@ -8,10 +8,12 @@ from __future__ import annotations
 
 from collections import ChainMap
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, Final
 
 from .._records import Facts, HostVars
-from .._records.change import Outcome
+from .._records.change import Outcome, Service
+from .._records.plan import PlanEntry, PlanRecord
+from .._records.run import HostSettings
 from .._report.fold import is_large
 from .._report.status import stops
 from .outcome import accepted_ids, comparison
@@ -35,14 +37,14 @@ REPORTED = {
     "findings": "fleet_findings",
 }
 """Key of the report's node, and the fact that holds it."""
-SERVICE_KEYS = ("compared", "not_compared", "not_checked", "changes")
+SERVICE_KEYS: Final = ("compared", "not_compared", "not_checked", "changes")
 DETAILS = dict.fromkeys(
     ("fleet_backup", "fleet_rollback_staged", "fleet_config", "fleet_handback", "fleet_swap", "ansible_facts")
 )
 """Hides the facts that are costly to read before every wave."""
 
 
-def report_nodes(hosts: Sequence[str], hostvars: HostVars, plan: Facts) -> list[dict[str, Any]]:
+def report_nodes(hosts: Sequence[str], hostvars: HostVars, plan: PlanRecord) -> list[dict[str, Any]]:
     """Return the nodes for the report, each with only the results that it has."""
     in_plan = {node["name"]: node for node in plan.get("nodes", ())}
     for finding in plan.get("findings", ()):
@@ -56,7 +58,7 @@ def unfinished_nodes(hosts: Sequence[str]) -> list[dict[str, Any]]:
     return [{"name": host, "outcome": {"status": "unknown", "reason": UNFINISHED}} for host in hosts]
 
 
-def progress_nodes(hostvars: HostVars, plan: Facts, under_way: Sequence[str]) -> list[dict[str, Any]]:
+def progress_nodes(hostvars: HostVars, plan: PlanRecord, under_way: Sequence[str]) -> list[dict[str, Any]]:
     """Return the nodes for a report between two waves. In a large fleet, they have only the evidence for their status."""
     nodes = []
     for entry in plan["nodes"]:
@@ -79,7 +81,7 @@ def blamed(failed_nodes: Sequence[str], remaining_hosts: Sequence[str]) -> list[
     return [host for host in remaining_hosts if host in failed] or [remaining_hosts[0]]
 
 
-def _report_node(host: str, facts: Facts, plan_entry: Facts) -> dict[str, Any]:
+def _report_node(host: str, facts: Facts, plan_entry: PlanEntry) -> dict[str, Any]:
     node: dict[str, Any] = {"name": host}
     for key in ("cluster", "wave", "from", "to"):
         if key in plan_entry:
@@ -94,7 +96,7 @@ def _report_node(host: str, facts: Facts, plan_entry: Facts) -> dict[str, Any]:
         node["fingerprint"] = comparison(facts)
     if source := node.get("outcome", {}).get("source"):  # an earlier run made the change that this one verified
         node["from"] = source
-    service = facts.get("fleet_service") or {}
+    service: Service = facts.get("fleet_service") or {}
     if "compared" in service:
         node["service"] = {key: service[key] for key in SERVICE_KEYS if key in service}
         if "clients" in service:
@@ -109,7 +111,7 @@ def _report_node(host: str, facts: Facts, plan_entry: Facts) -> dict[str, Any]:
 
 def _marked_findings(facts: Facts) -> list[Facts]:
     """Return the host's findings, each with the key accepted."""
-    settings = facts.get("fleet_wish") or {}
+    settings: HostSettings = facts.get("fleet_wish") or {}
     accepted = accepted_ids(settings.get("accept"))
     marked: list[Facts] = []
     for finding in facts["fleet_findings"]:
@@ -118,7 +120,7 @@ def _marked_findings(facts: Facts) -> list[Facts]:
     return marked
 
 
-def _implied_outcome(facts: Facts, plan_entry: Facts) -> Outcome:
+def _implied_outcome(facts: Facts, plan_entry: PlanEntry) -> Outcome:
     """Return the outcome of a host that has recorded none, or {} if its facts imply none."""
     if facts.get("fleet_entered"):  # Ansible runs no rescue for a lost connection
         return {"status": "unreachable", "phase": facts.get("fleet_phase_entered") or "gate", "reason": UNREACHABLE}

@@ -19,8 +19,8 @@ from .._plan.amounts import count_of
 from .._plan.model import FORWARD, RECOVER
 from .._plan.skipping import left_out_with
 from .._plan.verdict import names
-from .._records import Facts
 from .._records.change import Outcome
+from .._records.plan import PlanRecord
 from .._report.status import stops
 
 MIN_FAILURES = 2
@@ -61,7 +61,7 @@ class Rollout:
     skips_left: int  # of fleet_skip_refused, after the plan's own
 
     @classmethod
-    def of(cls, plan: Facts) -> Rollout:
+    def of(cls, plan: PlanRecord) -> Rollout:
         cluster_of = {node["name"]: node["cluster"] for node in plan["nodes"]}
         skipped = {cluster_of.get(finding["node"]) for finding in plan["findings"] if stops(finding)}
         return cls(

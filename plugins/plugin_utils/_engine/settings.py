@@ -7,18 +7,18 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime
-from typing import Any
 
 from ...module_utils._errors import FleetError, name_list
 from .._records import Facts, HostVars
+from .._records.run import HostSettings, RunSettings
 
 _SECONDS_PER_UNIT = {"": 1, "s": 1, "m": 60, "h": 3600}
 _DURATION = re.compile(r"(?P<number>\d{1,9}) ?(?P<unit>[smh]?)")
 
 
-def settings(hosts: Sequence[str], hostvars: HostVars) -> dict[str, Any]:
+def settings(hosts: Sequence[str], hostvars: HostVars) -> RunSettings:
     """Return the run's settings. Raises FleetError if there is no host, or if the hosts disagree."""
     if not hosts:
         raise FleetError(
@@ -26,18 +26,17 @@ def settings(hosts: Sequence[str], hostvars: HostVars) -> dict[str, Any]:
             remedy="check the inventory (-i), fleet_hosts, fleet_slice and --limit",
         )
     settings_by_host = {host: requested(host, hostvars)["run"] for host in hosts}
-    common = {}
-    for name in settings_by_host[hosts[0]]:
-        value_by_host = {host: values[name] for host, values in settings_by_host.items()}
-        common[name] = _common_value(name, value_by_host)
-    return common
+    common = settings_by_host[hosts[0]]
+    for name in common:
+        _require_agreement(name, settings_by_host)
+    return common.copy()
 
 
-def requested(host: str, hostvars: HostVars) -> Facts:
+def requested(host: str, hostvars: HostVars) -> HostSettings:
     """Return the settings that the first play collected for a host."""
     if error := hostvars[host].get("fleet_settings_error"):
         raise FleetError(f"The settings of {host} are not valid: {error}")
-    collected: Facts | None = hostvars[host].get("fleet_wish")
+    collected: HostSettings | None = hostvars[host].get("fleet_wish")
     if not collected:
         raise _not_collected(host)
     return collected
@@ -57,11 +56,11 @@ def _not_collected(host: str) -> FleetError:
     )
 
 
-def _common_value(name: str, value_by_host: Facts) -> Any:
-    """Return the value that all hosts have for a setting. Raises FleetError if they disagree."""
+def _require_agreement(name: str, settings_by_host: Mapping[str, Facts]) -> None:
+    """Raise FleetError unless all hosts have the same value for a setting."""
     hosts_by_value: dict[str, list[str]] = {}
-    for host, value in value_by_host.items():
-        hosts_by_value.setdefault(repr(value), []).append(host)
+    for host, its_settings in settings_by_host.items():
+        hosts_by_value.setdefault(repr(its_settings[name]), []).append(host)
     if len(hosts_by_value) > 1:
         values = "; ".join(f"{value} for {name_list(hosts, 3)}" for value, hosts in hosts_by_value.items())
         raise FleetError(
@@ -69,7 +68,6 @@ def _common_value(name: str, value_by_host: Facts) -> Any:
             "one value for all hosts of a run",
             f"set fleet_{name} where all of them see it, for example in group_vars/all or with -e",
         )
-    return next(iter(value_by_host.values()))
 
 
 def _seconds(duration: re.Match[str]) -> int:

@@ -6,13 +6,13 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from ...module_utils._errors import FleetError
 from .._inputs.values import as_list
 from .._node.inventory import in_slice
 from .._plan.amounts import read_amount, read_wave_sizes
-from .._records import Facts, HostVars
+from .._records import HostVars
+from .._records.plan import PlanRecord
+from .._records.run import HostSelection, RunInfo, RunSettings, RunStart
 from .._report.artifacts import job_name
 from .hooks import hook_files
 from .packages import packages
@@ -21,22 +21,10 @@ from .settings import deadline_time, requested, require_current, settings, soak_
 from .undo import run_ids
 
 
-def start(run: Facts, hostvars: HostVars, selection: Facts) -> dict[str, Any]:
-    """Return the run's hosts, settings, packages, hooks, peers and job name.
-
-    Bad input is returned in "error", so that it reaches the report; hooks and peers may then be missing. selection has:
-
-        matched        the hosts of the pattern
-        limit          the hosts that --limit leaves; empty or None without a limit
-        group          the playbook's whole group
-        named          whether the user chose hosts
-        default_group  the group's name, unless fleet_hosts is set
-        awx_sliced     whether AWX has split the inventory among several jobs
-        previous_run   the id of the playbook's run before this one
-        report_dir     used if the settings cannot be read
-    """
+def start(run: RunInfo, hostvars: HostVars, selection: HostSelection) -> RunStart:
+    """Return the run's input. Bad input is returned in "error", so that it reaches the report."""
     allowed = set(selection["limit"] or selection["matched"])
-    result: dict[str, Any] = {
+    result: RunStart = {
         "hosts": [host for host in selection["matched"] if host in allowed],
         "settings": {"report_dir": selection["report_dir"], "plan_only": False, "slice": ""},
         "packages": [],
@@ -50,7 +38,7 @@ def start(run: Facts, hostvars: HostVars, selection: Facts) -> dict[str, Any]:
     return result
 
 
-def _read_input(result: dict[str, Any], run: Facts, hostvars: HostVars, selection: Facts) -> None:
+def _read_input(result: RunStart, run: RunInfo, hostvars: HostVars, selection: HostSelection) -> None:
     """Fill in the result of start(). Each part is stored once it is read, so that the report of an error can use it."""
     direction = run["direction"]
     if not selection["matched"] and selection.get("default_group"):
@@ -94,14 +82,14 @@ def _read_input(result: dict[str, Any], run: Facts, hostvars: HostVars, selectio
         result["packages"] = packages(hosts, hostvars, run["path"])
 
 
-def _read_rollout(run_settings: dict[str, Any]) -> None:
+def _read_rollout(run_settings: RunSettings) -> None:
     """Validate and convert the settings of the rollout policy. The released filter start may get none of them."""
     for name in ("canary", "wave_limit", "pause_after"):
         if str(run_settings.get(name)).startswith("-"):
             raise FleetError(f"fleet_{name} is {run_settings[name]}", "a whole number, 0 or more")
     run_settings["waves"] = list(read_wave_sizes(as_list(run_settings.get("waves")), "fleet_waves"))
-    for name in ("max_failures", "skip_refused"):
-        run_settings[name] = read_amount(run_settings.get(name), f"fleet_{name}")
+    run_settings["max_failures"] = read_amount(run_settings.get("max_failures"), "fleet_max_failures")
+    run_settings["skip_refused"] = read_amount(run_settings.get("skip_refused"), "fleet_skip_refused")
 
 
 def _runs_to_undo(value: object, direction: str) -> list[str]:
@@ -116,7 +104,7 @@ def _runs_to_undo(value: object, direction: str) -> list[str]:
     return ids
 
 
-def refusal(reason: str, direction: str) -> dict[str, Any]:
+def refusal(reason: str, direction: str) -> PlanRecord:
     """Return the plan of a run that was refused before any node was contacted."""
     return {
         "direction": direction,

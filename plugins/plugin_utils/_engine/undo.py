@@ -13,7 +13,8 @@ from pathlib import Path
 from ...module_utils._errors import FleetError
 from .._inputs.files import find_file
 from .._inputs.values import as_list
-from .._records import HostVars, Result
+from .._records import HostVars
+from .._records.plan import PlannerNode
 from .._report import files
 from .._report.model import load
 
@@ -48,7 +49,7 @@ def _ids_in_report(name: str) -> list[str]:
     return list(ids)
 
 
-def without_bystanders(nodes: Sequence[Result], hostvars: HostVars) -> list[Result]:
+def without_bystanders(nodes: Sequence[PlannerNode], hostvars: HostVars) -> list[PlannerNode]:
     """Return the planner's nodes without the clusters that the runs are known not to have changed."""
     concerned = {node["cluster"] for node in nodes if not hostvars[node["name"]].get("fleet_is_bystander")}
     return [node for node in nodes if node["cluster"] in concerned]

@@ -11,16 +11,16 @@ outstanding. Only a recorded success counts, so a node that lost its connection 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
 
 from .._records import Facts, HostVars
 from .._records.change import Outcome
-from .._records.node import NodeSummary, Recovery
+from .._records.node import LockResult, NodeSummary, Recovery
+from .._records.plan import PlanEntry, PlanRecord
 from .outcome import passes_gate
 from .rollout import State
 
 
-def planned(plan: Facts, hostvars: HostVars) -> list[str]:
+def planned(plan: PlanRecord, hostvars: HostVars) -> list[str]:
     """Return the nodes to change, to verify or to unlock."""
     names = []
     for node in plan["nodes"]:
@@ -39,7 +39,7 @@ def is_verified(facts: Facts) -> bool:
     return bool(node.get("verified"))
 
 
-def nothing_to_do(plan_node: Facts) -> Outcome:
+def nothing_to_do(plan_node: PlanEntry) -> Outcome:
     """Return the outcome of a node that already serves its target version."""
     return {"status": "nothing", "phase": "verify", "reason": f"{plan_node['reason']}, and it responds."}
 
@@ -54,7 +54,7 @@ def locked(hosts: Sequence[str], hostvars: HostVars) -> list[str]:
 
 
 def _is_locked(facts: Facts) -> bool:
-    lock_result = facts.get("fleet_lock") or {}
+    lock_result: LockResult = facts.get("fleet_lock") or {}
     return "lock" in lock_result
 
 
@@ -75,13 +75,13 @@ def state_of(facts: Facts) -> State:
     return State.SUCCEEDED if passes_gate(facts) else State.FAILED
 
 
-def batch_sizes(plan: Facts) -> list[int]:
+def batch_sizes(plan: PlanRecord) -> list[int]:
     """Return the size of each wave, for a play with the serial keyword."""
     return [len(wave) for wave in plan["waves"]]
 
 
-def to_undo(plan_node: Facts) -> dict[str, Any]:
+def to_undo(plan_node: PlanEntry) -> PlanEntry:
     """Return a rollback's plan entry as that of the upgrade that it undoes, which is what the roles read."""
     if plan_node["one_way"]:  # it is finished instead of undone
-        return dict(plan_node)
+        return plan_node.copy()
     return {**plan_node, "from": plan_node["to"], "to": plan_node["from"]}

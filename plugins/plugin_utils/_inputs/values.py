@@ -20,6 +20,8 @@ from ansible.module_utils.common.validation import check_type_dict
 from ...module_utils._errors import FleetError
 from ...module_utils._release import without_rebuild
 from .._platforms import ARCHITECTURES, FORMATS, dpkg_arch, is_platform
+from .._records.packages import NodePackages
+from .._records.run import HostSettings
 
 FROM_PACKAGE = "from-package"
 """The requested target of a host that leaves fleet_target_version undefined."""
@@ -122,7 +124,9 @@ def _as_options(value: Any) -> dict[str, Any]:
 
 def target_version(facts: Mapping[str, Any]) -> str:
     """Return a host's target: the requested version, or that of its package."""
-    target = facts["fleet_wish"]["target_version"]
+    settings: HostSettings = facts["fleet_wish"]
+    target = settings["target_version"]
     if target == FROM_PACKAGE:
-        return str(facts["fleet_packages"]["new"].get("version", ""))
+        packages: NodePackages = facts["fleet_packages"]
+        return str(packages["new"].get("version", ""))
     return without_rebuild(str(target))

@@ -18,19 +18,20 @@ from typing import Any, Literal
 
 from ...module_utils._packages.order import is_newer
 from .._records import Facts
-from .._records.node import Change, Node, NodeInfo, NodeSummary, Recovery
-from .._records.packages import PlanPackage
+from .._records.change import Swap
+from .._records.node import Change, Node, NodeInfo, NodeSummary, Recovery, Slurped
+from .._records.packages import PackageInfo, PlanPackage
 from .._versions import revision_tag, revisions_of, same
 
 
-def read_note(result: Facts) -> dict[str, Any]:
+def read_note(result: Slurped) -> dict[str, Any]:
     """Return the JSON document in a slurp result, or {} if the file is missing."""
     if "content" not in result:
         return {}
     return json.loads(base64.b64decode(result["content"]))
 
 
-def open_entry(node: NodeInfo, role: str, slurped: Facts | None = None) -> dict[str, Any]:
+def open_entry(node: NodeInfo, role: str, slurped: Slurped | None = None) -> dict[str, Any]:
     """Return what Fleet.record_open has stored for a role, or {}. The released filters pass it as a slurp result."""
     if entry := read_note(slurped or {}):
         return entry
@@ -56,21 +57,21 @@ def _installed_build(node: Facts) -> str:
     return str(package.get("version") or "")
 
 
-def _available_build(node: Facts, candidate: Facts) -> str:
+def _available_build(node: Facts, candidate: PackageInfo) -> str:
     """Return the revision of a container's target image, or the full version of the package that would be installed."""
     if target_revision := node["package"].get("target_revision"):
         return target_revision
     return candidate.get("package_version") or ""
 
 
-def revision(node: Facts, candidate: Facts) -> list[str]:
+def revision(node: Facts, candidate: PackageInfo) -> list[str]:
     """Return the installed and the offered package version if the run changes only the revision, or else []."""
     if not _changes_only_revision(node, candidate):
         return []
     return [_installed_build(node), _available_build(node, candidate)]
 
 
-def _changes_only_revision(node: Facts, candidate: Facts) -> bool:
+def _changes_only_revision(node: Facts, candidate: PackageInfo) -> bool:
     """Return whether the run installs another build of the node's version. For a package, that must be a newer one."""
     if node.get("resume"):  # the interrupted change may already have installed it
         return _is_revision_change(node["resume"].get("id", ""))
@@ -90,14 +91,14 @@ def _is_revision_change(change_id: str) -> bool:
     return any(revisions_of(change_id))
 
 
-def revision_facts(node: Facts, candidate: Facts) -> NodeSummary:
+def revision_facts(node: Facts, candidate: PackageInfo) -> NodeSummary:
     """Return the key revision of a node's summary, if it has one."""
     if builds := revision(node, candidate):
         return {"revision": builds}
     return {}
 
 
-def is_current(node: Facts, target: str, candidate: Facts) -> bool:
+def is_current(node: Facts, target: str, candidate: PackageInfo) -> bool:
     """Return whether a node has nothing to upgrade."""
     return same(node["version"], target) and not revision(node, candidate)
 
@@ -161,7 +162,7 @@ def recovery(node: Node, pattern: re.Pattern[str]) -> Recovery:
     }
 
 
-def package_facts(package: Facts) -> PlanPackage | None:
+def package_facts(package: PackageInfo) -> PlanPackage | None:
     """Return the planner's fields of a fleet_package result, or None without a package."""
     if not package.get("version"):
         return None
@@ -174,19 +175,25 @@ def package_facts(package: Facts) -> PlanPackage | None:
     return fields
 
 
-def downtime(swap: Facts) -> str:
+def downtime(swap: Swap) -> str:
     """Return the downtime as text. It is unknown if the swap was killed."""
     return "an unknown time" if swap["downtime"] is None else f"{swap['downtime']:.2f} s"
 
 
-def swaps(first: Facts, second: Facts) -> dict[str, Any]:
+def total_downtime(first: Swap, second: Swap) -> float | None:
+    """Return the downtime of two swaps. If either is unknown, so is their sum."""
+    if first["downtime"] is None or second["downtime"] is None:
+        return None
+    return first["downtime"] + second["downtime"]
+
+
+def swaps(first: Swap, second: Swap) -> Swap:
     """Merge the result of an upgrade's swap with that of the rollback or retry that followed it."""
     if not first:
-        return dict(second)
+        return second.copy()
     if second.get("outcome") == "unchanged":
-        return dict(first)
+        return first.copy()
 
-    downtimes = [first["downtime"], second["downtime"]]
     if second["outcome"] == "swapped":
         error = ""
     else:
@@ -195,6 +202,6 @@ def swaps(first: Facts, second: Facts) -> dict[str, Any]:
         **second,
         "steps": [*first["steps"], *second["steps"]],
         "notes": [*first["notes"], *second["notes"]],
-        "downtime": None if None in downtimes else sum(downtimes),
+        "downtime": total_downtime(first, second),
         "error": error,
     }

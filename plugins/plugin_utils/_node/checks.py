@@ -16,6 +16,7 @@ from typing import Any
 from ...module_utils._errors import name_list, problem_of
 from ...module_utils._verdict import accepted_ids
 from .._records import Facts, Finding, Severity
+from .._records.packages import PackageInfo, StagedPackage
 
 _START_FAILS = ("restart-fails", "restart-prevented", "start-prevented")
 """The findings that say that the service would not start again."""
@@ -49,8 +50,8 @@ def blocker_messages(findings: Sequence[Finding], accept: Sequence[str]) -> list
     return [f"{blocker['id']}: {blocker['message']}. What to do: {blocker['remedy']}" for blocker in blockers]
 
 
-def rollback_package_findings(package: Facts) -> list[Finding]:
-    """Return a blocker if there is no rollback package. package is its result of node_package or fleet_package."""
+def rollback_package_findings(package: PackageInfo | StagedPackage) -> list[Finding]:
+    """Return a blocker if there is no rollback package."""
     if "source" in package:
         return []
     message = problem_of(package.get("msg") or "No source for the package of the running version is known")
@@ -61,7 +62,7 @@ def rollback_package_findings(package: Facts) -> list[Finding]:
     return [finding("rollback-none", "blocker", message, remedy)]
 
 
-def of_signatures(packages: Iterable[Facts]) -> list[Finding]:
+def of_signatures(packages: Iterable[PackageInfo]) -> list[Finding]:
     """Return a blocker for each result of fleet_package whose signing key has expired since it signed."""
     remedy = (
         "set signing_key to the vendor's current key file. If the key has expired there too, and was not revoked, add"

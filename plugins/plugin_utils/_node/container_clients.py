@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Warnings about how clients find a container. The argument container is the result of node_container."""
+"""Warnings about how clients find a container."""
 
 from __future__ import annotations
 
@@ -10,15 +10,16 @@ from collections.abc import Iterator
 
 from ...module_utils._errors import name_list
 from ...module_utils._runtime.health import UNHEALTHY
-from .._records import Facts, Finding
+from .._records import Finding
+from .._records.container import Container
 from .checks import finding
 
 
-def unhealthy_message(container: Facts) -> str:
+def unhealthy_message(container: Container) -> str:
     return f"The engine reports the container {container['selection']['name']} as unhealthy"
 
 
-def findings(container: Facts) -> Iterator[Finding]:
+def findings(container: Container) -> Iterator[Finding]:
     """Yield the warnings for a failing health check, and for host ports that the engine chose."""
     selection = container["selection"]
     if container.get("health") == UNHEALTHY:

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 
 from ...module_utils._errors import FleetError
 from ...module_utils._version_rules import couchdb, influxdb
-from .._records import Result
+from .._steps.modules import NODE_CONTAINER
 from .._versions import release
 from . import images
 from .fleet import Fleet
@@ -19,8 +19,6 @@ from .fleet import Fleet
 PROGRAMS = {"": ["beam.smp", "influxd"], "influxdb": ["influxd"], "influxdb2": ["influxd"], "cloudant_db": ["beam.smp"]}
 """The servers that each role can change in a container. A run without a role looks for all."""
 
-
-_CHANGED_BY_SWAP = ("address", "ports", "account", "reference")
 
 _OLDEST_COUCHDB = couchdb.CONTAINER_SUPPORT.at
 _OLDEST_INFLUXDB = influxdb.CONTAINER_SUPPORT.at
@@ -32,8 +30,8 @@ def select(fleet: Fleet) -> None:
     if fleet.role not in PROGRAMS:
         problem = f"The path {fleet.role} does not support containers"
         raise FleetError(problem, remedy="install the server from a package", reason="container-unsupported")
-    fleet.runtime = fleet.host.call(
-        "node_container",
+    container = fleet.host.call(
+        NODE_CONTAINER,
         programs=PROGRAMS[fleet.role],
         state_dir=fleet.state_dir,
         name=fleet.container or None,
@@ -42,7 +40,7 @@ def select(fleet: Fleet) -> None:
         wait=fleet.swap_timeout,
         **images.comparison_options(fleet),
     )
-    fleet.runtime = {**fleet.runtime, "first_account": fleet.runtime["account"]}
+    fleet.runtime = {**container, "first_account": container["account"]}
     if fleet.machine:  # to the planner, each container of a host is a machine of its own
         fleet.machine += "/" + fleet.runtime["selection"]["name"]
     if fleet.direction == "upgrade":
@@ -70,9 +68,17 @@ def refresh(fleet: Fleet) -> None:
     if not fleet.runtime:
         return
     name = fleet.runtime["selection"]["name"]
-    container = fleet.host.attempt("node_container", name=name, survey=False, state_dir=fleet.state_dir)
-    current: Result = {key: container[key] for key in _CHANGED_BY_SWAP if key in container}
-    fleet.runtime = {**fleet.runtime, **current}
+    container = fleet.host.attempt(NODE_CONTAINER, name=name, survey=False, state_dir=fleet.state_dir)
+    runtime = fleet.runtime.copy()
+    if "address" in container:
+        runtime["address"] = container["address"]
+    if "ports" in container:
+        runtime["ports"] = container["ports"]
+    if "account" in container:
+        runtime["account"] = container["account"]
+    if "reference" in container:
+        runtime["reference"] = container["reference"]
+    fleet.runtime = runtime
 
 
 def image_required(name: str) -> FleetError:

@@ -11,7 +11,7 @@ fleet.findings += [finding]: a change in place, such as append(), does not reach
 from __future__ import annotations
 
 from collections import ChainMap
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from functools import cached_property
 
 from ...module_utils._errors import FleetError
@@ -19,8 +19,34 @@ from ...module_utils._release import without_rebuild
 from ...module_utils._runtime.layout import Layout
 from .._inputs.accept import ids_for, read_entries
 from .._records import Facts, Finding, Result
-from .._records.change import Outcome, Verification
-from .._records.node import NodeState, NodeSummary, Recovery
+from .._records.change import (
+    Backup,
+    ConfigChanges,
+    Copies,
+    Handback,
+    HealthOptions,
+    Outage,
+    Outcome,
+    ScheduledWork,
+    Service,
+    SnapshotPlan,
+    Swap,
+    Verification,
+)
+from .._records.container import Container
+from .._records.node import LockResult, NodeState, NodeSummary, Recovery, Slurped, StateInfo, Usage
+from .._records.packages import (
+    DisplacedPackage,
+    InstallInfo,
+    NodePackages,
+    PackagesRead,
+    RollbackPackage,
+    StagedPackage,
+    SwapPackage,
+)
+from .._records.plan import PlanEntry, Planning, PlanRecord
+from .._records.run import CheckedPeer, HostSettings, Peer, RunInfo, RunSettings, RunStart, WaveTiming
+from .._steps.modules import NODE_COPIES
 from .._steps.scope import Fact, LargeFact, Scope, Setting, flag, raw, text
 
 
@@ -30,14 +56,14 @@ class Run(Scope):
     prefix = "fleet_"
     undefined = "The start of the run was skipped. Run the whole playbook, without --start-at-task"
 
-    info = Fact[Result](name="fleet_run")  # id, started, path, direction, check, undoes
-    start = LargeFact[Result]()  # see _engine/start.py
-    settings = Fact[Result]()
+    info = Fact[RunInfo](name="fleet_run")
+    start = LargeFact[RunStart]()
+    settings = Fact[RunSettings]()
     selected_hosts = Fact[list[str]]()
-    packages_read = Fact[Result]()  # results: those of fleet_package
+    packages_read = Fact[PackagesRead]()
     saved_blockers = Fact("")  # see _engine/steps/review.py
     input_error = Fact[str]()
-    planning = LargeFact[Result]()  # the result of fleet_plan
+    planning = LargeFact[Planning]()
     planned = LargeFact[list[str]]()  # the nodes to change, to verify or to unlock
     queue = Fact[list[str]]()
     batch_sizes = Fact[list[int]]()
@@ -46,7 +72,7 @@ class Run(Scope):
     blamed = Fact[list[str]]()  # the hosts that fail the playbook
 
     # Of the current wave:
-    wave_timing = Fact[Result]()  # soak, late
+    wave_timing = Fact[WaveTiming]()
     staging = Fact[list[str]]()  # the nodes that must be staged by its start
     decisions = LargeFact[dict[str, Outcome]]()  # see _engine/rollout.py
 
@@ -56,10 +82,10 @@ class Run(Scope):
 
     @property
     def id(self) -> str:
-        return str(self.info["id"])
+        return self.info["id"]
 
     @property
-    def plan(self) -> Facts:
+    def plan(self) -> PlanRecord:
         return self.planning["plan"]
 
     def is_past_deadline(self, moment: float) -> bool:
@@ -96,26 +122,26 @@ class Fleet(Scope):
     container_variables = Setting(raw)
 
     # Set by the engine:
-    request = Fact[Result]({})  # the host's settings, where other hosts can read them
+    request = Fact[HostSettings]({})
     reviewed = Fact[dict[str, list[str]]]({})  # the messages of the node's blockers in the saved plan, by id
     withheld = Fact[list[str]]([])  # the ids that the saved plan does not let fleet_accept accept on this node
     settings_error = Fact("")  # why they could not be collected
     role = Fact("")
     machine = Fact("")
-    runtime = Fact[Result]({})  # the result of node_container; {} for a server on the host
+    runtime = Fact[Container]({})  # {} for a server on the host
     unreachable = Fact("")
-    packages = Fact[Result]({"new": {}, "old": {}})  # results of fleet_package
-    peers = Fact[list[Facts]]([])  # the cluster's members outside this run
-    checked_peers = Fact[list[Facts]]([])
-    hook_files = Fact[Result]({})  # the hooks around a change
+    packages = Fact[NodePackages]({"new": {}, "old": {}})
+    peers = Fact[list[Peer]]([])  # the cluster's members outside this run
+    checked_peers = Fact[list[CheckedPeer]]([])
+    hook_files = Fact[dict[str, str]]({})  # the hooks around a change, by name
     preflight_tasks = Fact("")  # the file of the preflight hook
     hook_findings = Fact[object]([])  # set by that hook
     hooks_pending = Fact(False)
     hooks_failed = Fact[list[str]]([])
-    cleanup_record = Fact[Result]({})
-    state_info = Fact[Result]({})  # the result of node_state_info
-    plan_node = Fact[Result]({})  # from, to, backup_id, state; describes the upgrade also during its rollback
-    lock = Fact[Result]({})
+    cleanup_record = Fact[Slurped]({})
+    state_info = Fact[StateInfo]({})
+    plan_node = Fact[PlanEntry]({})  # describes the upgrade also during its rollback
+    lock = Fact[LockResult]({})
     journal_size = Fact[int | None](None)  # before the node was inspected
     lock_lost = Fact("")  # how; the run then leaves the node alone
     failed_phase = Fact("")  # of an earlier run's attempt with the same package
@@ -130,40 +156,40 @@ class Fleet(Scope):
     failure = Fact[Outcome]({})
     outcome = Fact[Outcome]({})
     hold_state = Fact("")  # held or due before the run, if fleet_hold applies
-    handback = Fact[Result]({})  # the report's section; hooks read it
+    handback = Fact[Handback]({})  # the report's section; hooks read it
 
     # Set by detect and preflight:
     node = Fact[NodeSummary]({})
     state = Fact[NodeState]({})
     recovery = Fact[Recovery]({})
-    unprotected_conffiles = Fact[Facts]({})
+    unprotected_conffiles = Fact[Mapping[str, list[str]]]({})
     phases = Fact(["backup", "upgrade", "verify"])  # the entry points of a change
     findings = Fact[list[Finding]]([])
-    config = Fact[Result]({})  # the report's section
-    installation = Fact[Result]({})  # the result of node_install_info
-    displaced = Fact[list[Facts]]([])
+    config = Fact[ConfigChanges]({})  # the report's section
+    installation = Fact[InstallInfo]({})
+    displaced = Fact[list[DisplacedPackage]]([])
 
     # Set by stage:
-    new_package = Fact[Result]({})  # results of node_package
-    old_package = Fact[Result]({})
-    displaced_packages = Fact[list[Facts]]([])
+    new_package = Fact[StagedPackage]({})
+    old_package = Fact[StagedPackage]({})
+    displaced_packages = Fact[list[SwapPackage]]([])
     installer = Fact("")
-    rollback_staged = Fact[Facts]({})
+    rollback_staged = Fact[RollbackPackage]({})
     staged_detail = Fact("")
     findings_in_plan = Fact(0)  # how many of the findings precede staging
 
     # Set by the phases and the rollback:
     phase_detail = Fact("")
     steps = Fact[list[str]]([])  # those reached in a change of the whole cluster
-    copies = Fact[Result]({})  # the result of node_copies
-    backup = Fact[Result]({})
-    swap = Fact[Result]({})  # set as soon as the node may have changed: without it, no rollback is tried
-    health_options = Fact[Result]({})  # of node_health_info; without them, the node is not checked again
-    outage = Fact[Result]({})  # see outage.py
+    copies = Fact[Copies]({})
+    backup = Fact[Backup]({})
+    swap = Fact[Swap]({})  # set as soon as the node may have changed: without it, no rollback is tried
+    health_options = Fact[HealthOptions]({})  # without them, the node is not checked again
+    outage = Fact[Outage]({})
     fingerprint = Fact[Verification]({})
-    usage = Fact[Result]({})  # how clients used the server at preflight
-    service = Fact[Result]({})  # the result of node_service; its objection fails the node
-    scheduled_work = Fact[Result]({})  # made_up and missed: one sentence per task or continuous query
+    usage = Fact[Usage]({})  # how clients used the server at preflight
+    service = Fact[Service]({})  # its objection fails the node
+    scheduled_work = Fact[ScheduledWork]({})
     waiting = Fact("")  # what the operator must do; the run ends successfully
     safe_state = Fact("")  # why a failure needs no rollback
     untouched = Fact(False)  # the rollback had nothing to undo
@@ -176,10 +202,10 @@ class Fleet(Scope):
     @property
     def direction(self) -> str:
         """The kind of run: upgrade, rollback, recover or status."""
-        run_info = self.run.variables.get("fleet_run")
+        run_info: RunInfo | None = self.run.variables.get("fleet_run")
         if not run_info:  # a user's playbook may call a role's detect without starting a run
             return "upgrade"
-        return str(run_info["direction"])
+        return run_info["direction"]
 
     @property
     def accept(self) -> list[str]:
@@ -189,7 +215,10 @@ class Fleet(Scope):
     @property
     def wave(self) -> int:
         """The wave that is under way. In a play with the serial keyword, that is the node's own."""
-        return int(self.variables.get("fleet_wave") or self.plan_node["wave"])
+        wave = self.variables.get("fleet_wave") or self.plan_node["wave"]
+        if wave is None:
+            raise FleetError(f"{self.host.name} is in no wave of the plan")
+        return int(wave)
 
     @property
     def binary(self) -> str | None:
@@ -204,7 +233,7 @@ class Fleet(Scope):
     @property
     def layout(self) -> Layout:
         """Translates the server's paths to the host's."""
-        return Layout.of(self.runtime.get("selection", {}))
+        return Layout.of(dict(self.runtime.get("selection", {})))
 
     def outer_port(self, port: int) -> int:
         """Return the port at which the controller reaches one of the server's."""
@@ -233,7 +262,8 @@ class Fleet(Scope):
         if self.usage:
             # Only the counters are passed on, because the node reads its log again.
             counters = [use for use in self.usage.get("uses", ()) if "volume" in use]
-            options["earlier"] = {**self.usage, "uses": counters, "before_upgrade": {}}
+            earlier: Usage = {**self.usage, "uses": counters, "before_upgrade": {}}
+            options["earlier"] = earlier
         if self.direction == "rollback":
             if upgrade := self.recovery.get("last"):
                 options["upgrade_dir"] = self.backup_dir_of(upgrade["id"])
@@ -244,18 +274,22 @@ class Fleet(Scope):
 
     def back_up_files(self, paths: Iterable[str], attempt: str | None) -> None:
         """Copy files into the backup. Without an attempt, the copies of an interrupted change are kept."""
-        self.copies = self.host.call("node_copies", paths=list(paths), dest=f"{self.backup_dir}/files", attempt=attempt)
+        self.copies = self.host.call(NODE_COPIES, paths=list(paths), dest=f"{self.backup_dir}/files", attempt=attempt)
 
-    def record_backup(self, kind: str, dump_bytes: int = 0, dump_files: int = 0, **details: object) -> None:
+    def record_backup(
+        self, kind: str, dump_bytes: int = 0, dump_files: int = 0, snapshot: SnapshotPlan | None = None
+    ) -> None:
         """Describe the backup for the report: the copied files, and any dump that the product's own tool wrote."""
-        self.backup = {
+        backup: Backup = {
             "kind": kind,
             "path": self.backup_dir,
             "bytes": self.copies["bytes"] + dump_bytes,
             "files": len(self.copies["files"]) + dump_files,
             "verified": True,
-            **details,
         }
+        if snapshot is not None:
+            backup["snapshot"] = snapshot
+        self.backup = backup
 
     def record_open(self, role: str, details: Facts) -> None:
         """Record on the node what a role needs to return it to service. Empty details end that.

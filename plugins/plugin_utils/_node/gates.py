@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Sequence
-from typing import Any
 
 from ...module_utils._errors import FleetError, problem_of
 from ...module_utils._verdict import objection
 from .._ansible import console
 from .._records import Facts, Finding, HostVars, Result
+from .._records.change import Swap
+from .._records.plan import PlanEntry, PlanRecord
 from .._steps.host import Host
 from .checks import blocker_messages
 from .fleet import Fleet
@@ -56,7 +57,7 @@ def require_complete(fleet: Fleet, fingerprint: Facts) -> None:
         fail_on(objection({"skipped": fingerprint["skipped"]}, fleet.accept))
 
 
-def require_swapped(swap: Facts) -> None:
+def require_swapped(swap: Swap) -> None:
     """Require that the new version runs, given a result of node_swap."""
     if swap["outcome"] not in ("swapped", "unchanged"):
         raise FleetError(swap["error"])
@@ -71,12 +72,12 @@ def require_together(fleet: Fleet, step: str) -> None:
         )
 
 
-def plan_node(plan: Facts, name: str) -> dict[str, Any]:
+def plan_node(plan: PlanRecord, name: str) -> PlanEntry:
     """Return the plan's entry of one node."""
-    return next(dict(node) for node in plan["nodes"] if node["name"] == name)
+    return next(node.copy() for node in plan["nodes"] if node["name"] == name)
 
 
-def turn(plan: Facts, name: str) -> list[str]:
+def turn(plan: PlanRecord, name: str) -> list[str]:
     """Return the nodes of a cluster that change together with name, including name, in the plan's order."""
     own = plan_node(plan, name)
     together = []

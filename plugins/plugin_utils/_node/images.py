@@ -19,7 +19,9 @@ from collections.abc import Iterator, Sequence
 from ...module_utils._container.reference import parse
 from ...module_utils._evidence import not_checked, unknown
 from ...module_utils._runtime.layout import Layout
-from .._records import Facts, Finding, Result
+from .._records import Finding, Result
+from .._records.packages import ImageDifference
+from .._records.run import RunSettings
 from .._steps.scope import flag
 from .checks import finding, some
 from .fleet import Fleet
@@ -33,7 +35,7 @@ def comparison_options(fleet: Fleet) -> Result:
     """Return the options with which node_container compares the running image with another one of its version."""
     if not fleet.image or fleet.direction != "upgrade":
         return {}
-    settings = fleet.run.variables.get("fleet_settings") or {}
+    settings: RunSettings = fleet.run.variables.get("fleet_settings") or {}
     is_plan_only = flag(settings.get("plan_only", False))
     return {"version": fleet.target_version, "pull": not is_plan_only}
 
@@ -135,7 +137,7 @@ def start_findings(fleet: Fleet) -> Iterator[Finding]:
         yield not_checked("the container's health check before the stop", cause)
 
 
-def _layout_finding(image: str, differences: Sequence[Facts]) -> Finding:
+def _layout_finding(image: str, differences: Sequence[ImageDifference]) -> Finding:
     """Return the error for an image that starts the server differently. Variables may be able to make up for that."""
     details = "; ".join("{what}: {new} in place of {running}".format(**difference) for difference in differences)
     remedy = "choose an image that is built like the running one"

@@ -19,7 +19,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from ...module_utils._errors import problem_of, split_remedy
-from .._records import Facts, Finding, Result
+from .._records import Finding
+from .._records.packages import DisplacedPackage, Diversion, FixedPath, InstallInfo, Overlay, PackageInfo, UnmetRelation
 from .checks import finding, some
 
 
@@ -67,7 +68,7 @@ _COMMANDS: Mapping[str, _Commands] = {
 _MIB = 1024 * 1024
 
 
-def of_repositories(candidate: Facts) -> list[Finding]:
+def of_repositories(candidate: PackageInfo) -> list[Finding]:
     """Return an error if the node's repositories lack the package, given the result of node_package_info."""
     if "why" in candidate:
         _problem, remedy = split_remedy(candidate.get("msg", ""))
@@ -99,7 +100,7 @@ def of_conffiles(unprotected: Mapping[str, Sequence[str]]) -> list[Finding]:
     return findings
 
 
-def of_installation(survey: Facts, candidate: Facts) -> list[Finding]:
+def of_installation(survey: InstallInfo, candidate: PackageInfo) -> list[Finding]:
     """Return all findings about an installation. candidate is the result of fleet_package or node_package_info."""
     package = f"{candidate['name']} {candidate['package_version']}"
     if "unmet" not in survey:  # the module failed
@@ -133,7 +134,7 @@ def of_installation(survey: Facts, candidate: Facts) -> list[Finding]:
     return findings
 
 
-def without_package(survey: Facts, name: str) -> Result:
+def without_package(survey: InstallInfo, name: str) -> InstallInfo:
     """Return a survey without the conflicts with a package. It still counts as displaced if another one needs it."""
     conflict = re.compile(rf"conflicts with {re.escape(name)}(?: |-\d|$)")
     unmet = [problem for problem in survey["unmet"] if not conflict.match(problem["relation"])]
@@ -141,7 +142,7 @@ def without_package(survey: Facts, name: str) -> Result:
     return {**survey, "unmet": unmet, "displaced": displaced}
 
 
-def _check_policy(package: str, survey: Facts, candidate: Facts) -> Iterator[Finding]:
+def _check_policy(package: str, survey: InstallInfo, candidate: PackageInfo) -> Iterator[Finding]:
     """Yield an error for each trait of an rpm package that the node refuses."""
     policies = survey.get("refused", {})
     # A package from a repository has passed that repository's rule when it was downloaded.
@@ -152,7 +153,7 @@ def _check_policy(package: str, survey: Facts, candidate: Facts) -> Iterator[Fin
             yield finding("package-refused", "error", message, problem.remedy)
 
 
-def _check_pins(package: str, survey: Facts) -> Iterator[Finding]:
+def _check_pins(package: str, survey: InstallInfo) -> Iterator[Finding]:
     """Yield a blocker for each pin or lock that excludes the new version, unless the package is on apt's hold."""
     if survey["status"].startswith("hold "):
         return
@@ -161,7 +162,7 @@ def _check_pins(package: str, survey: Facts) -> Iterator[Finding]:
         yield finding("package-pinned", "blocker", f"The node is not meant to have {package}: {pin}", remedy)
 
 
-def _check_service_files(package: str, survey: Facts) -> Iterator[Finding]:
+def _check_service_files(package: str, survey: InstallInfo) -> Iterator[Finding]:
     """Yield the findings about the files that start the service and rotate its log."""
     for reference in survey.get("dangling", ()):
         message = (
@@ -218,7 +219,7 @@ def _check_rpm_status(name: str, status: str) -> list[Finding]:
     return [finding("package-unfinished", "error", message, remedy)]
 
 
-def _check_relations(package: str, unmet: Sequence[Facts], commands: _Commands) -> list[Finding]:
+def _check_relations(package: str, unmet: Sequence[UnmetRelation], commands: _Commands) -> list[Finding]:
     """Return one finding for all that is missing, so that one command fixes it, and one for each other problem."""
     missing = [problem for problem in unmet if problem["relation"].startswith("depends on ")]
     conflicts = [problem for problem in unmet if problem not in missing]
@@ -229,14 +230,14 @@ def _check_relations(package: str, unmet: Sequence[Facts], commands: _Commands) 
     return findings
 
 
-def _dependency_finding(package: str, missing: Sequence[Facts], commands: _Commands) -> Finding:
+def _dependency_finding(package: str, missing: Sequence[UnmetRelation], commands: _Commands) -> Finding:
     cause = "; ".join(f"it {dependency['relation']}, but {dependency['found']}" for dependency in missing)
     names = [dependency["relation"].split()[2] for dependency in missing]  # "depends on NAME ..."
     remedy = commands.install.format(" ".join(names))
     return finding("package-needs", "error", f"{package} cannot be installed: {cause}", remedy)
 
 
-def _conflict_finding(package: str, conflict: Facts, commands: _Commands) -> Finding:
+def _conflict_finding(package: str, conflict: UnmetRelation, commands: _Commands) -> Finding:
     """Return the error for a conflict with an installed package or, if there is no relation, with the system."""
     if conflict["relation"]:
         cause = f"it {conflict['relation']}, and {conflict['found']}"
@@ -248,7 +249,7 @@ def _conflict_finding(package: str, conflict: Facts, commands: _Commands) -> Fin
     return finding("package-conflicts", "error", f"{package} cannot be installed: {cause}", remedy)
 
 
-def _compression_finding(members: str, candidate: Facts) -> Finding:
+def _compression_finding(members: str, candidate: PackageInfo) -> Finding:
     """Return the error for a .deb file that dpkg cannot unpack. Its members tell which of the two packages it is."""
     variable = "fleet_package" if members == candidate.get("deb_members") else "fleet_rollback_package"
     message = f"The node's dpkg does not support the compression of {variable} ({members})"
@@ -259,7 +260,7 @@ def _compression_finding(members: str, candidate: Facts) -> Finding:
     return finding("package-compression", "error", message, remedy)
 
 
-def _displaced_finding(package: str, other: Facts) -> Finding:
+def _displaced_finding(package: str, other: DisplacedPackage) -> Finding:
     """Return the finding about a package that has files of the new one, such as Debian's influxdb-client."""
     problem = f"{package} contains {some(other['files'])}, owned here by the package {other['name']}"
     if other["needed"]:
@@ -277,7 +278,7 @@ def _replaced_path_finding(package: str, path: str) -> Finding:
     return finding("path-replaced", "blocker", message, remedy)
 
 
-def _overlay_finding(overlay: Facts) -> Finding:
+def _overlay_finding(overlay: Overlay) -> Finding:
     """Return the finding about an overlay that may fill up. It is only a warning if the need is an upper bound."""
     needed = f"{overlay['needed'] // _MIB} MiB"
     if not overlay["exact"]:
@@ -290,19 +291,19 @@ def _overlay_finding(overlay: Facts) -> Finding:
     return finding("overlay-space", "blocker" if overlay["exact"] else "warning", message, remedy)
 
 
-def _is_configuration(path: str, candidate: Facts) -> bool:
+def _is_configuration(path: str, candidate: PackageInfo) -> bool:
     if "/init.d/" in path:
         return False
     return path in candidate.get("conffiles", ()) or path.startswith("/etc/")
 
 
-def _diversion_finding(diversion: Facts) -> Finding:
+def _diversion_finding(diversion: Diversion) -> Finding:
     path = diversion["path"]
     message = f"The new {path} is diverted to {diversion['to']} by dpkg-divert, so the existing {path} stays"
     remedy = f"check that it is a wrapper around {diversion['to']}, or otherwise works with the new version"
     return finding("file-diverted", "warning", message, remedy)
 
 
-def _unreplaceable_finding(file: Facts) -> Finding:
+def _unreplaceable_finding(file: FixedPath) -> Finding:
     problem = _UNREPLACEABLE[file["why"]]
     return finding("file-fixed", "error", problem.description.format(**file), problem.remedy.format(**file))

@@ -6,13 +6,7 @@
 
 Every swap counts by itself. A product that keeps clients away for longer calls begin() and end() around that time, and
 a swap within it is not counted twice. The total is marked as a lower bound if the start of an outage is unknown, or if
-one has not ended. The fact fleet_outage is {} until something is counted, and can then have these keys:
-
-    seconds   the sum of the outages that have ended
-    since     when the open outage began, by the controller's clock; 0 if none is open
-    at_least  an outage began earlier than is known
-    is_held   the open outage lasts until end(), not until a swap ends
-    watched   seconds and at_least as measured at the address that clients use; they replace the other keys
+one has not ended. The fact fleet_outage is {} until something is counted.
 """
 
 from __future__ import annotations
@@ -20,7 +14,7 @@ from __future__ import annotations
 import time
 
 from .._records import Facts
-from .._records.change import Outcome
+from .._records.change import Outage, Outcome, Swap
 from .fleet import Fleet
 
 _CHECK_STABLE = "stay"
@@ -61,7 +55,7 @@ def end(fleet: Fleet, seconds: float | None = None) -> None:
     fleet.outage = {**outage, "seconds": outage.get("seconds", 0.0) + seconds, "since": 0.0, "is_held": False}
 
 
-def add_swap(fleet: Fleet, swap: Facts) -> None:
+def add_swap(fleet: Fleet, swap: Swap) -> None:
     """Count a result of node_swap or cloudant_install. If it leaves the server down, the outage stays open."""
     downtime = swap.get("downtime")  # None if unknown
     if fleet.outage and swap.get("outcome") == "unchanged":  # it repeats the figure of the last swap
@@ -77,7 +71,7 @@ def add_swap(fleet: Fleet, swap: Facts) -> None:
         end(fleet, ended - fleet.outage["since"])
 
 
-def _seconds_since_ready(swap: Facts) -> float:
+def _seconds_since_ready(swap: Swap) -> float:
     """Return how long the swap went on after the server responded, to check that it stays up."""
     steps = swap.get("steps", [])
     if steps and steps[-1]["name"].endswith(_CHECK_STABLE):
@@ -90,8 +84,8 @@ def add_watch(fleet: Fleet, watch: Facts) -> None:
     if "requests" not in watch:
         return
     is_open = not watch["finished"] or any(outage["seconds"] is None for outage in watch["outages"])
-    earlier = fleet.outage.get("watched", {"seconds": 0.0, "at_least": False})
-    watched = {"seconds": earlier["seconds"] + watch["away"], "at_least": earlier["at_least"] or is_open}
+    earlier = fleet.outage.get("watched", Outage(seconds=0.0, at_least=False))
+    watched: Outage = {"seconds": earlier["seconds"] + watch["away"], "at_least": earlier["at_least"] or is_open}
     fleet.outage = {**fleet.outage, "watched": watched}
 
 

@@ -17,7 +17,10 @@ from collections.abc import Sequence
 from typing import Any
 
 from .._records import Facts, Result
+from .._records.change import Swap
+from .._records.packages import DisplacedPackage, PackageInfo, RollbackPackage, StagedPackage, SwapPackage
 from .._steps.errors import ModuleError
+from .._steps.modules import NODE_INSTALL_INFO, NODE_PACKAGE, NODE_SWAP
 from . import containers, images, outage
 from .changes import swaps
 from .fleet import Fleet
@@ -25,12 +28,12 @@ from .gates import require_no_blockers
 from .installation import of_installation, without_package
 
 
-def swap_package(staged: Facts) -> dict[str, str]:
+def swap_package(staged: StagedPackage) -> SwapPackage:
     """Return a result of node_package as an argument of node_swap."""
-    return {key: staged[key] for key in ("path", "name", "version", "sha256")}
+    return {"path": staged["path"], "name": staged["name"], "version": staged["version"], "sha256": staged["sha256"]}
 
 
-def rollback_summary(staged: Facts, requested: Facts) -> dict[str, str]:
+def rollback_summary(staged: StagedPackage, requested: Facts) -> RollbackPackage:
     """Return the rollback package as the report shows it. requested is fleet_rollback_package."""
     source = "given" if requested else staged["source"]
     return {"path": staged["path"], "version": staged["version"], "source": source}
@@ -41,11 +44,11 @@ def _options(fleet: Fleet, name: str, version: str) -> Result:
     return {"name": name, "binary": fleet.binary, "version": version, "dest": fleet.stage_dir}
 
 
-def find_rollback_package(fleet: Fleet, name: str, version: str) -> Facts:
+def find_rollback_package(fleet: Fleet, name: str, version: str) -> PackageInfo | StagedPackage:
     """Return the package that a rollback would use, with its source; or the error, with msg. Changes nothing."""
     if fleet.rollback_package and fleet.packages["old"].get("source") != "repository":
         return fleet.packages["old"]
-    return fleet.host.dry_run.attempt("node_package", **_options(fleet, name, version), sources=_old_sources(fleet))
+    return fleet.host.dry_run.attempt(NODE_PACKAGE, **_options(fleet, name, version), sources=_old_sources(fleet))
 
 
 def _old_sources(fleet: Fleet) -> list[str]:
@@ -60,7 +63,7 @@ def _old_sources(fleet: Fleet) -> list[str]:
 
 def check_installation(
     fleet: Fleet,
-    package: Facts,
+    package: PackageInfo,
     replaced: Sequence[str] = (),
     resumes: bool = False,
     succeeds: str = "",
@@ -78,7 +81,7 @@ def check_installation(
     both_packages = (package, fleet.packages["old"])
     deb_members = [deb["deb_members"] for deb in both_packages if deb.get("deb_members")]
     survey = fleet.host.attempt(
-        "node_install_info",
+        NODE_INSTALL_INFO,
         name=package["name"],
         arch=package["arch"],
         relations=package["relations"],
@@ -122,7 +125,7 @@ def stage_packages(fleet: Fleet, name: str, installed: str, sha256: str = "", ol
 def _stage_target(fleet: Fleet, name: str, planned_sha256: str) -> None:
     package = fleet.packages["new"]
     fleet.new_package = fleet.host.call(
-        "node_package",
+        NODE_PACKAGE,
         **_options(fleet, name, fleet.target_version),
         src=package.get("path"),
         image=fleet.image,
@@ -135,7 +138,7 @@ def _stage_target(fleet: Fleet, name: str, planned_sha256: str) -> None:
 def _stage_rollback_package(fleet: Fleet, name: str, version: str) -> None:
     package = fleet.packages["old"]
     fleet.old_package = fleet.host.call(
-        "node_package",
+        NODE_PACKAGE,
         **_options(fleet, name, version),
         src=package.get("path"),
         sources=_old_sources(fleet),
@@ -145,10 +148,10 @@ def _stage_rollback_package(fleet: Fleet, name: str, version: str) -> None:
     fleet.rollback_staged = rollback_summary(fleet.old_package, fleet.rollback_package)
 
 
-def _stage_displaced(fleet: Fleet, package: Facts) -> dict[str, str]:
+def _stage_displaced(fleet: Fleet, package: DisplacedPackage) -> SwapPackage:
     """Stage a package that the upgrade removes and a rollback reinstalls. Return it as an argument of node_swap."""
     staged = fleet.host.call(
-        "node_package",
+        NODE_PACKAGE,
         name=package["name"],
         version=package["version"],
         dest=fleet.stage_dir,
@@ -177,7 +180,7 @@ def locate_rollback_package(fleet: Fleet, name: str, service: str | None = None)
     """Find the package that the upgrade staged for its rollback. With a service, check that it can be installed."""
     options = _options(fleet, name, fleet.plan_node["from"])
     fleet.old_package = fleet.host.call(
-        "node_package", **options, sources=["cache"], backup_id=fleet.plan_node["backup_id"], service=service
+        NODE_PACKAGE, **options, sources=["cache"], backup_id=fleet.plan_node["backup_id"], service=service
     )
 
 
@@ -191,18 +194,18 @@ def upgrade_options(fleet: Fleet) -> Result:
     }
 
 
-def swap_to_new(fleet: Fleet, **options: Any) -> Result:
+def swap_to_new(fleet: Fleet, **options: Any) -> Swap:
     """Change to the staged version, add the result to fleet_swap, and return it. options go to node_swap."""
     return _swap(fleet, {**upgrade_options(fleet), **options})
 
 
-def swap_to_old(fleet: Fleet, **options: Any) -> Result:
+def swap_to_old(fleet: Fleet, **options: Any) -> Swap:
     """Return to the located rollback package, like swap_to_new. A requested rollback that fails is reversed."""
     options.setdefault("roll_forward", fleet.direction == "rollback" and fleet.rollback == "auto")
     return _swap(fleet, {"state": "restored", "rollback_package": swap_package(fleet.old_package), **options})
 
 
-def _swap(fleet: Fleet, options: Facts) -> Result:
+def _swap(fleet: Fleet, options: Facts) -> Swap:
     """Run a swap, and merge its result into fleet_swap."""
     result = run_swap(fleet, **options)
     earlier = fleet.swap if "steps" in fleet.swap else {}  # otherwise it only says that a change began
@@ -210,18 +213,14 @@ def _swap(fleet: Fleet, options: Facts) -> Result:
     return result
 
 
-def run_swap(fleet: Fleet, **options: Any) -> Result:
+def run_swap(fleet: Fleet, **options: Any) -> Swap:
     """Call node_swap and count its downtime, also if it fails."""
-    result: Result = {}
-    try:
-        result = call_swap(fleet, **options)
-    except ModuleError as error:
-        result = error.facts
-        raise
-    finally:
-        if "outcome" in result:
-            outage.add_swap(fleet, result)
-            containers.refresh(fleet)
+    result = fleet.host.attempt(NODE_SWAP, **_swap_arguments(fleet, options))
+    if "outcome" in result:
+        outage.add_swap(fleet, result)
+        containers.refresh(fleet)
+    if result.get("failed"):
+        raise ModuleError(result)
     probe = options.get("ready")
     if options.get("state") == "restored":
         probe = options.get("rollback_ready", probe)
@@ -229,15 +228,18 @@ def run_swap(fleet: Fleet, **options: Any) -> Result:
     return result
 
 
-def call_swap(fleet: Fleet, dry_run: bool = False, **options: Any) -> Result:
+def call_swap(fleet: Fleet, dry_run: bool = False, **options: Any) -> Swap:
     """Call node_swap, by default for the planned change."""
     host = fleet.host.dry_run if dry_run else fleet.host
-    options = {"id": fleet.plan_node["backup_id"], **options}
-    return host.call(
-        "node_swap",
+    return host.call(NODE_SWAP, **_swap_arguments(fleet, options))
+
+
+def _swap_arguments(fleet: Fleet, options: Facts) -> Result:
+    return {
+        "id": fleet.plan_node["backup_id"],
         **options,
-        binary=fleet.binary,
-        state_dir=fleet.state_dir,
-        stall_timeout=fleet.swap_timeout,
-        reconnect_timeout=fleet.reconnect_timeout,
-    )
+        "binary": fleet.binary,
+        "state_dir": fleet.state_dir,
+        "stall_timeout": fleet.swap_timeout,
+        "reconnect_timeout": fleet.reconnect_timeout,
+    }

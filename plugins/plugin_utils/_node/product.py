@@ -12,6 +12,9 @@ from typing import NamedTuple, TypedDict
 
 from .._inputs.values import target_version
 from .._records import Facts
+from .._records.container import Container
+from .._records.node import NodeSummary, Recovery
+from .._records.packages import DisplacedPackage, InstallInfo, NodePackages
 from .._steps.scope import Role, S
 from .._versions import Release, parse
 
@@ -88,9 +91,14 @@ class Product(Role[S]):
     """Returns why the host's inventory entry does not identify one node, given its variables."""
 
 
+def summary_of(facts: Facts) -> NodeSummary:
+    """Return what detection has reported about a host, given its facts."""
+    return facts["fleet_node"]
+
+
 def crosses(facts: Facts, first: Release) -> Crossing:
     """Return whether the node's version and its target are at least a version."""
-    version = facts["fleet_node"].get("version") or ""
+    version = summary_of(facts).get("version") or ""
     return Crossing(before=_is_at_least(version, first), after=_is_at_least(target_version(facts), first))
 
 
@@ -101,17 +109,20 @@ def _is_at_least(text: str, first: Release) -> bool:
 
 def recorded_change(facts: Facts) -> Facts:
     """Return the change that a rollback would undo, or {}."""
-    recovery = facts.get("fleet_kept") or {}
+    recovery: Recovery = facts.get("fleet_kept") or {}
     return recovery.get("unfinished") or recovery.get("last") or {}
 
 
 def if_rolled_back(lines: Iterable[str]) -> Iterator[str]:
-    """Reword the side effects of a rollback for the plan of an upgrade, which is rolled back if it fails."""
+    """Reword the side effects of a rollback for the plan of an upgrade, which is rolled back if it fails.
+
+    _plan/routine.py knows the routine side effects by their first word.
+    """
     for line in lines:
         yield f"A rollback {line[0].lower()}{line[1:]}"
 
 
-def _container_footprint(container: Facts, has_target: bool) -> Iterator[str]:
+def _container_footprint(container: Container, has_target: bool) -> Iterator[str]:
     selection = container["selection"]
     for path in container["edits"]:
         yield f"Edits the image in {path}"
@@ -124,23 +135,24 @@ def _container_footprint(container: Facts, has_target: bool) -> Iterator[str]:
 
 def package_footprint(facts: Facts) -> Iterator[str]:
     """Yield what the upgrade of a package or an image does to a node, for any product."""
-    packages = facts.get("fleet_packages") or {}
+    packages: NodePackages = facts.get("fleet_packages") or {"new": {}, "old": {}}
     if facts.get("fleet_runtime"):
         yield "Pulls the image, and saves the running one in the state directory"
     elif not packages.get("old"):
         yield "Rebuilds the installed package for a rollback, unless it is staged or cached"
     yield from swap_footprint(facts)
-    for package in facts.get("fleet_displaced") or ():
+    displaced: list[DisplacedPackage] = facts.get("fleet_displaced") or []
+    for package in displaced:
         yield f"Removes the package {package['name']}"
 
 
 def swap_footprint(facts: Facts) -> Iterator[str]:
     """Yield the part of package_footprint() that a rollback has too."""
     if facts.get("fleet_runtime"):
-        packages = facts.get("fleet_packages") or {}
+        packages: NodePackages = facts.get("fleet_packages") or {"new": {}, "old": {}}
         yield from _container_footprint(facts["fleet_runtime"], has_target=bool(packages.get("new")))
         return
-    installation = facts.get("fleet_installation") or {}
+    installation: InstallInfo = facts.get("fleet_installation") or {}
     yield "Runs the change as a detached process, with temporary drop-ins in /run/systemd; a slow start adds one to /etc/systemd"
     for path in installation.get("kept", ()):
         yield f"Keeps {path} in place of the package's"

@@ -8,12 +8,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from typing import Any, NamedTuple
+from typing import Literal, NamedTuple
 
 from ...module_utils._errors import FleetError
 from .._inputs.values import package_source
 from .._platforms import ARCHITECTURES, FORMATS, NO_32_BIT_BUILD, dpkg_arch, is_platform, lacks_32_bit_build
 from .._records import Facts
+from .._records.packages import NodePackages, PackageInfo, RequestedPackage
+from .._records.run import HostSettings
 
 PLATFORM_PROBE = (
     # dpkg comes first, because a 64-bit kernel can run a 32-bit system.
@@ -24,6 +26,9 @@ PLATFORM_PROBE = (
 _ARCH = re.compile(r"^arch=(\w+)", re.MULTILINE)
 
 
+PackageSetting = Literal["package", "rollback_package"]
+
+
 class Source(NamedTuple):
     """The options of one package, and the nodes that it is for. An empty format or arch stands for any."""
 
@@ -32,9 +37,13 @@ class Source(NamedTuple):
     arch: str = ""
 
 
-def package_sources(settings: Facts, name: str) -> list[Source]:
+def package_sources(settings: HostSettings, name: PackageSetting) -> list[Source]:
     """Return the packages of one setting."""
-    package = package_source(settings[name], settings.get(f"{name}_checksum", ""))
+    if name == "package":
+        checksum = settings.get("package_checksum", "")
+    else:
+        checksum = settings.get("rollback_package_checksum", "")
+    package = package_source(settings[name], checksum)
     if not package:
         return []
     return list(_single_packages(Source(package)))
@@ -50,8 +59,8 @@ def _single_packages(source: Source) -> Iterator[Source]:
             yield from _single_packages(Source(options, source.format, dpkg_arch(key)))
 
 
-def packages_of(results: Sequence[Facts], settings: Facts, probe: str) -> dict[str, dict[str, Any]]:
-    """Return the node's packages as {new, old}, each {} if unknown.
+def packages_of(results: Sequence[RequestedPackage], settings: HostSettings, probe: str) -> NodePackages:
+    """Return the node's packages, each {} if unknown.
 
     results are those of fleet_package for the whole run. probe is the output of the connection probe.
     """
@@ -64,7 +73,9 @@ def packages_of(results: Sequence[Facts], settings: Facts, probe: str) -> dict[s
     }
 
 
-def _package_of(results: Sequence[Facts], settings: Facts, name: str, probe: str) -> dict[str, Any]:
+def _package_of(
+    results: Sequence[RequestedPackage], settings: HostSettings, name: PackageSetting, probe: str
+) -> PackageInfo:
     """Return the result of fleet_package for one setting, or {}."""
     sources = package_sources(settings, name)
     if not sources:
@@ -72,15 +83,18 @@ def _package_of(results: Sequence[Facts], settings: Facts, name: str, probe: str
     return _result_of(results, _select(results, sources, name, probe))
 
 
-def _result_of(results: Sequence[Facts], source: Source) -> dict[str, Any]:
+def _result_of(results: Sequence[RequestedPackage], source: Source) -> PackageInfo:
     for result in results:
         if result["item"]["package"] == source.options:
             # These two keys hold the URL.
-            return {key: value for key, value in result.items() if key not in ("item", "invocation")}
+            package = result.copy()
+            del package["item"]
+            package.pop("invocation", None)
+            return package
     return {}
 
 
-def _select(results: Sequence[Facts], sources: Sequence[Source], name: str, probe: str) -> Source:
+def _select(results: Sequence[RequestedPackage], sources: Sequence[Source], name: PackageSetting, probe: str) -> Source:
     """Return the package for the node's format and architecture. Raises FleetError if there is none."""
     node_format = "rpm" if "packages=rpm" in probe else "deb"
     of_format = [source for source in sources if source.format in ("", node_format)]

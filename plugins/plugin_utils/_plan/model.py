@@ -7,9 +7,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import asdict, dataclass, replace
+from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
+from .._records.packages import PlanPackage
+from .._records.plan import PlanEntry, PlanFinding, PlanRecord
 from .._report.formatting import image_label
 from .._report.normalize import HOOKS
 from .amounts import read_amount, read_wave_sizes
@@ -58,6 +60,16 @@ class Finding:
             return not self.accepted
         return self.severity == "error"
 
+    def to_dict(self) -> PlanFinding:
+        return {
+            "node": self.node,
+            "id": self.id,
+            "severity": self.severity,
+            "message": self.message,
+            "remedy": self.remedy,
+            "accepted": self.accepted,
+        }
+
 
 def read_finding(data: Reader, node: str, accepted: bool) -> Finding:
     """Read a finding from a check or a saved plan."""
@@ -87,6 +99,9 @@ class Package:
     def image(self) -> str:
         """The image's reference, or "" if this is a package file."""
         return self.name if image_label(self.name) else ""
+
+    def to_dict(self) -> PlanPackage:
+        return {"name": self.name, "version": self.version, "arch": self.arch, "sha256": self.sha256, "size": self.size}
 
 
 def read_package_facts(data: Reader | None) -> Package | None:
@@ -292,17 +307,31 @@ class PlannedNode:
         """The reference of the image to run, or "" if there is none."""
         return self.package.image if self.package else ""
 
-    def to_dict(self) -> dict[str, Any]:
+    def to_dict(self) -> PlanEntry:
         """Write the node for JSON."""
-        data = asdict(self)
-        data["from"] = data.pop("from_version")
-        data["to"] = data.pop("to_version")
-        data["wave"] = self.wave or None
-        data["hooks"] = dict(self.hooks)
-        data["after"] = list(self.after)
-        data["footprint"] = list(self.footprint)
-        data["steps"] = [asdict(step) for step in self.steps]
-        return data
+        return {
+            "name": self.name,
+            "cluster": self.cluster,
+            "product": self.product,
+            "path": self.path,
+            "role": self.role,
+            "state": self.state,
+            "reason": self.reason,
+            "wave": self.wave or None,
+            "after": list(self.after),
+            "steps": [{"name": step.name, "reversible": step.reversible} for step in self.steps],
+            "one_way": self.one_way,
+            "moves": self.moves,
+            "disk_needed": self.disk_needed,
+            "snapshot_bytes": self.snapshot_bytes,
+            "backup_id": self.backup_id,
+            "package": self.package.to_dict() if self.package else None,
+            "hooks": dict(self.hooks),
+            "footprint": list(self.footprint),
+            "hold": self.hold,
+            "from": self.from_version,
+            "to": self.to_version,
+        }
 
 
 def plan_entry(node: Node, options: Options, state: str, reason: str = "") -> PlannedNode:
@@ -382,18 +411,26 @@ class Plan:
     skip_refused: str = "0"
     rollback_run: tuple[str, ...] = ()
 
-    def to_dict(self) -> dict[str, Any]:
+    def to_dict(self) -> PlanRecord:
         """Write the plan for JSON."""
         return {
-            **asdict(self),
-            "schema": SCHEMA,
+            "direction": self.direction,
+            "path": self.path,
+            "canary": self.canary,
+            "wave_limit": self.wave_limit,
+            "pause_after": self.pause_after,
             "nodes": [node.to_dict() for node in self.nodes],
             "waves": [list(wave) for wave in self.waves],
             "verify_only": list(self.verify_only),
-            "findings": [asdict(finding) for finding in self.findings],
+            "findings": [finding.to_dict() for finding in self.findings],
             "notes": list(self.notes),
+            "verdict": self.verdict,
+            "verdict_reason": self.verdict_reason,
             "wave_sizes": list(self.wave_sizes),
+            "max_failures": self.max_failures,
+            "skip_refused": self.skip_refused,
             "rollback_run": list(self.rollback_run),
+            "schema": SCHEMA,
         }
 
 

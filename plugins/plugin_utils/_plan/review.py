@@ -14,8 +14,8 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from dataclasses import replace
-from typing import Any
 
+from .._records.plan import PlannerNode
 from .._report.decisions import NOT_REVIEWED
 from .model import HOLD_DUE, NOTHING, REFUSED, Node, Plan, PlannedNode, read_node
 from .subjects import was_shown
@@ -68,11 +68,11 @@ def _new_plan_remedy(remedy: str) -> str:
     return f"{remedy.rstrip('.')}. {NOT_REVIEWED}: to accept it, {_NEW_PLAN}"
 
 
-def bind_nodes(nodes: Sequence[dict[str, Any]], saved: Plan) -> list[dict[str, Any]]:
+def bind_nodes(nodes: Sequence[PlannerNode], saved: Plan) -> list[PlannerNode]:
     """Return the planner's input, in which nothing is accepted or changed that the saved plan did not show."""
     shown = shown_blockers(saved)
     refused = refused_nodes(saved)
-    bound = []
+    bound: list[PlannerNode] = []
     for node in nodes:
         name = read_node(node).name  # which validates the node
         if name in refused:
@@ -82,7 +82,7 @@ def bind_nodes(nodes: Sequence[dict[str, Any]], saved: Plan) -> list[dict[str, A
     return bound
 
 
-def _bind_node(node: dict[str, Any], shown: Shown) -> dict[str, Any]:
+def _bind_node(node: PlannerNode, shown: Shown) -> PlannerNode:
     findings = []
     new_ids = set()
     for finding in node.get("findings") or ():

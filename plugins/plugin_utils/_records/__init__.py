@@ -42,3 +42,4 @@ class ModuleResult(TypedDict, total=False):
     failed: bool
     unreachable: bool
     msg: str
+    invocation: Facts

@@ -16,6 +16,7 @@ class ContainerSelection(TypedDict, total=False):
 
     engine: str  # docker or podman
     name: str
+    program: str
     package: str  # the name that the server has as a package
     root: str  # the directory with the host's copy of the container's configuration
     files: list[str]  # those that define the container

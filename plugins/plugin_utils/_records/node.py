@@ -98,6 +98,7 @@ class Usage(TypedDict, total=False):
     horizons: list[Result]
     uses: list[Result]
     counts_writes: bool
+    checks_passwords: bool  # InfluxDB 1.x requires a login
     log: Result
     before_upgrade: Result
 
@@ -155,4 +156,5 @@ class LockResult(ModuleResult, total=False):
 class Slurped(ModuleResult, total=False):
     """The result of ansible.builtin.slurp."""
 
+    source: str  # the path
     content: str  # in Base64

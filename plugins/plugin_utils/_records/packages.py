@@ -20,7 +20,7 @@ class PackageRequest(TypedDict, total=False):
 
 
 class PackageInfo(ModuleResult, total=False):
-    """The result of fleet_package."""
+    """The result of fleet_package, or of node_package_info for a package in the node's repositories."""
 
     source: str
     name: str
@@ -45,12 +45,15 @@ class PackageInfo(ModuleResult, total=False):
     scripts: list[str]
     conffiles: dict[str, str]
 
+    # If node_package_info has failed:
+    reason: str
+    why: str
+
 
 class RequestedPackage(PackageInfo, total=False):
     """A result of fleet_package, as a loop registers it."""
 
     item: PackageRequest
-    invocation: Facts
 
 
 class PackagesRead(TypedDict):

@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import TypedDict
 
 from . import Facts
+from .node import LockResult
 from .packages import PackageRequest
 
 
@@ -96,6 +97,12 @@ class NodeInfoOptions(TypedDict):
 
 class CheckedPeer(Peer, NodeInfoOptions):
     """An item of fleet_checked_peers, over which tasks loop."""
+
+
+class PeerLock(LockResult):
+    """The result of node_lock in that loop."""
+
+    item: CheckedPeer
 
 
 class RunStart(TypedDict, total=False):

@@ -29,7 +29,9 @@ from .._plan.paths import PATHS
 from .._plan.resolve import Hop, dead_end, route
 from .._products.registry import BY_ROLE
 from .._records import Facts, Finding
-from .._records.node import Change, NodeState, NodeSummary, Recovery
+from .._records.container import Container
+from .._records.node import Change, Leftover, NodeState, NodeSummary, Recovery, StateInfo, StateSpace
+from .._records.run import HostSettings
 from .._steps.errors import reason
 from .._versions import same
 from .drift import drift
@@ -54,8 +56,8 @@ class Status(TypedDict):
     pending_target: str
     rollback_to: str
     rollback_detail: str
-    space: dict[str, int] | None
-    footprint: list[dict[str, str]]
+    space: StateSpace | None
+    footprint: list[Leftover]
     route: list[dict[str, str]]
     route_detail: str
     route_note: str
@@ -77,12 +79,12 @@ class _Rollback(NamedTuple):
     obstacle: str = ""
 
 
-def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
+def node_status(facts: Facts, state: StateInfo, failure: Facts) -> Status:
     """Return the status. state is the result of node_state_info; failure that of a failed detection task, or {}."""
     summary: NodeSummary = facts["fleet_node"]
     recovery: Recovery = facts["fleet_kept"]
     role = facts["fleet_role"]
-    container: Facts = facts.get("fleet_runtime") or {}
+    container: Container = facts.get("fleet_runtime") or {}
     inventory_error = BY_ROLE[role].inventory_error(facts) if summary else None
     if inventory_error:
         # The node then counts as not detected.
@@ -157,7 +159,7 @@ def _cluster(summary: NodeSummary, facts: Facts) -> str:
 
 def _with_acceptance(findings: list[Finding], facts: Facts) -> list[dict[str, Any]]:
     """Return the findings, each with whether its id is in fleet_accept."""
-    settings = facts.get("fleet_wish") or {}
+    settings: HostSettings = facts.get("fleet_wish") or {}
     accepted = accepted_ids(settings.get("accept"))
     return [{**finding, "accepted": finding["id"] in accepted} for finding in findings]
 
@@ -166,7 +168,7 @@ def _not_checked(facts: Facts) -> list[str]:
     return [finding["message"] for finding in facts.get("fleet_findings", ()) if finding["id"] == NOT_CHECKED]
 
 
-def _pending_target(recovery: Recovery, state: Facts) -> str:
+def _pending_target(recovery: Recovery, state: StateInfo) -> str:
     """Return the target of an interrupted change, or else that of the node's lock, or ""."""
     change = recovery.get("unfinished")
     if change:
@@ -174,13 +176,13 @@ def _pending_target(recovery: Recovery, state: Facts) -> str:
     return state.get("lock_target", "")
 
 
-def _health_of_undetected(state: Facts, failure: Facts) -> Health:
+def _health_of_undetected(state: StateInfo, failure: Facts) -> Health:
     if state.get("unreachable"):
         return Health("unreachable", reason(state))
     return Health("unknown", reason(failure))
 
 
-def _health(role: str, node: Facts, node_state: NodeState, container: Facts) -> Health:
+def _health(role: str, node: Facts, node_state: NodeState, container: Container) -> Health:
     """Return the role's view of a node's health, unless its state, service or container shows worse."""
     if node_state.get("name") == "foreign":
         return Health("down", node_state["message"])
@@ -252,7 +254,7 @@ def _buckets(node: Facts, node_state: NodeState) -> list[str]:
     return conversions[-1]["moved"]["buckets"]
 
 
-def _rollback(recovery: Recovery, state: Facts, node: Facts, product: str) -> _Rollback:
+def _rollback(recovery: Recovery, state: StateInfo, node: Facts, product: str) -> _Rollback:
     change = recovery.get("unfinished") or recovery.get("last")
     if not change:
         return _Rollback(obstacle="The node has no backup of an upgrade to this version")

@@ -11,13 +11,15 @@ import copy
 import json
 from collections import ChainMap
 from collections.abc import Callable, Iterator, Mapping
-from typing import Any
+from typing import Any, overload
 
 from ...module_utils._errors import FleetError
 from .._ansible.executor import Executor
 from .._deprecated.facts import RELEASED_NAMES
 from .._records import Facts, HostVars, Result
+from .._records.node import Slurped
 from .errors import CRASHED, ModuleError, reason
+from .modules import SLURP, Module, R
 
 MODULE_FACTS = ("discovered_interpreter_python", "fleet_timeline")
 """The only facts that a module can set. A step's facts outrank the inventory, and a node must not choose them."""
@@ -110,9 +112,17 @@ class Host:
         host._delegate = delegate
         return host
 
-    def attempt(self, module: str, /, **arguments: Any) -> Result:
+    @overload
+    def attempt(self, module: Module[R], /, **arguments: Any) -> R: ...
+
+    @overload
+    def attempt(self, module: str, /, **arguments: Any) -> Result: ...
+
+    def attempt(self, module: Module[R] | str, /, **arguments: Any) -> Facts:
         """Run a module and return its result, also if it failed."""
         arguments = {name: value for name, value in arguments.items() if value is not None}
+        if isinstance(module, Module):
+            module = module.name
         full_name = module if "." in module else f"dbfleet.upgrade.{module}"
         result = self._modules.run(full_name, plain(arguments), self._dry_run, self._delegate)
         if str(result.get("msg")).startswith(CRASHED):
@@ -130,7 +140,13 @@ class Host:
         if facts:
             self.set(**facts)
 
-    def call(self, module: str, /, **arguments: Any) -> Result:
+    @overload
+    def call(self, module: Module[R], /, **arguments: Any) -> R: ...
+
+    @overload
+    def call(self, module: str, /, **arguments: Any) -> Result: ...
+
+    def call(self, module: Module[R] | str, /, **arguments: Any) -> Facts:
         """Run a module and return its result. Raises ModuleError if it failed."""
         result = self.attempt(module, **arguments)
         if result.get("failed"):
@@ -141,13 +157,13 @@ class Host:
         """Run a command on a node that may have no Python, also in check mode."""
         return self._modules.shell(command)
 
-    def slurp(self, path: str) -> Result:
+    def slurp(self, path: str) -> Slurped:
         """Return a file as the module slurp does: with content, or with msg if it cannot be read."""
-        return self.attempt("ansible.builtin.slurp", src=path)
+        return self.attempt(SLURP, src=path)
 
-    def read(self, path: str) -> Result:
+    def read(self, path: str) -> Slurped:
         """Return a file like slurp, but raise ModuleError if it cannot be read."""
-        return self.call("ansible.builtin.slurp", src=path)
+        return self.call(SLURP, src=path)
 
     def stat(self, path: str, follow: bool = False) -> Result:
         """Return the result of the module stat, with the path as item."""

@@ -17,6 +17,7 @@ from ..._node.fleet import Fleet
 from ..._node.product import StartNeeds
 from ..._products.registry import BY_ROLE
 from ..._records import Facts, Finding
+from ..._records.packages import NodePackages, StagedPackage
 from .. import container_checks as checks
 
 _ONLY_FOR_A_CHANGE = ("container-definition", "container-dependents")
@@ -104,7 +105,8 @@ def require_same_image(fleet: Fleet) -> None:
         return
     planned_hosts = (fleet.host.hostvars[name] for name in fleet.run.planned)
     first = next(facts for facts in planned_hosts if _has_staged(facts, fleet.image))
-    first_digests = first["fleet_new_package"]["digests"]
+    first_package: StagedPackage = first["fleet_new_package"]
+    first_digests = first_package["digests"]
     # One digest in common is enough: that of the registry, or that of the content.
     if set(own_digests).isdisjoint(first_digests):
         raise FleetError(
@@ -114,4 +116,7 @@ def require_same_image(fleet: Fleet) -> None:
 
 
 def _has_staged(facts: Facts, image: str | None) -> bool:
-    return bool(facts.get("fleet_new_package")) and facts["fleet_packages"]["new"].get("image") == image
+    if not facts.get("fleet_new_package"):
+        return False
+    packages: NodePackages = facts["fleet_packages"]
+    return packages["new"].get("image") == image

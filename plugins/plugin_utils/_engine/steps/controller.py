@@ -17,8 +17,12 @@ from datetime import datetime, timezone
 from ..._ansible import console
 from ..._node.fleet import Fleet
 from ..._node.inventory import playbook_group, possible_peers
-from ..._records import Facts, Result
+from ..._records import Facts
+from ..._records.packages import PackageRequest, RequestedPackage
+from ..._records.plan import PlannerOptions, Planning
+from ..._records.run import HostSelection, RunInfo, RunSettings
 from ..._steps.errors import reason
+from ..._steps.modules import FLEET_PACKAGE, FLEET_PLAN
 from ..._steps.scope import flag
 from .. import waves
 from ..detection import plan_nodes
@@ -28,17 +32,6 @@ from ..start import refusal, start
 from ..undo import without_bystanders
 from . import review
 
-HOST_SETTINGS = (
-    "target_version",
-    "package",
-    "rollback_package",
-    "package_checksum",
-    "rollback_package_checksum",
-    "cluster_members",
-)
-SCHEDULE = ("canary", "wave_limit", "pause_after", "soak_time", "deadline")
-ROLLOUT = ("waves", "max_failures", "skip_refused", "rollback_run")
-RUN_SETTINGS = (*SCHEDULE, *ROLLOUT, "slice", "plan", "plan_only", "report_dir", "cache_dir")
 HOOKS = ("preflight", "before_node", "after_node", "on_failure", "always")
 
 
@@ -47,14 +40,39 @@ def collect_settings(fleet: Fleet) -> None:
     variables = fleet.variables
     fleet.reset()
     fleet.role = "" if fleet.path == "auto" else fleet.path
-    request = {name: variables[f"fleet_{name}"] for name in HOST_SETTINGS}
-    request.update(review.accept_settings(fleet))
-    request["hold"] = fleet.hold
-    request["joins"] = variables.get("influxdb_to_enterprise_method") == "join"
-    request["hooks"] = {name: variables[f"fleet_hook_{name}"] for name in HOOKS}
-    request["run"] = {name: variables[f"fleet_{name}"] for name in RUN_SETTINGS}
-    request["previous_run"] = _latest_run_id(fleet)
-    fleet.request = request
+    fleet.request = {
+        "target_version": variables["fleet_target_version"],
+        "package": variables["fleet_package"],
+        "rollback_package": variables["fleet_rollback_package"],
+        "package_checksum": variables["fleet_package_checksum"],
+        "rollback_package_checksum": variables["fleet_rollback_package_checksum"],
+        "cluster_members": variables["fleet_cluster_members"],
+        **review.accept_settings(fleet),
+        "hold": fleet.hold,
+        "joins": variables.get("influxdb_to_enterprise_method") == "join",
+        "hooks": {name: variables[f"fleet_hook_{name}"] for name in HOOKS},
+        "run": _run_settings(variables),
+        "previous_run": _latest_run_id(fleet),
+    }
+
+
+def _run_settings(variables: Facts) -> RunSettings:
+    return {
+        "canary": variables["fleet_canary"],
+        "wave_limit": variables["fleet_wave_limit"],
+        "pause_after": variables["fleet_pause_after"],
+        "soak_time": variables["fleet_soak_time"],
+        "deadline": variables["fleet_deadline"],
+        "waves": variables["fleet_waves"],
+        "max_failures": variables["fleet_max_failures"],
+        "skip_refused": variables["fleet_skip_refused"],
+        "rollback_run": variables["fleet_rollback_run"],
+        "slice": variables["fleet_slice"],
+        "plan": variables["fleet_plan"],
+        "plan_only": variables["fleet_plan_only"],
+        "report_dir": variables["fleet_report_dir"],
+        "cache_dir": variables["fleet_cache_dir"],
+    }
 
 
 def record_settings_failure(fleet: Fleet) -> None:
@@ -66,7 +84,7 @@ def record_settings_failure(fleet: Fleet) -> None:
 
 def _latest_run_id(fleet: Fleet) -> str:
     """Return the id of the playbook's latest run, or "". It tells new settings from those of an earlier import."""
-    run_info = fleet.run.variables.get("fleet_run", {})
+    run_info: RunInfo = fleet.run.variables.get("fleet_run", {})
     return str(run_info.get("id", ""))
 
 
@@ -100,7 +118,7 @@ def start_run(fleet: Fleet) -> None:
     run.input_error = run.start["error"] or _package_errors(results)
 
 
-def _selection(fleet: Fleet) -> Facts:
+def _selection(fleet: Fleet) -> HostSelection:
     """Return how the hosts were selected, as start() takes it."""
     variables = fleet.variables
     matched = variables["__fleet_matched"]
@@ -121,10 +139,10 @@ def _selection(fleet: Fleet) -> Facts:
     }
 
 
-def _read_package(fleet: Fleet, request: Facts) -> Result:
+def _read_package(fleet: Fleet, request: PackageRequest) -> RequestedPackage:
     """Return the result of fleet_package, also if it failed, with the request as its item."""
     result = fleet.host.attempt(
-        "fleet_package",
+        FLEET_PACKAGE,
         package=request["package"],
         cache_dir=fleet.run.settings["cache_dir"],
         expect_version=request["version"],
@@ -133,7 +151,7 @@ def _read_package(fleet: Fleet, request: Facts) -> Result:
     return {**result, "item": request}
 
 
-def _package_errors(results: list[Result]) -> str:
+def _package_errors(results: list[RequestedPackage]) -> str:
     """Return why packages could not be read, each reason once; or ""."""
     errors = [reason(result) for result in results if "source" not in result]
     errors += architecture_errors(results)
@@ -156,7 +174,7 @@ def plan(fleet: Fleet) -> None:
         run.planned = waves.planned(run.plan, fleet.host.hostvars)
 
 
-def _call_planner(fleet: Fleet) -> Result:
+def _call_planner(fleet: Fleet) -> Planning:
     """Return the result of fleet_plan, also if it failed."""
     run = fleet.run
     settings = run.settings
@@ -165,12 +183,19 @@ def _call_planner(fleet: Fleet) -> Result:
         nodes = without_bystanders(nodes, fleet.host.hostvars)
         if not nodes:
             return {"msg": f"Run {', '.join(settings['rollback_run'])} has upgraded none of the selected nodes"}
-    options: Result = {"direction": fleet.direction, "path": None if fleet.path == "auto" else fleet.path}
-    for name in SCHEDULE:
-        options[name] = settings[name] or 0
-    options["wave_sizes"] = settings["waves"]
-    for name in ("max_failures", "skip_refused", "rollback_run"):
-        options[name] = settings[name]
+    options: PlannerOptions = {
+        "direction": fleet.direction,
+        "path": None if fleet.path == "auto" else fleet.path,
+        "canary": settings["canary"] or 0,
+        "wave_limit": settings["wave_limit"] or 0,
+        "pause_after": settings["pause_after"] or 0,
+        "soak_time": settings["soak_time"] or 0,
+        "deadline": settings["deadline"] or 0,
+        "wave_sizes": settings["waves"],
+        "max_failures": settings["max_failures"],
+        "skip_refused": settings["skip_refused"],
+        "rollback_run": settings["rollback_run"],
+    }
 
     # The setting fleet_plan names an approved plan: a file, or the artifact of an earlier job.
     saved_file = None
@@ -180,6 +205,4 @@ def _call_planner(fleet: Fleet) -> Result:
     elif settings["plan"]:
         saved_file = settings["plan"]
     dest = f"{settings['report_dir']}/plan.json"
-    return fleet.host.attempt(
-        "fleet_plan", nodes=nodes, options=options, saved=saved_file, artifact=artifact, dest=dest
-    )
+    return fleet.host.attempt(FLEET_PLAN, nodes=nodes, options=options, saved=saved_file, artifact=artifact, dest=dest)

@@ -20,7 +20,10 @@ from ....module_utils._errors import FleetError
 from ..._node.checks import finding
 from ..._node.fleet import Fleet
 from ..._node.owners import owner_findings, owner_names
-from ..._records import Facts, Finding, Result
+from ..._records import Facts, Finding
+from ..._records.change import Handback, HandbackResult
+from ..._records.container import Container
+from ..._steps.modules import NODE_HANDBACK
 from ..hooks import after_hook_failure
 from ..packages import moves
 
@@ -82,7 +85,7 @@ def _hold_finding(obstacle: _HoldObstacle, direction: str) -> Finding:
     return finding("hold-unsupported", "blocker" if direction == "upgrade" else "warning", message, remedy)
 
 
-def _call_handback(fleet: Fleet, state: str, **options: bool) -> Result:
+def _call_handback(fleet: Fleet, state: str, **options: bool) -> HandbackResult:
     """Call node_handback for the packages, the service and the configuration files of the node's server."""
     node = node_record(fleet)
     packages = (fleet.new_package, fleet.old_package, node["package"])
@@ -91,7 +94,7 @@ def _call_handback(fleet: Fleet, state: str, **options: bool) -> Result:
         names.append(fleet.packages["new"].get("name") or "influxdb-data")
     files = [node.get("config_path"), *node["service"]["environment_files"]]
     return fleet.host.call(
-        "node_handback",
+        NODE_HANDBACK,
         state=state,
         id=fleet.plan_node.get("backup_id"),
         packages=list(dict.fromkeys(names)),
@@ -139,7 +142,7 @@ def _hand_back_package(fleet: Fleet, node: Facts, status: str) -> None:
     except (FleetError, AnsibleConnectionFailure) as error:
         result = {"handback": {"error": str(error)}, "hold_error": str(error) if sets_hold else ""}
 
-    handback = {**result["handback"], "owners": owner_names(node)}
+    handback: Handback = {**result["handback"], "owners": owner_names(node)}
     if fleet.binary and not is_broken:  # no package manager knows an archive install
         handback["package"] = fleet.binary
         handback["version"] = fleet.serving or fleet.plan_node["to"]
@@ -149,7 +152,7 @@ def _hand_back_package(fleet: Fleet, node: Facts, status: str) -> None:
         fleet.outcome = after_hook_failure(fleet.outcome, "hold", reason)
 
 
-def _container_handback(container: Facts, node: Facts) -> Result:
+def _container_handback(container: Container, node: Facts) -> Handback:
     """Return the container's image, where the operator must repeat it, and the data's owner if that has changed."""
     selection = container["selection"]
     files = container["edits"] or selection["files"][:1]

@@ -25,7 +25,10 @@ from ..._node.sources import PLATFORM_PROBE, packages_of
 from ..._node.state import with_state
 from ..._plan.resolve import role_for
 from ..._records import Facts, Result
+from ..._records.node import LockResult
+from ..._records.run import NodeInfoOptions
 from ..._steps.errors import hook_reason, inspection_finding, reason
+from ..._steps.modules import NODE_LOCK, NODE_STATE_INFO
 from ..detection import detected, is_in_container, machine, role_of
 from ..hook_findings import hook_failure, read_findings
 from ..hooks import succeeded
@@ -96,13 +99,13 @@ def _select_server(fleet: Fleet) -> None:
         fleet.role = role_for(fleet.role, fleet.target_version)
 
 
-def _test_lock(fleet: Fleet) -> Result:
+def _test_lock(fleet: Fleet) -> LockResult:
     """Return the result of node_lock, without taking the lock."""
     # A migration takes its target from the new cluster.
     has_target = fleet.direction == "upgrade" and not moves(fleet.path)
     target = fleet.target_version if has_target else ""
     return fleet.host.dry_run.attempt(
-        "node_lock", state_dir=fleet.state_dir, run_id=fleet.run.id, target=target or None, break_lock=fleet.break_lock
+        NODE_LOCK, state_dir=fleet.state_dir, run_id=fleet.run.id, target=target or None, break_lock=fleet.break_lock
     )
 
 
@@ -123,18 +126,24 @@ def _identify(fleet: Fleet) -> None:
         )
 
 
-def _node_info_options(fleet: Fleet, name: str) -> Result:
+def _node_info_options(fleet: Fleet, name: str) -> NodeInfoOptions:
     """Return the options with which node_info looks for every product on a host."""
     hostvars = fleet.host.hostvars
     options = inspection_options(INSTALLATIONS, hostvars.get(name, {}), hostvars[fleet.host.name], fleet.variables)
     first, *others = options["products"]
-    return {**first, "others": others, "state_dir": options["state_dir"]}
+    return {
+        "package": first["package"],
+        "program": first["program"],
+        "service": first["service"],
+        "others": others,
+        "state_dir": options["state_dir"],
+    }
 
 
 def read_state(fleet: Fleet) -> None:
     """Begin the status of a node: read its state directory, and identify its product."""
     try:
-        fleet.state_info = fleet.host.call("node_state_info", state_dir=fleet.state_dir, accept=fleet.accept)
+        fleet.state_info = fleet.host.call(NODE_STATE_INFO, state_dir=fleet.state_dir, accept=fleet.accept)
         if fleet.container:
             containers.select(fleet)
         _identify(fleet)
@@ -214,7 +223,7 @@ def finish_preflight(fleet: Fleet) -> None:
     fleet.findings = with_state(findings, fleet.state, fleet.direction)
     container.check(fleet)
     fleet.findings += of_conffiles(fleet.unprotected_conffiles)
-    fleet.findings += of_signatures(fleet.packages.values())
+    fleet.findings += of_signatures([fleet.packages["new"], fleet.packages["old"]])
     host_checks.check(fleet)
     handback.check(fleet)
     try:

@@ -14,6 +14,7 @@ from ....module_utils._errors import FleetError
 from ..._inputs.values import as_list
 from ..._node.fleet import Fleet
 from ..._records import Facts
+from ..._records.plan import PlanRecord
 from ..._report import files
 from ..._status.node import node_status, objections
 from ..._steps.scope import flag
@@ -72,7 +73,7 @@ def _run_record(fleet: Fleet) -> Facts:
     return {**fleet.run.info, "plan_only": flag(settings["plan_only"]), "slice": settings["slice"]}
 
 
-def _report(fleet: Fleet, plan: Facts) -> Facts:
+def _report(fleet: Fleet, plan: PlanRecord) -> Facts:
     """Write the report, and publish it as an artifact. With an empty plan, it says that the run has not finished."""
     run = fleet.run
     if plan:

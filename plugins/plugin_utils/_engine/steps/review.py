@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import os
 from collections.abc import Sequence
+from typing import TypedDict
 
 from ....module_utils._errors import FleetError
 from ..._inputs.accept import entries_for, entry_error
@@ -20,7 +21,16 @@ from ..._plan.loading import covering_artifact, load_artifact, load_file
 from ..._plan.model import Plan
 from ..._plan.subjects import was_shown
 from ..._records import Facts, Finding
+from ..._records.run import HostSettings
 from ..._report.artifacts import PREFIX
+
+
+class _SavedBlockers(TypedDict):
+    """The JSON in fleet_saved_blockers."""
+
+    ids: list[str]  # accepted only where the plan showed them
+    shown: dict[str, review.Shown]  # by node
+    refused: list[str]  # nodes
 
 
 def is_awx_sliced(variables: Facts) -> bool:
@@ -38,7 +48,7 @@ def check_accept(fleet: Fleet) -> None:
     fail_on(_accept_error(fleet))
 
 
-def accept_settings(fleet: Fleet) -> Facts:
+def accept_settings(fleet: Fleet) -> HostSettings:
     """Return the host's part of fleet_accept, for its collected settings."""
     return {
         "accept": fleet.accept,
@@ -52,7 +62,7 @@ def given_entries(fleet: Fleet) -> list[str]:
     hosts = fleet.run.selected_hosts
     hosts_by_entry: dict[str, set[str]] = {}
     for host in hosts:
-        settings = fleet.host.hostvars[host].get("fleet_wish") or {}
+        settings: HostSettings = fleet.host.hostvars[host].get("fleet_wish") or {}
         for entry in settings.get("accept_entries", ()):
             hosts_by_entry.setdefault(entry, set()).add(host)
     entries = set()
@@ -85,7 +95,7 @@ def read_saved_plan(fleet: Fleet) -> None:
     except FleetError as error:
         run.input_error = str(error)
         return
-    blockers = {
+    blockers: _SavedBlockers = {
         "ids": review.bound_ids(saved),
         "shown": review.shown_blockers(saved),
         "refused": sorted(review.refused_nodes(saved)),
@@ -106,7 +116,7 @@ def bind_to_saved_plan(fleet: Fleet) -> None:
     """Withhold the ids that the saved plan does not allow on this node, before any check reads them."""
     if not fleet.run.saved_blockers:
         return
-    blockers = json.loads(fleet.run.saved_blockers)
+    blockers: _SavedBlockers = json.loads(fleet.run.saved_blockers)
     if fleet.host.name in blockers["refused"]:  # the planner leaves it out
         return
     fleet.reviewed = blockers["shown"].get(fleet.host.name, {})

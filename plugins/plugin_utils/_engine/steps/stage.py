@@ -22,6 +22,7 @@ from ..._node.gates import fail_on, plan_node
 from ..._node.state import adopts
 from ..._records.change import Outcome
 from ..._steps.errors import reason
+from ..._steps.modules import NODE_LOCK
 from ..._steps.scope import flag, text
 from ..._versions import same
 from .. import waves
@@ -53,7 +54,7 @@ def lock(fleet: Fleet) -> None:
     has_outstanding_work = fleet.recovery.get("locked") or fleet.hooks_pending or fleet.hold_state == "due"
     if will_change or has_outstanding_work:
         fleet.lock = fleet.host.call(
-            "node_lock",
+            NODE_LOCK,
             state_dir=fleet.state_dir,
             run_id=fleet.run.id,
             target=entry["to"] if is_upgrade else None,

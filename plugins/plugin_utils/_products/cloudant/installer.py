@@ -11,10 +11,11 @@ import posixpath
 from ..._node.fleet import Fleet
 from ..._node.packages import stage_installer
 from ..._records import Facts
+from ..._records.packages import PackageInfo
 from .local import of_installer
 
 
-def check(fleet: Fleet, candidate: Facts) -> None:
+def check(fleet: Fleet, candidate: PackageInfo) -> None:
     """Add the findings about the installer. candidate is its result of fleet_package."""
     fact_names = ["ansible_distribution", "ansible_distribution_major_version", "ansible_os_family"]
     setup = fleet.host.call("ansible.builtin.setup", gather_subset=["distribution"], filter=fact_names)

@@ -22,6 +22,7 @@ from ....module_utils._errors import split_remedy
 from ....module_utils._text import plural
 from ..._node.checks import finding
 from ..._records import Facts, Finding, Result
+from ..._records.packages import PackageInfo
 
 INSTALLER = "installer"
 RED_HAT = "RedHat"
@@ -158,7 +159,7 @@ def _traffic_seen(page: Facts, requests: int) -> Finding:
     )
 
 
-def of_installer(installer: Facts, package: Facts, system: Facts) -> list[Finding]:
+def of_installer(installer: PackageInfo, package: Facts, system: Facts) -> list[Finding]:
     """Return findings if a package is no installer, is made for another system, or has no checksum.
 
     installer is the result of the module fleet_package, package the variable fleet_package, and system holds Ansible's

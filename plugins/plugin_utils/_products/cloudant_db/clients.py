@@ -21,11 +21,12 @@ from ....module_utils._clients import coverage, verdict
 from ....module_utils._clients.behavior import Row
 from ....module_utils._couchdb.observe.routes import BEHAVIOR, LISTINGS, ROUTES, Route, exists
 from ..._records import Facts, Finding, Result
+from ..._records.node import Usage
 from ..._versions import Release, release
 from .configuration import Settings, effective_settings, operator_files
 
 
-def client_findings(usage: Result, files: Sequence[Facts], source: str, target: str) -> list[Finding]:
+def client_findings(usage: Usage, files: Sequence[Facts], source: str, target: str) -> list[Finding]:
     """Return the findings for a node's usage, given its ini files."""
     old = release(source)
     new = release(target)
@@ -53,7 +54,7 @@ def client_findings(usage: Result, files: Sequence[Facts], source: str, target: 
     if files and not any("proxy_auth" in str(value) for value in effective_settings(files).values()):
         affected["proxy-roles"] = []  # no handler reads that header
     change = coverage.with_rows(change, rows.values(), affected)
-    return cast(list[Finding], verdict.findings(usage, judge, change))
+    return cast(list[Finding], verdict.findings(dict(usage), judge, change))
 
 
 def _keeps_access(use: Facts, settings: Settings) -> bool:

@@ -29,6 +29,7 @@ from ....module_utils._version_rules.couchdb import (
 )
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding, Severity
+from ..._records.packages import PackageInfo
 from ..._versions import Release, release
 from .configuration import effective_settings, operator_files, setting, setting_label
 
@@ -150,7 +151,7 @@ def _repeated_key_findings(files: Sequence[Facts], source: str, target: str) -> 
 def engine_findings(
     server: Facts,
     files: Sequence[Facts],
-    package: Facts,
+    package: PackageInfo,
     target: str,
     designs: Facts | None = None,
     checks_views: bool = True,
@@ -183,7 +184,7 @@ def engine_findings(
     return [finding("javascript-engine", severity, message, "test them on the new version first")]
 
 
-def _target_engine(files: Sequence[Facts], package: Facts, target: str) -> str | None:
+def _target_engine(files: Sequence[Facts], package: PackageInfo, target: str) -> str | None:
     """Return the JavaScript engine that the target will use, or None if its package does not show that."""
     if not CHOICE_OF_ENGINE.applies_to(release(target)):
         return LEGACY_ENGINE

@@ -13,6 +13,7 @@ from ....module_utils._version_rules.couchdb import LOCAL_ALIAS
 from ..._node.changes import last_change, package_facts, revision_facts, swap_id, unfinished
 from ..._records import Facts, HostVars, Result
 from ..._records.node import Change, NodeInfo, NodeSummary, Recovery
+from ..._records.packages import PackageInfo
 from ..._versions import parse
 
 PORT = 5984
@@ -120,7 +121,7 @@ def _unfinished_swap(info: NodeInfo) -> Result:
     return {"id": swap["id"], "from": swap["source"], "to": swap["target"]}
 
 
-def summary(node: DbNode, package: Facts, cluster: str, rank: int) -> NodeSummary:
+def summary(node: DbNode, package: PackageInfo, cluster: str, rank: int) -> NodeSummary:
     """Return the planner's input. A node with an unfinished change goes first in its cluster."""
     package_bytes = int(package.get("size") or 0) + int(package.get("installed_size") or 0)
     return {

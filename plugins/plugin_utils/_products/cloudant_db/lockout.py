@@ -23,6 +23,7 @@ from ....module_utils._evidence import not_checked
 from ....module_utils._version_rules.couchdb import LOGIN_LOCKOUT
 from ..._node.checks import finding
 from ..._records import Facts, Finding, Result
+from ..._records.node import Usage
 from ..._versions import release
 from .configuration import setting
 
@@ -56,7 +57,7 @@ def locks(files: Sequence[Facts], version: str) -> bool:
 
 
 def failed_login_findings(
-    usage: Facts, files: Sequence[Facts], source: str, target: str, run: Result, is_proxied: bool
+    usage: Usage, files: Sequence[Facts], source: str, target: str, run: Result, is_proxied: bool
 ) -> list[Finding]:
     """Return a finding if clients send enough wrong passwords for the target to lock their user out.
 
@@ -83,7 +84,7 @@ def failed_login_findings(
     return [finding("logins-failing", "warning", f"{message} every client of that user at that address", remedy)]
 
 
-def failed_login_gaps(usage: Facts, files: Sequence[Facts], source: str, target: str) -> list[Finding]:
+def failed_login_gaps(usage: Usage, files: Sequence[Facts], source: str, target: str) -> list[Finding]:
     """Return a note if the change introduces the lockout, and the log may lack failed logins."""
     if locks(files, source) or not locks(files, target):
         return []

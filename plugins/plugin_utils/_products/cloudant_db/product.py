@@ -19,6 +19,7 @@ from ..._node.product import (
     if_rolled_back,
     package_footprint,
     recorded_change,
+    summary_of,
     swap_footprint,
 )
 from ..._node.readiness import PROBE_SECONDS
@@ -36,7 +37,7 @@ RESPELLS_HASHES = "Edits the prefix of the administrators' new password hashes i
 
 def footprint(facts: Facts) -> Iterator[str]:
     """List what a change does to the node besides installing the package."""
-    if facts["fleet_node"].get("product") == "cloudant":
+    if summary_of(facts).get("product") == "cloudant":
         yield "Sets maintenance mode until the node has caught up"
         yield from installer_footprint()
         return
@@ -52,7 +53,7 @@ def footprint(facts: Facts) -> Iterator[str]:
 
 def rollback_footprint(facts: Facts) -> Iterator[str]:
     """List what a rollback does to the node besides installing the old package."""
-    if facts["fleet_node"].get("product") == "cloudant":
+    if summary_of(facts).get("product") == "cloudant":
         yield "Ends maintenance mode once the node has caught up"
         return
     yield from swap_footprint(facts)
@@ -73,7 +74,7 @@ def _restart_footprint(facts: Facts) -> Iterator[str]:
         yield "Sets maintenance mode in the last ini file until the node has caught up"
         yield "Starts internal replication with _sync_shards"
         yield "Copies _security objects that the node missed from its peers"
-    if facts["fleet_node"].get("package_manager") == "dpkg":
+    if summary_of(facts).get("package_manager") == "dpkg":
         yield "Sets the debconf answer couchdb/mode to none during the installation"
 
 

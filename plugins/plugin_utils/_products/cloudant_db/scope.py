@@ -14,7 +14,10 @@ from ..._inputs.values import as_list
 from ..._node.fleet import ProductScope
 from ..._node.product import StartNeeds
 from ..._records import Facts, Result
+from ..._records.change import Service
+from ..._records.packages import PackageInfo
 from ..._steps.host import Host
+from ..._steps.modules import NODE_SERVICE
 from ..._steps.scope import Fact, Setting, flag, text
 from .balancers import without_login
 from .configuration import base_url, listens_at, needs_of, setting
@@ -62,7 +65,7 @@ class CloudantDb(ProductScope):
     configured_name = Fact("")  # this node's, if it was read
     installation = Fact[Result]({})  # the result of node_info
     node = Fact(cast(DbNode, {}))
-    candidate = Fact[Result]({})  # the new package, from the controller or the node's repositories
+    candidate = Fact[PackageInfo]({})  # the new package, from the controller or the node's repositories
     unverified = Fact(False)  # the change failed its comparison, and keeps its baseline
     response = Fact[Result]({})  # the latest result of cloudant_node_info
     versions = Fact[list[str]]([])  # those in the cluster
@@ -262,9 +265,9 @@ class CloudantDb(ProductScope):
             **self.login_options,
         }
 
-    def observe_service(self, state: str, backup_dir: str, **options: Any) -> Result:
+    def observe_service(self, state: str, backup_dir: str, **options: Any) -> Service:
         """Predict, record or compare the settings, ports, access and replications."""
-        return self.host.call("node_service", state=state, **self.service_options(backup_dir), **options)
+        return self.host.call(NODE_SERVICE, state=state, **self.service_options(backup_dir), **options)
 
     @property
     def baseline_options(self) -> Facts:

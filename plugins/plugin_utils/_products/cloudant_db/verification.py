@@ -18,7 +18,7 @@ from collections.abc import Sequence
 from ....module_utils._text import plural
 from ....module_utils._verdict import ACCEPT_PARTIAL, accepted_ids
 from ..._node.checks import some
-from ..._records import Facts
+from ..._records import Facts, Finding
 from ..._records.change import Verification
 from .detection import DbNode
 
@@ -41,7 +41,7 @@ HARMLESS_TO_DATA = (
 """The findings with which the server still gives the right answers, and only to those who may have them."""
 
 
-def may_answer(findings: Sequence[Facts]) -> bool:
+def may_answer(findings: Sequence[Finding]) -> bool:
     """Return whether a node without peers may serve in spite of a service comparison's findings."""
     return all(finding["id"] in HARMLESS_TO_DATA for finding in findings)
 

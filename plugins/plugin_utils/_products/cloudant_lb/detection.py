@@ -15,7 +15,8 @@ from typing import cast
 from ....module_utils._release import canonical
 from ..._node.changes import open_entry, package_facts, recovery, revision_facts, swap_id, unverified
 from ..._records import Facts
-from ..._records.node import Change, Node, NodeInfo, NodeSummary, Recovery
+from ..._records.node import Change, Node, NodeInfo, NodeSummary, Recovery, Slurped
+from ..._records.packages import PackageInfo
 from ..cloudant.local import cut_off
 
 SWAP_ID = swap_id("haproxy")
@@ -36,7 +37,7 @@ class LbNode(Node):
     config_error: str  # why HAProxy does not accept its configuration, or ""
 
 
-def detected(info: NodeInfo, keepalived: Facts, mark: Facts, running: str, valid: Facts) -> LbNode:
+def detected(info: NodeInfo, keepalived: Facts, mark: Slurped, running: str, valid: Facts) -> LbNode:
     """Combine the results of node_info and haproxy_config_info (valid) with the out-of-service record (mark).
 
     mark is a slurp result; if it has no content, the record comes from info. The node's version is that before an
@@ -79,7 +80,7 @@ def _config_error(result: Facts) -> str:
     return last_line(result)
 
 
-def cloudant_version(result: Facts) -> str:
+def cloudant_version(result: Slurped) -> str:
     """Return the version in a slurped version.txt, or ""."""
     return base64.b64decode(result.get("content") or "").decode("utf-8", "replace").strip()
 
@@ -134,7 +135,7 @@ def rollback_state(node: Node) -> Recovery:
     return recovery(node, SWAP_ID)
 
 
-def summary(node: LbNode, package: Facts, cluster: str, rank: int, product: str) -> NodeSummary:
+def summary(node: LbNode, package: PackageInfo, cluster: str, rank: int, product: str) -> NodeSummary:
     """Return the planner's input. package is the result of fleet_package, and product is cloudant or haproxy.
 
     A balancer whose change was interrupted, or that is out of service, goes first in its cluster.

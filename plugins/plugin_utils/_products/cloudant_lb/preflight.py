@@ -25,6 +25,8 @@ from ..._node.changes import is_current
 from ..._node.checks import finding, some
 from ..._node.installation import of_repositories
 from ..._records import Facts, Finding, HostVars
+from ..._records.node import Change
+from ..._records.packages import PackageInfo, StagedPackage
 from ..._versions import same
 from .detection import LbNode
 from .peers import BalancerState, holder_names, holders, serving, takeover_blocker
@@ -58,7 +60,7 @@ def upgrade_findings(
         return missing
     if node["resume"]:
         return []
-    candidate = settings[CANDIDATE]
+    candidate: PackageInfo = settings[CANDIDATE]
     needs_upgrade = not is_current(node, target, candidate)
     if node["mark"]:  # an interrupted run left it out of service, so only the peers are checked
         if not needs_upgrade:
@@ -75,7 +77,7 @@ def upgrade_findings(
     return findings
 
 
-def _unfinished(resume: Facts) -> Finding:
+def _unfinished(resume: Change) -> Finding:
     return finding(
         "swap-unfinished",
         "error",
@@ -208,7 +210,7 @@ def _config_findings(node: LbNode, settings: Facts) -> list[Finding]:
     return [finding("config", "error", message, "correct it; the balancer would not restart")]
 
 
-def _revision_findings(node: LbNode, candidate: Facts) -> list[Finding]:
+def _revision_findings(node: LbNode, candidate: PackageInfo) -> list[Finding]:
     """Return a warning if the new package is an older revision than the installed one."""
     installed = node["package"].get("version")
     requested = candidate.get("package_version")
@@ -218,12 +220,12 @@ def _revision_findings(node: LbNode, candidate: Facts) -> list[Finding]:
     return [finding("package-revision", "warning", message, "to go back, run dbfleet.upgrade.rollback")]
 
 
-def of_packages(node: LbNode, candidate: Facts, old: Facts) -> list[Finding]:
+def of_packages(node: LbNode, candidate: PackageInfo, old: PackageInfo | StagedPackage) -> list[Finding]:
     """Return the findings about HAProxy's new package (candidate) and its rollback package (old)."""
     return [*of_repositories(candidate), *_rollback_package_findings(node, old)]
 
 
-def _rollback_package_findings(node: LbNode, old: Facts) -> list[Finding]:
+def _rollback_package_findings(node: LbNode, old: PackageInfo | StagedPackage) -> list[Finding]:
     """Return a blocker unless there is a package of the node's version."""
     if "source" not in old:
         cause = str(old.get("msg") or "no reason was given")

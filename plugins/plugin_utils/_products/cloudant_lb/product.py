@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..._node.product import Health, Installation, Product, degraded_by, package_footprint, swap_footprint
+from ..._node.product import Health, Installation, Product, degraded_by, package_footprint, summary_of, swap_footprint
 from ..._records import Facts
 from ..cloudant.local import installer_footprint
 from .scope import Balancer
@@ -20,7 +20,7 @@ STOPS_KEEPALIVED = "Stops keepalived during the change, so that another balancer
 def footprint(facts: Facts) -> Iterator[str]:
     """List what a change does to the balancer besides installing the package."""
     yield STOPS_KEEPALIVED
-    if facts["fleet_node"].get("product") == "cloudant":
+    if summary_of(facts).get("product") == "cloudant":
         yield from installer_footprint()
     else:
         yield from package_footprint(facts)

@@ -7,8 +7,9 @@
 from __future__ import annotations
 
 from ....module_utils._text import plural
+from ..._node.changes import total_downtime
 from ..._records import Facts, Result
-from ..._records.change import Verification
+from ..._records.change import Swap, Verification
 from .peers import server_differences
 
 
@@ -26,16 +27,16 @@ def mark(own: Facts, alone: bool, change: Facts) -> Result:
     return record
 
 
-def watched(swap: Facts, watch: Facts) -> Result:
+def watched(swap: Swap, watch: Facts) -> Swap:
     """Return the swap with a note on the downtime of the virtual address, given a result of http_watch."""
     if watch.get("skipped"):
-        return dict(swap)
+        return swap.copy()
     if "requests" not in watch:
         return noted(swap, f"The virtual address was not measured: {watch.get('msg')}")
     return noted(swap, watch_summary(watch))
 
 
-def noted(swap: Facts, note: str) -> Result:
+def noted(swap: Swap, note: str) -> Swap:
     """Return the swap with one more note."""
     return {**swap, "notes": [*swap["notes"], note]}
 
@@ -55,19 +56,18 @@ def watch_summary(watch: Facts) -> str:
     return text
 
 
-def swaps(first: Facts, second: Facts) -> Result:
-    """Merge the results of an upgrade and of its rollback. If either downtime is unknown (None), so is their sum."""
+def swaps(first: Swap, second: Swap) -> Swap:
+    """Merge the results of an upgrade and of its rollback."""
     if not first:
-        return dict(second)
+        return second.copy()
     notes = [*first["notes"], *second["notes"]]
     if second.get("outcome") == "unchanged":
         return {**first, "notes": notes}
-    downtimes = [first["downtime"], second["downtime"]]
     return {
         **second,
         "steps": [*first["steps"], *second["steps"]],
         "notes": notes,
-        "downtime": None if None in downtimes else sum(downtimes),
+        "downtime": total_downtime(first, second),
         "error": first["error"] or second["error"],
     }
 

@@ -10,6 +10,7 @@ from typing import cast
 
 from ..._node.fleet import ProductScope
 from ..._records import Facts, Result
+from ..._records.packages import PackageInfo
 from ..._steps.scope import Fact, Setting, text
 from .detection import LbNode, configuration
 from .peers import BalancerState
@@ -38,7 +39,7 @@ class Balancer(ProductScope):
 
     endpoint = Fact[Facts]({})  # cluster and URLs for the peers, because hostvars lacks play variables
     node = Fact(cast(LbNode, {}))
-    candidate = Fact[Result]({})  # the new package, from the controller or the node's repositories
+    candidate = Fact[PackageInfo]({})  # the new package, from the controller or the node's repositories
     ready_probe = Fact[Facts]({})  # for the engine's preflight, which lacks the role's defaults
     probes = Fact[list[Facts]]([])  # host and argv of the commands that the tasks delegate to each balancer
     states = Fact[list[BalancerState]]([])  # of this balancer, then of its peers

@@ -27,6 +27,7 @@ from ....module_utils._influxdb.clients import routes
 from ....module_utils._influxdb.clients.manual import RECURRING_COUNT, is_manual, recurs
 from ....module_utils._version_rules.influxdb import TOKEN_HEADER, V2
 from ..._records import Facts, Finding
+from ..._records.node import Usage
 from ..._versions import release
 from . import differences
 from .records import Server
@@ -105,7 +106,7 @@ class Move:
     node: Server | None = None
     """The server's record, whose metadata rules out some differences."""
 
-    def findings(self, usage: Facts) -> list[Finding]:
+    def findings(self, usage: Usage) -> list[Finding]:
         """Return the findings for the clients that were seen, and for those that may not have been."""
         earlier_uses = usage.get("before_upgrade", {}).get("uses", [])
         judge = partial(self.judge, before_upgrade=earlier_uses)
@@ -164,7 +165,7 @@ class Move:
             remedy = "if Telegraf's inputs.influxdb polls /debug/vars, replace it with inputs.prometheus on /metrics"
         return [coverage.Unseen(f"does not serve {' or '.join(endpoints)}", (), remedy, objects=None)]
 
-    def _untested_passwords(self, usage: Facts) -> list[Finding]:
+    def _untested_passwords(self, usage: Usage) -> list[Finding]:
         """Return a blocker for a conversion whose clients send passwords that 1.x has never checked."""
         if not self._is_conversion or usage.get("checks_passwords"):
             return []

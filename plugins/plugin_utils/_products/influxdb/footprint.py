@@ -17,6 +17,7 @@ from ....module_utils._version_rules.influxdb import COMPACTS_SERIES_FILES
 from ..._inputs.values import target_version
 from ..._node.product import if_rolled_back, package_footprint, recorded_change, swap_footprint
 from ..._records import Facts
+from ..._records.change import ConfigChanges
 from ..._versions import parse
 from .node import has_raft
 
@@ -40,7 +41,7 @@ RESTORES_RAFT = (
 def of_upgrade(facts: Facts) -> Iterator[str]:
     node = facts.get("influxdb_node") or {}
     shards = node.get("shards") or {}
-    config = facts.get("fleet_config") or {}
+    config: ConfigChanges = facts.get("fleet_config") or {}
     yield from package_footprint(facts)
     if config.get("diff"):
         yield f"Edits {node['config_path']}"

@@ -21,6 +21,7 @@ from ..._node.checks import finding, of_restart
 from ..._node.installation import of_repositories
 from ..._records import Facts, Finding
 from ..._records.node import Change
+from ..._records.packages import PackageInfo, StagedPackage
 from ..._toml import mask
 from ..._versions import parse, same
 from .checks import check
@@ -54,7 +55,12 @@ SYMPTOMS = (
 
 
 def node_findings(
-    node: InfluxNode, target: str, candidate: Facts, merged: Facts, rollback_package: Facts, direction: str = "upgrade"
+    node: InfluxNode,
+    target: str,
+    candidate: PackageInfo,
+    merged: Facts,
+    rollback_package: PackageInfo | StagedPackage,
+    direction: str = "upgrade",
 ) -> list[Finding]:
     """Return all findings for a node.
 
@@ -88,7 +94,7 @@ def node_findings(
     ]
 
 
-def _with_preflight_facts(node: InfluxNode, merged: Facts, rollback_package: Facts) -> InfluxNode:
+def _with_preflight_facts(node: InfluxNode, merged: Facts, rollback_package: PackageInfo | StagedPackage) -> InfluxNode:
     """Return the node with the facts about its rollback package and its configuration merge."""
     complete: InfluxNode = {**node, "rollback": rollback_source(node, rollback_package)}
     if "findings" in merged:
@@ -177,7 +183,7 @@ def resumable(resume: Change, target: str) -> list[Finding]:
     ]
 
 
-def rollback_source(node: InfluxNode, package: Facts) -> dict[str, Any]:
+def rollback_source(node: InfluxNode, package: PackageInfo | StagedPackage) -> dict[str, Any]:
     """Return the fact rollback, given the rollback package or the error."""
     if "source" not in package:
         return {"available": False, "reason": str(package.get("msg") or "")}

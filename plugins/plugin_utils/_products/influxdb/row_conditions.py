@@ -15,6 +15,7 @@ from ....module_utils._influxdb.api.metadata import INTERNAL
 from ....module_utils._influxdb.clients import behavior, routes
 from ....module_utils._version_rules.influxdb import V2
 from ..._records import Facts
+from ..._records.node import Usage
 from ..._versions import release
 from .check_runner import fact
 from .indexes import may_use_tsi1
@@ -24,7 +25,7 @@ DURATIONS_IN_V2 = ("0s", "168h0m0s")
 """The duration and the shard duration that 2.x reports for every policy."""
 
 
-def affected_objects(node: Server, data_check: Facts, target: str, usage: Facts) -> dict[str, list[str]]:
+def affected_objects(node: Server, data_check: Facts, target: str, usage: Usage) -> dict[str, list[str]]:
     """Return the objects that each harmful row can affect. A row without evidence is left out."""
     affected = dict(data_check.get("affected", {}))
     if fact(node, "settings.takes_long_strings") and not V2.applies_to(release(target)):

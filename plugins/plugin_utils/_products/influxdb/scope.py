@@ -10,6 +10,7 @@ from typing import Any, cast
 
 from ..._node.fleet import ProductScope
 from ..._records import Facts, Result
+from ..._records.packages import PackageInfo
 from ..._steps.host import Host
 from ..._steps.scope import Fact, Setting, flag, text
 from .arguments import left_by_new
@@ -120,7 +121,7 @@ class InfluxDB(InfluxServer):
     catch_up_limit = Setting(int)
 
     node = Fact(cast(InfluxNode, {}))
-    candidate = Fact[Result]({})  # the new package, from the controller or the node's repositories
+    candidate = Fact[PackageInfo]({})  # the new package, from the controller or the node's repositories
     merge = Fact[Result]({})  # sha256 and announced, of influxdb_config
     announced = Fact[list[Facts]]([])  # the changes of the service that staging predicted
     tries = Fact(False)  # a trial precedes the restart

@@ -7,16 +7,17 @@
 from __future__ import annotations
 
 import difflib
-from typing import Any
 
 from ..._node.changes import package_facts, revision_facts
 from ..._records import Facts
+from ..._records.change import ConfigChanges
 from ..._records.node import NodeSummary
+from ..._records.packages import PackageInfo
 from .checks import backup_bytes
 from .records import InfluxNode
 
 
-def summary(node: InfluxNode, package: Facts, cluster: str, rank: int) -> NodeSummary:
+def summary(node: InfluxNode, package: PackageInfo, cluster: str, rank: int) -> NodeSummary:
     """Return the planner's input for a node. package is the result of fleet_package."""
     installed = node["package"]
     arch = installed.get("arch") or node["machine"].get("arch")
@@ -37,7 +38,7 @@ def summary(node: InfluxNode, package: Facts, cluster: str, rank: int) -> NodeSu
     }
 
 
-def disk_needed(node: InfluxNode, package: Facts) -> int:
+def disk_needed(node: InfluxNode, package: PackageInfo) -> int:
     """Return the peak size of the state directory: the backup, and both packages with their unpacked files."""
     if node["resume"]:
         return 0
@@ -48,7 +49,7 @@ def disk_needed(node: InfluxNode, package: Facts) -> int:
     return needed
 
 
-def config_summary(merged: Facts) -> dict[str, Any]:
+def config_summary(merged: Facts) -> ConfigChanges:
     """Return the report's configuration section, or {} without a merge."""
     if "diff" not in merged:
         return {}

@@ -26,6 +26,8 @@ from ....module_utils._version_rules.influxdb import FIRST_WITHOUT_TRIAL
 from ..._inputs.values import target_version
 from ..._node.checks import blocker_messages, finding
 from ..._records import Facts, Finding
+from ..._records.node import NodeSummary
+from ..._records.packages import PackageInfo
 from ..._toml import mask
 from ..._versions import parse, release, same
 from .node import has_raft
@@ -68,7 +70,7 @@ SURPLUS_REMEDY = (
 )
 
 
-def trial_refusal(node: InfluxNode, target: str, package: Facts, policy: str | None = None) -> str:
+def trial_refusal(node: InfluxNode, target: str, package: PackageInfo, policy: str | None = None) -> str:
     """Return why a node gets no trial of the version target, or "".
 
     policy is the value of influxdb_trial for a change, and None for a rehearsal. Only a rehearsal needs package.
@@ -96,7 +98,7 @@ def _why_unsupported(node: InfluxNode, target: str) -> str:
     return ""
 
 
-def _rehearsal_refusal(node: InfluxNode, target: str, package: Facts) -> str:
+def _rehearsal_refusal(node: InfluxNode, target: str, package: PackageInfo) -> str:
     """Return why a node cannot be rehearsed, or "". This includes what a change learns from its preflight."""
     if reason := _why_unsupported(node, target):
         return reason
@@ -249,9 +251,10 @@ def trial_report(hosts: Sequence[str], hostvars: Facts, run_id: str) -> dict[str
 
 def _node_report(host: str, variables: Facts) -> dict[str, Any]:
     """Return a node's entry in rehearsal.json. It has all keys, however early the node failed."""
+    summary: NodeSummary = variables["fleet_node"]
     return {
         "name": host,
-        "from": variables["fleet_node"].get("version") or None,
+        "from": summary.get("version") or None,
         "to": target_version(variables),
         **dict.fromkeys(REPORTED_RESULTS),
         "passed": [],

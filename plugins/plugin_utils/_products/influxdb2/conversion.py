@@ -32,6 +32,7 @@ from ....module_utils._text import byte_size
 from ....module_utils._version_rules.influxdb import LOGIN_CHECKS_LENGTH
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding
+from ..._records.node import Usage
 from ..._versions import release
 from .checks import CONFIG_PATH, NAMES_SHOWN
 
@@ -306,7 +307,7 @@ def setting_findings(change_info: Facts) -> Iterator[Finding]:
         yield finding("settings-unused", "warning", f"These settings have no effect in 2.x: {', '.join(texts)}", "")
 
 
-def access_findings(observation: Facts, usage: Facts) -> Iterator[Finding]:
+def access_findings(observation: Facts, usage: Usage) -> Iterator[Finding]:
     """Yield the configured ways into 1.x that 2.x lacks. They block only if their clients could not have been seen."""
     is_usage_incomplete = not usage or bool(usage["gaps"])
     if observation["anonymous"][QUERY] == ALLOWED:

@@ -29,6 +29,7 @@ from ..._node.changes import is_current
 from ..._node.checks import finding, of_restart, some
 from ..._records import Facts, Finding, Severity
 from ..._records.node import Change
+from ..._records.packages import PackageInfo
 from ..._versions import release, same
 from ..influxdb import mutual_tls
 from ..influxdb.records import EnterpriseNode
@@ -66,7 +67,7 @@ def preflight(
     cluster: Facts,
     handoff: Facts,
     hosts: Sequence[EnterpriseNode],
-    package: Facts,
+    package: PackageInfo,
     direction: str = "upgrade",
 ) -> list[Finding]:
     """Return a node's findings, except those of the package manager.
@@ -157,7 +158,7 @@ def _check_secret(node: EnterpriseNode, target: str) -> list[Finding]:
     return [finding("meta-secret", "error", message, remedy)]
 
 
-def _check_package(node: EnterpriseNode, package: Facts) -> list[Finding]:
+def _check_package(node: EnterpriseNode, package: PackageInfo) -> list[Finding]:
     """Return an error if the new package has another name than the installed one."""
     installed_name = node["package"]["name"]
     if "name" not in package or package["name"] == installed_name:

@@ -19,6 +19,7 @@ from ....module_utils._evidence import unknown
 from ....module_utils._influxdb.cluster.membership import CLIENT_FILE
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding
+from ..._records.node import Slurped
 from ..influxdb.records import EnterpriseNode
 from .node import DATA, META, members_of_kind
 
@@ -32,7 +33,7 @@ def membership_file(node: EnterpriseNode) -> str:
     return f"{node['settings']['meta_dir']}/{name}"
 
 
-def client_file_findings(node: EnterpriseNode, slurped: Facts, cluster: Facts) -> list[Finding]:
+def client_file_findings(node: EnterpriseNode, slurped: Slurped, cluster: Facts) -> list[Finding]:
     """Return a finding unless a data node's client.json, as slurp returned it, names a meta node of the cluster."""
     path = membership_file(node)
     meta_nodes = [member["address"] for member in members_of_kind(cluster, META)]

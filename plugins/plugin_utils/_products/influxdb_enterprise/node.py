@@ -23,7 +23,9 @@ from ....module_utils._version_rules.influxdb_clustered import CLUSTER, ENTERPRI
 from ..._node.changes import open_entry, package_facts, recovery, revision_facts, swap_id, unfinished, unverified
 from ..._records import Facts
 from ..._records.change import Verification
-from ..._records.node import NodeSummary, Recovery
+from ..._records.node import NodeSummary, Recovery, Slurped
+from ..._records.packages import PackageInfo
+from ..._records.plan import PlanRecord
 from ..._toml import MARK, parse, slurp_text
 from ..._versions import release, revisions_of, same
 from ..influxdb import arguments as influxdb_arguments
@@ -107,7 +109,7 @@ def config_path(info: EnterpriseNode) -> str:
     return influxdb.config_path(info, CONFIGURATIONS[info["kind"]])
 
 
-def configured(info: EnterpriseNode, config: Facts, path: str, host: str, drain_marker: Facts) -> EnterpriseNode:
+def configured(info: EnterpriseNode, config: Facts, path: str, host: str, drain_marker: Slurped) -> EnterpriseNode:
     """Return the node with its effective settings.
 
     config is the slurped configuration. drain_marker is a slurped marker, or {} for the one in the node's state.
@@ -319,7 +321,7 @@ def uses_https(records: Sequence[EnterpriseNode], kind: str) -> bool:
 # The plan and the swap
 
 
-def summary(node: EnterpriseNode, package: Facts, cluster_name: str, rank: int, direction: str) -> NodeSummary:
+def summary(node: EnterpriseNode, package: PackageInfo, cluster_name: str, rank: int, direction: str) -> NodeSummary:
     """Return the node for the planner. package is the new package, or {}."""
     package_bytes = int(package.get("size") or 0) + int(package.get("installed_size") or 0)
     return {
@@ -412,7 +414,7 @@ def compare_members(node: EnterpriseNode, cluster: Facts) -> Verification:
     }
 
 
-def changes_to_verify(hosts: Sequence[str], hostvars: Mapping[str, Facts], plan: Facts) -> list[dict[str, str]]:
+def changes_to_verify(hosts: Sequence[str], hostvars: Mapping[str, Facts], plan: PlanRecord) -> list[dict[str, str]]:
     """Return host and change id of each data node to verify: this run's change, or else an unverified earlier one.
 
     The list is empty while a data node still waits for a change of revision.

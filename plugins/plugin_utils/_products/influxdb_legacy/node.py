@@ -19,7 +19,10 @@ from ....module_utils._release import canonical
 from ....module_utils._version_rules.influxdb import SHARD_SPACES
 from ..._node.changes import open_entry, package_facts, recovery, swap_id, unfinished
 from ..._records import Facts
-from ..._records.node import Change, Node, NodeInfo, NodeSummary, Recovery
+from ..._records.change import Swap
+from ..._records.node import Change, Node, NodeInfo, NodeSummary, Recovery, Slurped
+from ..._records.packages import PackageInfo
+from ..._records.plan import PlanEntry
 from ..._toml import slurp_text
 from ..._versions import parse, same
 from .config import inputs, quiet, settings
@@ -48,7 +51,7 @@ class LegacyNode(Node):
     api: Facts  # the reason and message of that failure
 
 
-def configured(info: NodeInfo, config: Facts, path: str, note: Facts, hosts: Sequence[str]) -> LegacyNode:
+def configured(info: NodeInfo, config: Facts, path: str, note: Slurped, hosts: Sequence[str]) -> LegacyNode:
     """Return node_info's result with the effective settings and any unfinished upgrade.
 
     config is the slurped configuration. note is a slurped marker, or {} for the one in the node's state.
@@ -98,13 +101,13 @@ def add_server_info(node: LegacyNode, result: Facts) -> LegacyNode:
     return {**node, "version": version, "server": server}
 
 
-def quiet_config(config: Facts, path: str, port: int) -> str:
+def quiet_config(config: Slurped, path: str, port: int) -> str:
     """Return the configuration that keeps clients out. config is a slurp result."""
     text = slurp_text(config, path).replace(TEMPORARY, "")  # an interrupted run may have placed the temporary file
     return TEMPORARY + quiet(text, port)
 
 
-def address(config: Facts, path: str, host: str) -> dict[str, Any]:
+def address(config: Slurped, path: str, host: str) -> dict[str, Any]:
     """Return the API's address as seen from the node. host overrides bind-address.
 
     HTTPS is used only if plain HTTP is disabled. certificate is then the server's own, if its path is absolute. For the
@@ -167,7 +170,7 @@ def backup_paths(node: LegacyNode, path_id: str, backup_kind: str) -> list[str]:
     return paths
 
 
-def summary(node: LegacyNode, package: Facts, cluster: str, rank: int, backup_kind: str) -> NodeSummary:
+def summary(node: LegacyNode, package: PackageInfo, cluster: str, rank: int, backup_kind: str) -> NodeSummary:
     """Return the node as the engine's planner reads it. package is the result of fleet_package."""
     return {
         "product": "influxdb",
@@ -188,7 +191,7 @@ def _architecture(node: LegacyNode) -> str:
     return node["machine"].get("arch") or ""
 
 
-def _disk_needed(node: LegacyNode, package: Facts, backup_kind: str) -> int:
+def _disk_needed(node: LegacyNode, package: PackageInfo, backup_kind: str) -> int:
     """Return the bytes that both packages and the backup take in the state directory."""
     if node["resume"]:
         return 0
@@ -212,7 +215,7 @@ def rollback_state(node: LegacyNode) -> Recovery:
     return recovery(node, SWAP_ID)
 
 
-def swap_due(node: LegacyNode, planned: Facts) -> bool:
+def swap_due(node: LegacyNode, planned: PlanEntry) -> bool:
     """Return whether the package swap is still to be done."""
     swap = node["state"].get("swap") or {}
     has_succeeded = swap.get("id") == planned["backup_id"] and swap.get("outcome") == "swapped" and swap.get("finished")
@@ -229,7 +232,7 @@ def cluster_of(name: str, hostvars: Facts, hosts: Sequence[str]) -> list[str]:
     return members or [name]
 
 
-def with_downtime(swap: Facts, stopped: float, now: float) -> dict[str, Any]:
+def with_downtime(swap: Swap, stopped: float, now: float) -> Swap:
     """Set the downtime from the stop until clients are admitted. stopped is 0 if unknown."""
     return {**swap, "downtime": round(now - stopped, 2) if stopped else None}
 

@@ -17,10 +17,11 @@ from ..._node.checks import some
 from ..._node.query_record import query_record
 from ..._records import Facts
 from ..._records.change import Verification
+from ..._records.node import Slurped
 from .node import SWAP_ID, LegacyNode, is_migration
 
 
-def valid_records(files: Sequence[Facts], accept: Sequence[str]) -> list[str]:
+def valid_records(files: Sequence[Slurped], accept: Sequence[str]) -> list[str]:
     """Return the paths of the slurped proved.json files to which the verdict rule has no objection."""
     return [file["source"] for file in files if not objection(read_note(file), accept)]
 

@@ -30,6 +30,7 @@ from ....module_utils._influxdb.join import record
 from ..._node.checks import finding, of_restart, some
 from ..._node.installation import of_installation
 from ..._records import Facts, Finding
+from ..._records.packages import InstallInfo, PackageInfo, StagedPackage, UnmetRelation
 from ..._report.formatting import size
 from ..influxdb.checks import check
 from ..influxdb.records import InfluxNode
@@ -52,7 +53,7 @@ class _Disk(NamedTuple):
     needed: int
 
 
-def input_findings(node: InfluxNode, package: Facts, config: Facts) -> list[Finding]:
+def input_findings(node: InfluxNode, package: PackageInfo, config: Facts) -> list[Finding]:
     """Return the findings about the installation, the package and the configuration. The other checks need these."""
     findings = [*check(node, node["version"], ("service", "process", "package")), *of_restart(node["service"])]
     manager = node["package"]["manager"]
@@ -69,12 +70,14 @@ def input_findings(node: InfluxNode, package: Facts, config: Facts) -> list[Find
     return findings
 
 
-def package_findings(installation: Facts, package: Facts, oss_name: str, rollback_package: Facts) -> list[Finding]:
+def package_findings(
+    installation: InstallInfo, package: PackageInfo, oss_name: str, rollback_package: PackageInfo | StagedPackage
+) -> list[Finding]:
     """Return what prevents the package change, apart from the OSS package itself, which the join removes.
 
     installation is the result of node_install_info, and rollback_package that of node_package; each failed or not.
     """
-    without_oss = dict(installation)
+    without_oss = installation.copy()
     if "unmet" in installation:
         without_oss["unmet"] = [unmet for unmet in installation["unmet"] if not _is_conflict_with(oss_name, unmet)]
         without_oss["displaced"] = [other for other in installation["displaced"] if other["name"] != oss_name]
@@ -84,7 +87,7 @@ def package_findings(installation: Facts, package: Facts, oss_name: str, rollbac
     return findings
 
 
-def _is_conflict_with(name: str, unmet: Facts) -> bool:
+def _is_conflict_with(name: str, unmet: UnmetRelation) -> bool:
     # The spaces keep influxdb from matching influxdb-client, whether or not a version follows the name.
     relation = f"{unmet['relation']} "
     return relation.startswith((f"conflicts with {name} ", f"breaks {name} "))

@@ -18,6 +18,7 @@ from ....module_utils._text import plural
 from ..._node.changes import package_facts
 from ..._records import Facts
 from ..._records.node import Change, NodeSummary, Recovery
+from ..._records.packages import PackageInfo, StagedPackage
 from ..influxdb.records import InfluxNode
 from ..influxdb_enterprise import inventory
 from ..influxdb_enterprise.node import DATA
@@ -34,7 +35,7 @@ AVAILABLE_COLUMN = 4
 """In the line "disk: FILESYSTEM BLOCKS USED AVAILABLE ..." of peers.yml."""
 
 
-def join_node(summary: NodeSummary, join: Facts, package: Facts, hosts: Sequence[str]) -> NodeSummary:
+def join_node(summary: NodeSummary, join: Facts, package: PackageInfo, hosts: Sequence[str]) -> NodeSummary:
     """Return fleet_node for a server that joins a cluster, or that has joined it."""
     common: NodeSummary = {
         **summary,
@@ -71,7 +72,7 @@ def join_changes(recovery: Recovery, join: Facts) -> Recovery:
 
 
 def join_plan(
-    node: InfluxNode, config: Facts, move: Migration, staged: Sequence[Facts], timeout: int
+    node: InfluxNode, config: Facts, move: Migration, staged: Sequence[StagedPackage], timeout: int
 ) -> dict[str, Any]:
     """Return most of the option plan of influxdb_join. staged: the results of node_package, the new package first."""
     new_package, *old_packages = [_package_file(result) for result in staged]
@@ -98,7 +99,7 @@ def join_plan(
     }
 
 
-def _package_file(staged: Facts) -> dict[str, Any]:
+def _package_file(staged: StagedPackage) -> dict[str, Any]:
     return {key: staged[key] for key in ("path", "name", "version", "sha256")}
 
 

@@ -16,6 +16,7 @@ from ....module_utils._text import plural
 from ....module_utils._verdict import objection
 from ..._node.changes import read_note
 from ..._records import Facts
+from ..._records.node import Slurped
 from ..influxdb.records import InfluxNode
 from ..influxdb_enterprise.inventory import data_nodes, members_of, speaks_https
 from ..influxdb_enterprise.node import DATA, members_of_kind
@@ -73,7 +74,7 @@ def describe_migration(
     cluster: Facts,
     hosts: Sequence[str],
     hostvars: Mapping[str, Facts],
-    state_file: Facts,
+    state_file: Slurped,
     options: Facts,
 ) -> Migration:
     """Return the facts of a migration.

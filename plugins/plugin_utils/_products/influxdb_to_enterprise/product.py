@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..._node.product import Product, if_rolled_back
+from ..._node.product import Product, if_rolled_back, summary_of
 from ..._records import Facts
 from .join_facts import JOIN_PATH
 from .scope import ToEnterprise
@@ -21,7 +21,7 @@ def footprint(facts: Facts) -> Iterator[str]:
     yield "Creates the databases, policies, users, grants and continuous queries in the cluster, and writes the points there"
     if facts.get("influxdb_to_enterprise_conflicts") == "overwrite":
         yield "Overwrites the cluster's values where they differ from the server's, and keeps no copy of them"
-    if facts["fleet_node"].get("path") == JOIN_PATH:
+    if summary_of(facts).get("path") == JOIN_PATH:
         yield "Removes the OSS package, replaces the configuration, and moves the directories to DIRECTORY.dbfleet-oss"
         yield "Adds the node to the cluster, and replicates the shards"
         yield from if_rolled_back(rollback_footprint(facts))

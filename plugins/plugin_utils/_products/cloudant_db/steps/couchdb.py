@@ -26,6 +26,7 @@ from ...._node import packages
 from ...._node.changes import read_note
 from ...._node.checks import blocker_messages, finding, rollback_package_findings
 from ...._records import Finding, Result
+from ...._records.change import Swap
 from ...._records.node import Change
 from .. import compatibility, formats, lockout
 from ..balancers import drain_findings, drain_gaps, health_check_findings
@@ -231,7 +232,7 @@ def _require_readable_data(db: CloudantDb) -> None:
         raise FleetError(problem, remedy="finish the upgrade")
 
 
-def _swap(db: CloudantDb, swap: Callable[..., Result]) -> None:
+def _swap(db: CloudantDb, swap: Callable[..., Swap]) -> None:
     """Run packages.swap_to_new or swap_to_old. The swap of a single node also completes its baseline."""
     single = None
     if db.is_single:

@@ -16,6 +16,7 @@ from ...._node.changes import open_entry
 from ...._node.inventory import members, possible_peers
 from ...._node.state import api_answer, node_state, record_state
 from ...._records import Facts, Finding
+from ...._steps.modules import NODE_PACKAGE_INFO
 from ...cloudant.local import cut_off, erlang_names
 from .. import formats
 from ..compatibility import start_findings
@@ -65,7 +66,7 @@ def detect(db: CloudantDb) -> None:
     db.candidate = fleet.packages["new"]
     if db.candidate.get("source") == "repository" and info["package"]["upstream"] == fleet.target_version:
         # The target version is installed, but the repositories may have a newer revision of its package.
-        db.candidate = db.host.call("node_package_info", name=db.package, version=fleet.target_version, only_newer=True)
+        db.candidate = db.host.call(NODE_PACKAGE_INFO, name=db.package, version=fleet.target_version, only_newer=True)
 
     member_addresses = addresses(db.cluster_hosts, db.host.hostvars, db.port, names)
     node = node_record(info, response, maintenance_record, db.cluster_hosts, member_addresses, db.flavour)

@@ -24,6 +24,7 @@ from ...._ansible import console
 from ...._node import outage
 from ...._node.gates import fail_on, poll, require_no_blockers
 from ...._records import Result
+from ...._records.change import Service
 from ...._steps.errors import ModuleError, reason
 from ...._versions import same
 from ...cloudant.local import balancer_error
@@ -133,7 +134,7 @@ def _record_baselines(db: CloudantDb) -> None:
 def _record_service(db: CloudantDb) -> None:
     """Record the service with the changes to expect. Fails if the next version would refuse logins that work now."""
     fleet = db.fleet
-    prediction: Result = {}
+    prediction: Service = {}
     if db.is_couchdb:
         # Predicted again: an automatic rollback has no preflight, and a package from a repository is known only once
         # it is staged.
@@ -155,7 +156,7 @@ def _needs_data_baseline(db: CloudantDb) -> bool:
     return db.up_status == "ok" or not is_changed
 
 
-def predict_service(db: CloudantDb, version: str, backup_dir: str, clients: Result | None = None) -> Result:
+def predict_service(db: CloudantDb, version: str, backup_dir: str, clients: Result | None = None) -> Service:
     """Return node_service's prediction of what a start of this version changes."""
     target = {"version": version, "defaults": db.candidate.get("defaults"), "package": db.fleet.new_package.get("path")}
     known = {key: value for key, value in target.items() if value is not None}

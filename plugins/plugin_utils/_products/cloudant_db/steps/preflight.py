@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from ...._records.run import RunInfo, RunSettings
 from ...._steps.scope import flag
 from .. import preflight as checks
 from ..health import excused, is_down
@@ -70,8 +71,8 @@ def preflight(db: CloudantDb) -> None:
 
 def _is_dry_run(db: CloudantDb) -> bool:
     run = db.fleet.run
-    settings = run.variables.get("fleet_settings") or {}
-    run_info = run.variables.get("fleet_run") or {}  # a user's playbook may not have started a run
+    settings: RunSettings = run.variables.get("fleet_settings") or {}
+    run_info: RunInfo = run.variables.get("fleet_run") or {}  # a user's playbook may not have started a run
     # The step's own task never runs in check mode.
     return bool(run_info.get("check")) or flag(settings.get("plan_only", False))
 

@@ -25,6 +25,7 @@ from ...._node import outage
 from ...._node.gates import fail_on, poll
 from ...._records import Facts, Result
 from ...._steps.errors import ModuleError, reason
+from ...._steps.modules import NODE_SERVICE
 from .. import peers, records
 from ..detection import start_error
 from ..preflight import is_success, last_balancer
@@ -212,7 +213,7 @@ def compare_service(lb: Balancer) -> None:
 def _observe_service(lb: Balancer, state: str, backup_dir: str) -> None:
     """Record or compare the service, and fail on an objection."""
     lb.fleet.service = lb.host.call(
-        "node_service",
+        NODE_SERVICE,
         state=state,
         product="haproxy",
         service=lb.service,

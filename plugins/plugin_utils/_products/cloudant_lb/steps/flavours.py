@@ -13,6 +13,8 @@ from ...._node import outage, packages
 from ...._node.changes import downtime
 from ...._node.gates import require_swapped
 from ...._records import Facts, Finding, Result
+from ...._records.packages import StagedPackage
+from ...._steps.modules import NODE_PACKAGE, NODE_SERVICE
 from ...cloudant import installer
 from ...cloudant.local import one_way
 from ..detection import cloudant_version, haproxy_version
@@ -73,14 +75,14 @@ class HAProxy(Flavour):
         if not lb.node["resume"]:
             self.validate_config(self.fleet.new_package)
 
-    def validate_config(self, staged: Facts) -> None:
+    def validate_config(self, staged: StagedPackage) -> None:
         """Require that the binary of a staged package accepts the current configuration."""
         lb = self.lb
         unpacked = f"{self.fleet.stage_dir}/unpacked"
         package = {"name": staged["name"], "version": staged["version"], "dest": posixpath.dirname(staged["path"])}
         options = {"service": lb.service, "config": lb.config, "pid": lb.node["service"]["pid"] or None}
         try:
-            self.host.call("node_package", **package, unpack=unpacked)
+            self.host.call(NODE_PACKAGE, **package, unpack=unpacked)
             result = self.host.call("haproxy_config_info", **options, program=unpacked + lb.program)
         finally:
             self.host.remove(unpacked)
@@ -102,7 +104,7 @@ class HAProxy(Flavour):
         packages.locate_rollback_package(fleet, self.lb.package)
         # The upgrade's comparison may have passed. It must not stand for this one if the run is interrupted.
         names = {"service": self.lb.service, "program": self.lb.program}
-        self.host.attempt("node_service", state="reopened", backup_dir=fleet.backup_dir, **names)
+        self.host.attempt(NODE_SERVICE, state="reopened", backup_dir=fleet.backup_dir, **names)
         options = {**self._swap_options(), "rollback_package": packages.swap_package(fleet.old_package)}
         upgrade = fleet.swap
         # Unlike packages.swap_to_old, this never rolls forward: the peer serves until the balancer is fixed.

@@ -12,6 +12,7 @@ from ...._node.inventory import name_for
 from ...._node.readiness import PROBE_SECONDS
 from ...._node.state import node_state, record_state
 from ...._records import Facts, Result
+from ...._steps.modules import NODE_PACKAGE_INFO
 from ...cloudant_db.balancers import without_login
 from .. import detection, peers
 from ..preflight import CANDIDATE, resuming_balancers, upgrade_findings
@@ -43,7 +44,7 @@ def detect(lb: Balancer) -> None:
     if lb.candidate.get("source") == "repository" and not node["resume"]:
         target = {"name": lb.candidate["name"], "version": fleet.target_version}
         has_target_version = node["version"] == fleet.target_version  # then only a newer revision is of interest
-        lb.candidate = lb.host.attempt("node_package_info", **target, only_newer=has_target_version)
+        lb.candidate = lb.host.attempt(NODE_PACKAGE_INFO, **target, only_newer=has_target_version)
 
     lb.mark = node["mark"]
     lb.is_out = node["mark"].get("keepalived", False)

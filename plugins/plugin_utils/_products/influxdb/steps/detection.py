@@ -10,6 +10,7 @@ import posixpath
 
 from ...._node.state import api_answer, node_state, record_state
 from ...._records import Facts, Result
+from ...._steps.modules import NODE_PACKAGE_INFO
 from ..node import OSS_PATHS, add_server_info, config_path, configured, served_from
 from ..records import InfluxNode
 from ..rollback import rollback_state, unverified_change
@@ -87,5 +88,5 @@ def read_repository_package(db: InfluxDB, only_newer: bool = False) -> None:
     """Describe the new package, if it comes from the node's repositories."""
     if db.candidate.get("source") == "repository":
         db.candidate = db.host.attempt(
-            "node_package_info", name=db.candidate["name"], version=db.fleet.target_version, only_newer=only_newer
+            NODE_PACKAGE_INFO, name=db.candidate["name"], version=db.fleet.target_version, only_newer=only_newer
         )

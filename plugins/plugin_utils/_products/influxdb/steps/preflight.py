@@ -22,6 +22,7 @@ from ...._node.checks import finding
 from ...._plan.unknowns import can_inspect
 from ...._records import Facts
 from ...._records.node import Change
+from ...._records.packages import PackageInfo, StagedPackage
 from ..indexes import rollback_index_findings
 from ..node import has_raft
 from ..preflight import METASTORE_LOST, node_findings, with_copies
@@ -74,7 +75,7 @@ def _check_upgrade(db: InfluxDB) -> None:
     node["rehearsal"] = {}
     if is_fresh and node["service"]["active"] and not has_raft(node["version"]):
         node["rehearsal"] = db.host.call("influxdb_rehearsal", **db.unit_options, config=node["config_path"])
-    rollback_package: Facts = {}
+    rollback_package: PackageInfo | StagedPackage = {}
     if not node["resume"]:
         rollback_package = packages.find_rollback_package(fleet, db.package, node["version"])
     node["tls_files"] = _stat_tls_files(db)

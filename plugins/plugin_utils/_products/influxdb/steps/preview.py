@@ -15,6 +15,8 @@ from .....module_utils._errors import split_remedy
 from ...._node.checks import finding
 from ...._records import Facts
 from ...._records.node import Change
+from ...._records.packages import StagedPackage
+from ...._steps.modules import NODE_PACKAGE, NODE_SERVICE
 from ..preflight import rehearsed
 from ..scope import InfluxDB, InfluxServer
 from .service import service_options
@@ -25,9 +27,9 @@ def old_package(db: InfluxServer, change: Change, name: str, service: str | None
     fleet = db.fleet
     if not db.host.check_mode:
         return ""
-    locate = partial(
+    locate: partial[StagedPackage] = partial(
         db.host.dry_run.attempt,
-        "node_package",
+        NODE_PACKAGE,
         name=name,
         version=change["source"],
         binary=fleet.binary,
@@ -65,5 +67,5 @@ def service(db: InfluxDB, change: Change, target: Facts, known: list[Facts]) -> 
         "target": target,
         "announced": known,
     }
-    predicted = db.host.call("node_service", **options)
+    predicted = db.host.call(NODE_SERVICE, **options)
     db.fleet.findings += predicted["findings"]

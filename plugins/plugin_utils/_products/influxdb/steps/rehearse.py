@@ -9,7 +9,6 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from .....module_utils._clients.usage import new_usage
 from .....module_utils._errors import FleetError
 from .....module_utils._evidence import not_checked
 from ...._ansible import console
@@ -21,6 +20,7 @@ from ...._plan.resolve import role_for
 from ...._records import Finding, Result
 from ...._report import files
 from ...._steps.errors import reason
+from ...._steps.modules import NODE_LOCK, NODE_PACKAGE, NODE_SERVICE
 from ...._steps.scope import Role, flag
 from ...influxdb2.scope import PACKAGE, InfluxDB2
 from ...influxdb2.steps.stage import stage_rehearsal
@@ -28,6 +28,7 @@ from ..scope import InfluxDB
 from ..start import start_needs
 from ..trial import trial_lines, trial_outcome, trial_refusal, trial_report
 from ..trial_queries import input_findings
+from .clients import unknown_usage
 from .detection import read_repository_package
 from .trial import run_trial, trial_id
 
@@ -66,7 +67,7 @@ def lock(db: InfluxDB) -> None:
         read_repository_package(db)
     fail_on(trial_refusal(db.node, fleet.target_version, db.candidate))
     db.host.call(
-        "node_lock",
+        NODE_LOCK,
         state_dir=fleet.state_dir,
         run_id=trial_id(db),
         target=fleet.target_version,
@@ -96,7 +97,7 @@ def stage(db: InfluxDB) -> None:
     if "memory_limit_bytes" not in resources:
         raise FleetError(resources["msg"])
     fleet.new_package = db.host.call(
-        "node_package",
+        NODE_PACKAGE,
         name=PACKAGE if isinstance(db, InfluxDB2) else db.package,
         binary=fleet.binary,
         version=fleet.target_version,
@@ -130,8 +131,8 @@ def _find_request_log(db: InfluxDB) -> list[Finding]:
     """Set the usage from which the trial takes the logged queries. Return its gaps, which no plan reports here."""
     if db.observer != "influxdb":  # 2.x has no request log
         return []
-    survey = db.host.attempt("node_service", state="surveyed", product=db.observer, **db.survey, **db.local_options)
-    usage = survey.get("usage") or new_usage(gaps=[reason(survey)])
+    survey = db.host.attempt(NODE_SERVICE, state="surveyed", product=db.observer, **db.survey, **db.local_options)
+    usage = survey.get("usage") or unknown_usage(reason(survey))
     db.fleet.usage = {**usage, "sources": []}  # so that the trial still tries every grant
     causes = usage["gaps"] + [horizon["cause"] for horizon in usage["horizons"] if not horizon["endpoints"]]
     if not causes:
@@ -143,7 +144,7 @@ def clean_up(db: InfluxDB) -> None:
     """Remove the trial, and unlock the node."""
     db.host.call("influxdb_trial", state="absent", state_dir=db.fleet.state_dir)
     if not db.host.check_mode:
-        db.host.call("node_lock", state_dir=db.fleet.state_dir, run_id=trial_id(db), state="free")
+        db.host.call(NODE_LOCK, state_dir=db.fleet.state_dir, run_id=trial_id(db), state="free")
 
 
 def record_failure(db: InfluxDB) -> None:

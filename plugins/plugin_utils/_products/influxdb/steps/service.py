@@ -12,6 +12,7 @@ from .....module_utils._errors import FleetError
 from ...._node.images import access_remedy
 from ...._records import Facts
 from ...._records.node import Change
+from ...._steps.modules import NODE_SERVICE
 from ..node import has_raft
 from ..preflight import rehearsed
 from ..scope import InfluxDB
@@ -26,7 +27,7 @@ def observe_service(db: InfluxDB, state: str, backup_dir: str, **options: Any) -
     """
     options.setdefault("clients", None if state == "predicted" else db.fleet.client_options)
     all_options = {**service_options(db, state, backup_dir), **options}
-    db.fleet.service = db.host.call("node_service", **all_options)
+    db.fleet.service = db.host.call(NODE_SERVICE, **all_options)
 
 
 def compare_unverified_change(db: InfluxDB) -> None:

@@ -11,6 +11,7 @@ import posixpath
 from .....module_utils._errors import FleetError
 from ...._node import packages
 from ...._node.checks import blocker_messages
+from ...._steps.modules import NODE_PACKAGE
 from .. import arguments
 from ..scope import InfluxDB
 from . import data
@@ -89,7 +90,7 @@ def _locate_converter(db: InfluxDB, unpack_dir: str) -> str:
     else:
         package = db.fleet.new_package
         db.host.call(
-            "node_package",
+            NODE_PACKAGE,
             name=package["name"],
             version=package["version"],
             binary=db.fleet.binary,

@@ -22,6 +22,7 @@ from .....module_utils._version_rules.influxdb import V1_PREFIX
 from ...._node import outage, packages
 from ...._node.gates import fail_on, require_swapped
 from ...._records import Facts
+from ...._records.change import ServiceChange
 from ...influxdb import arguments
 from ...influxdb.node import version_mismatch
 from ...influxdb.steps.catch_up import catch_up
@@ -151,7 +152,9 @@ def _verify_changed_service(db: InfluxDB2) -> None:
         _read_back_conversion(db, fleet.backup_dir)
     observe_service(db, "compared", fleet.backup_dir)
     # After a rollback, 1.x is compared with itself before the upgrade, which does not show the settings made for 2.x.
-    undone = [{"kind": "settings", "text": f"Undone: {text}", "status": "accepted"} for text in db.lost_settings]
+    undone: list[ServiceChange] = [
+        {"kind": "settings", "text": f"Undone: {text}", "status": "accepted"} for text in db.lost_settings
+    ]
     if undone:
         fleet.service = {**fleet.service, "changes": fleet.service["changes"] + undone}
 

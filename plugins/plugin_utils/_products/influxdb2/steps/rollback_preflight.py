@@ -21,7 +21,9 @@ from .....module_utils._evidence import not_checked, unknown
 from ...._node.checks import finding, of_restart
 from ...._plan.unknowns import can_inspect
 from ...._records import Facts, Finding
+from ...._records.change import Service
 from ...._records.node import Change
+from ...._steps.modules import NODE_SERVICE
 from ...._toml import slurp_text
 from ...influxdb.checks import check
 from ...influxdb.settings import settings as v1_settings
@@ -144,10 +146,10 @@ def _v1_requires_login(db: InfluxDB2, change: Change) -> bool:
 
 def _settings_since_conversion(db: InfluxDB2, change: Change, edited_files: list[str]) -> list[str]:
     """Describe how the service differs from the conversion's. Without the settings, name the edited files instead."""
-    comparison: Facts = {}
+    comparison: Service = {}
     if db.node["server"]:  # only a running server shows which settings differ
         options = service_options(db, "compared", db.fleet.backup_dir_of(change["id"]))
-        comparison = db.host.dry_run.attempt("node_service", **options)
+        comparison = db.host.dry_run.attempt(NODE_SERVICE, **options)
     texts = []
     for difference in comparison.get("changes", ()):
         # Access without credentials follows from the settings, or from the version.

@@ -8,19 +8,21 @@ from __future__ import annotations
 
 from typing import Any
 
-from ...._records import Facts, Result
+from ...._records.change import Service
+from ...._records.packages import StagedPackage
 from ...._steps.host import Host
+from ...._steps.modules import NODE_SERVICE
 from ..checks import may_be_mixed
 from ..scope import ClusterNode
 
 
-def _call_node_service(db: ClusterNode, host: Host, **options: Any) -> Result:
+def _call_node_service(db: ClusterNode, host: Host, **options: Any) -> Service:
     if options["state"] == "compared" and db.is_data_node:
         options["mixed_versions"] = may_be_mixed(db.cluster_info)
-    return host.call("node_service", product=db.observer, **db.service_names, **db.local_options, **options)
+    return host.call(NODE_SERVICE, product=db.observer, **db.service_names, **db.local_options, **options)
 
 
-def predict_service(db: ClusterNode, staged: Facts) -> None:
+def predict_service(db: ClusterNode, staged: StagedPackage) -> None:
     """Check that a staged package reads the settings with the same effect."""
     target = {"version": staged["version"], "package": staged["path"]}
     forecast = _call_node_service(db, db.host, state="predicted", target=target)
@@ -43,7 +45,7 @@ def observe_service(db: ClusterNode, state: str, **options: Any) -> None:
     )
 
 
-def preview_comparison(db: ClusterNode, change_id: str) -> Result:
+def preview_comparison(db: ClusterNode, change_id: str) -> Service:
     """Return the comparison of the service with the baseline of a change, and leave that change unverified."""
     backup_dir = db.fleet.backup_dir_of(change_id)
     return _call_node_service(db, db.host.dry_run, state="compared", backup_dir=backup_dir, accept=db.fleet.accept)

@@ -25,6 +25,7 @@ from ...._node import outage
 from ...._node.changes import open_entry
 from ...._node.gates import require_no_blockers
 from ...._records import Facts, Result
+from ...._records.change import Service
 from ...._steps.errors import ModuleError, reason
 from ...._steps.host import Host
 from ..balancers import balancer_findings, balancer_name, balancer_names, drained_in, with_drain_list
@@ -124,7 +125,7 @@ def _enable_if_same(db: ClusterNode, change_id: str) -> None:
 
     Without a change id or a baseline, the node returns only if a partial verification is accepted.
     """
-    comparison: Result = {}
+    comparison: Service = {}
     if change_id:
         comparison = preview_comparison(db, change_id)
     if comparison.get("objection"):

@@ -11,6 +11,7 @@ from ...._node import outage, packages
 from ...._node.checks import some
 from ...._node.gates import require_no_blockers, require_swapped
 from ...._records import Facts
+from ...._records.change import SnapshotPlan
 from ...influxdb.verification import snapshot_option
 from ..indexes import storage
 from ..node import left_by_new, owned_directories, ready
@@ -36,7 +37,7 @@ def record_backup(db: ClusterNode) -> None:
         cause = f"the meta nodes report no sizes, and the backup has no points of the shards {some(unconfirmed)}"
         fleet.findings += [not_checked("whether the backup has every shard", cause)]
     kind = "full" if db.takes_full_backup else "metadata"
-    snapshot = {}
+    snapshot: SnapshotPlan = {}
     if db.uses_snapshot:
         snapshot = db.data_check.get("snapshot", {})
     fleet.record_backup(kind, cluster_backup.get("bytes", 0), snapshot=snapshot)

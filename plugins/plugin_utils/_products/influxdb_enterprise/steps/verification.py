@@ -20,6 +20,7 @@ from .....module_utils._evidence import not_checked
 from .....module_utils._verdict import objection
 from ...._node.gates import fail_on
 from ...._records import Facts
+from ...._records.change import Verification
 from ...influxdb.steps import data
 from ..checks import is_uniform, not_settled
 from ..node import changes_to_verify, compare_members
@@ -111,7 +112,7 @@ def _compare_replicas(db: ClusterNode) -> None:
 
 def _has_any_node_lost_data(db: ClusterNode) -> bool:
     for host in db.hosts:
-        comparison = db.host.hostvars[host].get("fleet_fingerprint", {})
+        comparison: Verification = db.host.hostvars[host].get("fleet_fingerprint", {})
         if comparison.get("differences"):
             return True
     return False

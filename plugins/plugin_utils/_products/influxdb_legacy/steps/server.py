@@ -13,6 +13,7 @@ from .....module_utils._errors import FleetError
 from ...._node.gates import fail_on, poll
 from ...._records import Result
 from ...._steps.errors import ModuleError
+from ...._steps.modules import NODE_SERVICE
 from ..node import add_server_info, address, ready
 from ..scope import InfluxLegacy
 
@@ -97,7 +98,7 @@ def observe_service(db: InfluxLegacy, state: str) -> None:
         ping_url = ready(db.address, version="", timeout=0, ca_path="")["url"]
         url = ping_url.removesuffix("/ping") + "/db"
     db.fleet.service = db.host.call(
-        "node_service",
+        NODE_SERVICE,
         state=state,
         service=db.service,
         program=db.program,

@@ -15,6 +15,7 @@ from .....module_utils._errors import FleetError
 from .....module_utils._text import byte_size
 from .....module_utils._verdict import objection
 from ...._node.gates import behind, fail_on, require_together
+from ...._records.change import Verification
 from ..scope import InfluxLegacy
 from ..verification import comparison, has_verified_migration, not_all_migrated, valid_records
 from .server import fingerprint, observe_service, require_version
@@ -41,7 +42,7 @@ def require_same_data(db: InfluxLegacy) -> None:
     """Adopt the first node's comparison, and fail if it is missing, differs, or is partial without acceptance."""
     fleet = db.fleet
     first_node = db.members[0]
-    record = db.host.hostvars[first_node]["fleet_fingerprint"]
+    record: Verification = db.host.hostvars[first_node]["fleet_fingerprint"]
     fleet.fingerprint = record
     if db.is_first and record["differences"]:
         raise FleetError(f"{record['sentence']}: {'; '.join(record['differences'])}")

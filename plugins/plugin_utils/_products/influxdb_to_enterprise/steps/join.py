@@ -17,8 +17,10 @@ from typing import Any
 from .....module_utils._errors import FleetError
 from ...._node import outage
 from ...._node.gates import fail_on
-from ...._records import Facts, Result
+from ...._records import Facts
+from ...._records.packages import StagedPackage
 from ...._steps.errors import ModuleError
+from ...._steps.modules import NODE_PACKAGE, NODE_SERVICE
 from .. import join_facts, migration
 from ..join_config import node_config
 from ..scope import ToEnterprise, login
@@ -58,7 +60,7 @@ def observe_service(db: ToEnterprise, state: str, is_server: bool, **options: An
         http = db.data_node["http"]
         credentials = login(db.data_options)
     result = db.host.attempt(
-        "node_service",
+        NODE_SERVICE,
         state=state,
         product="influxdb_join",
         service=db.server["service"]["name"],
@@ -86,9 +88,9 @@ def stage_packages(db: ToEnterprise) -> None:
     fleet.staged_detail = ", ".join(posixpath.basename(package["path"]) for package in staged)
 
 
-def _stage_package(db: ToEnterprise, package: Facts) -> Result:
+def _stage_package(db: ToEnterprise, package: Facts) -> StagedPackage:
     return db.host.call(
-        "node_package",
+        NODE_PACKAGE,
         name=package.get("name"),
         version=package.get("version"),
         arch=package.get("arch"),

@@ -11,6 +11,8 @@ import re
 from ...._node.readiness import PROBE_SECONDS, probe_findings
 from ...._plan.unknowns import can_inspect
 from ...._records import Facts
+from ...._records.packages import InstallInfo, PackageInfo, StagedPackage
+from ...._steps.modules import NODE_INSTALL_INFO, NODE_PACKAGE
 from ...influxdb.node import config_path
 from ...influxdb.scope import InfluxDB
 from ...influxdb.steps.restart import compare_edited_config
@@ -187,11 +189,11 @@ def check_join(db: ToEnterprise) -> None:
     ]
 
 
-def _inspect_installation(db: ToEnterprise) -> Facts:
+def _inspect_installation(db: ToEnterprise) -> InstallInfo:
     """Return what installing the data node's package would do, or the error."""
     package = db.fleet.packages["new"]
     return db.host.attempt(
-        "node_install_info",
+        NODE_INSTALL_INFO,
         name=package["name"],
         arch=package["arch"],
         relations=package["relations"],
@@ -203,12 +205,12 @@ def _inspect_installation(db: ToEnterprise) -> Facts:
     )
 
 
-def _find_rollback_package(db: ToEnterprise, installed: Facts) -> Facts:
+def _find_rollback_package(db: ToEnterprise, installed: Facts) -> PackageInfo | StagedPackage:
     """Return the OSS package that the operator has given, or else the result of a search on the host."""
     given_package = db.fleet.packages["old"]
     if "path" in given_package:
         return given_package
-    return db.host.dry_run.attempt("node_package", **installed, dest=db.fleet.stage_dir, sources=["cache", "installed"])
+    return db.host.dry_run.attempt(NODE_PACKAGE, **installed, dest=db.fleet.stage_dir, sources=["cache", "installed"])
 
 
 def _check_host(db: ToEnterprise, peers: Facts) -> Facts:

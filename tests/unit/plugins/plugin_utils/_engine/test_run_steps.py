@@ -17,6 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps impo
     stage,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records.run import RunSettings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan import test_planner
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
@@ -65,7 +66,7 @@ def test_hooks_stay_pending_for_the_next_run_after_a_failure(status, failed, pen
     [("ok", "no", False, ["a"]), ("ok", "yes", False, []), ("ok", "no", True, []), ("refused", "no", False, [])],
 )
 def test_a_preview_or_a_refused_plan_changes_no_node(verdict, plan_only, check_mode, planned):
-    settings = {**dict.fromkeys(controller.RUN_SETTINGS, ""), "plan_only": plan_only}
+    settings = {**dict.fromkeys(RunSettings.__annotations__, ""), "plan_only": plan_only}
     run = {"fleet_settings": settings, "fleet_asked_hosts": []}
     results = {"fleet_plan": {"verdict": verdict, "plan": PLAN}}
     fleet, _modules = node(results, run=run, check_mode=check_mode, fleet_path="auto")

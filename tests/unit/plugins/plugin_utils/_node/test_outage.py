@@ -62,4 +62,4 @@ def test_downtime_of_events_that_are_ten_seconds_apart(monkeypatch, events, show
             (event if callable(event) else run_swap)(fleet)
         now += 10
     total = outage.total(fleet)
-    assert formatting.downtime({**total, "outcome": total}) == shown
+    assert formatting.downtime({**total, "outcome": {"status": "done", "downtime_at_least": False, **total}}) == shown
