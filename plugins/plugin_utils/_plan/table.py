@@ -13,7 +13,6 @@ from typing import NamedTuple
 
 from ...module_utils._evidence import is_gap, noted_difference
 from ...module_utils._text import plural
-from .._records import Facts
 from .._report import fold, not_checked, release_notes
 from .._report.formatting import cluster, image_label, snapshot_space, wave_sizes, wave_span
 from .model import (
@@ -68,7 +67,7 @@ def table(plan: Plan, with_reason: bool = True, is_compact: bool = False, may_fo
     The findings that refuse a plan come last, where the reader of a terminal starts.
     """
     is_folded = may_fold and fold.is_large(plan.nodes)
-    differences = release_notes.texts(map(vars, plan.findings), plan.notes)
+    differences = release_notes.texts([finding.to_dict() for finding in plan.findings], plan.notes)
     omitted = []
     if differences and may_fold:
         omitted.append(plural(len(differences), "release note"))
@@ -122,7 +121,7 @@ def _findings_by_title(plan: Plan) -> dict[str, list[Finding]]:
     for finding in plan.findings:
         if noted_difference(finding.message):
             continue
-        if finding.severity == "info" and is_gap(vars(finding)):
+        if finding.severity == "info" and is_gap(finding.to_dict()):
             sections[not_checked.TITLE].append(finding)
         elif finding.severity == "blocker" and not finding.stops:
             sections[titles["accepted"]].append(finding)
@@ -191,7 +190,7 @@ def _without_repeated_reasons(plan: Plan) -> list[PlannedNode]:
 def _folded_rows(nodes: Sequence[PlannedNode], direction: str) -> list[_Row]:
     by_name = {node.name: node for node in nodes}
     rows = []
-    for group in fold.plan_entries(_entry(node) for node in nodes):
+    for group in fold.plan_entries(node.to_dict() for node in nodes):
         first = by_name[group.nodes[0]]
         if len(group.nodes) == 1:
             rows.append(_Row(_cells(first, direction), [first.reason]))
@@ -200,11 +199,6 @@ def _folded_rows(nodes: Sequence[PlannedNode], direction: str) -> list[_Row]:
         cells = _cells(together, direction, wave_span(group.items))
         rows.append(_Row(cells, [_some_names(group.nodes), group.example(first.reason)]))
     return rows
-
-
-def _entry(node: PlannedNode) -> Facts:
-    """Return a node's fields under the keys of a saved plan, without the deep copy that to_dict() makes."""
-    return {**vars(node), "from": node.from_version, "to": node.to_version}
 
 
 def _cells(node: PlannedNode, direction: str, waves: str = "") -> tuple[str, ...]:
@@ -264,7 +258,7 @@ def _distinct_findings(
     """Return each finding once, with the names of its nodes."""
     if is_folded:
         folded = []
-        for group in fold.findings(vars(finding) for finding in findings):
+        for group in fold.findings(finding.to_dict() for finding in findings):
             first = Finding(**group.first)
             example = replace(first, message=group.example(first.message))
             names_in_order = sorted(group.nodes) if sorts_names else group.nodes
