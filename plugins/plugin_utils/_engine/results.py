@@ -8,11 +8,22 @@ from __future__ import annotations
 
 from collections import ChainMap
 from collections.abc import Sequence
-from typing import Any, Final
+from typing import Final
 
-from .._records import Facts, HostVars
-from .._records.change import Outcome, Service
-from .._records.plan import PlanEntry, PlanRecord
+from .._records import Facts, Finding, HostVars
+from .._records.change import (
+    Backup,
+    ClientComparison,
+    ConfigChanges,
+    Handback,
+    Outcome,
+    ScheduledWork,
+    Service,
+    Swap,
+    Verification,
+)
+from .._records.packages import RollbackPackage
+from .._records.plan import PlanEntry, PlanRecord, Versions
 from .._records.run import HostSettings
 from .._report.fold import is_large
 from .._report.status import stops
@@ -25,18 +36,6 @@ UNFINISHED = (
     "The run has not reported a result. It is still running, was interrupted, or lost the connection to every host."
 )
 
-REPORTED = {
-    "outcome": "fleet_outcome",
-    "upgrade_fingerprint": "fleet_upgrade_fingerprint",
-    "backup": "fleet_backup",
-    "rollback_package": "fleet_rollback_staged",
-    "config": "fleet_config",
-    "handback": "fleet_handback",
-    "scheduled_work": "fleet_scheduled_work",
-    "swap": "fleet_swap",
-    "findings": "fleet_findings",
-}
-"""Key of the report's node, and the fact that holds it."""
 SERVICE_KEYS: Final = ("compared", "not_compared", "not_checked", "changes")
 DETAILS = dict.fromkeys(
     ("fleet_backup", "fleet_rollback_staged", "fleet_config", "fleet_handback", "fleet_swap", "ansible_facts")
@@ -44,7 +43,32 @@ DETAILS = dict.fromkeys(
 """Hides the facts that are costly to read before every wave."""
 
 
-def report_nodes(hosts: Sequence[str], hostvars: HostVars, plan: PlanRecord) -> list[dict[str, Any]]:
+class MarkedFinding(Finding):
+    accepted: bool
+
+
+class NodeResults(Versions, total=False):
+    """An item of the option nodes of fleet_report."""
+
+    name: str
+    cluster: str
+    wave: int | None
+    outcome: Outcome
+    fingerprint: Verification
+    upgrade_fingerprint: Verification
+    backup: Backup
+    rollback_package: RollbackPackage
+    config: ConfigChanges
+    handback: Handback
+    scheduled_work: ScheduledWork
+    swap: Swap
+    findings: list[MarkedFinding]
+    service: Facts  # the SERVICE_KEYS of fleet_service
+    clients: ClientComparison
+    timeline: list[Facts]
+
+
+def report_nodes(hosts: Sequence[str], hostvars: HostVars, plan: PlanRecord) -> list[NodeResults]:
     """Return the nodes for the report, each with only the results that it has."""
     in_plan = {node["name"]: node for node in plan.get("nodes", ())}
     for finding in plan.get("findings", ()):
@@ -53,14 +77,14 @@ def report_nodes(hosts: Sequence[str], hostvars: HostVars, plan: PlanRecord) -> 
     return [_report_node(host, hostvars[host], in_plan.get(host, {})) for host in hosts]
 
 
-def unfinished_nodes(hosts: Sequence[str]) -> list[dict[str, Any]]:
+def unfinished_nodes(hosts: Sequence[str]) -> list[NodeResults]:
     """Return the nodes for the report that stands until the run writes its own."""
     return [{"name": host, "outcome": {"status": "unknown", "reason": UNFINISHED}} for host in hosts]
 
 
-def progress_nodes(hostvars: HostVars, plan: PlanRecord, under_way: Sequence[str]) -> list[dict[str, Any]]:
+def progress_nodes(hostvars: HostVars, plan: PlanRecord, under_way: Sequence[str]) -> list[NodeResults]:
     """Return the nodes for a report between two waves. In a large fleet, they have only the evidence for their status."""
-    nodes = []
+    nodes: list[NodeResults] = []
     for entry in plan["nodes"]:
         name = entry["name"]
         facts = hostvars[name]
@@ -81,16 +105,20 @@ def blamed(failed_nodes: Sequence[str], remaining_hosts: Sequence[str]) -> list[
     return [host for host in remaining_hosts if host in failed] or [remaining_hosts[0]]
 
 
-def _report_node(host: str, facts: Facts, plan_entry: PlanEntry) -> dict[str, Any]:
-    node: dict[str, Any] = {"name": host}
-    for key in ("cluster", "wave", "from", "to"):
+def _report_node(host: str, facts: Facts, plan_entry: PlanEntry) -> NodeResults:
+    node: NodeResults = {"name": host}
+    for key in ("cluster", "from", "to"):
         if key in plan_entry:
             node[key] = plan_entry[key]
-    for key, fact in REPORTED.items():
-        if facts.get(fact):
-            node[key] = facts[fact]
+    if "wave" in plan_entry:
+        node["wave"] = plan_entry["wave"]
+    for section in ("outcome", "upgrade_fingerprint", "backup", "config", "handback", "scheduled_work", "swap"):
+        if facts.get(f"fleet_{section}"):
+            node[section] = facts[f"fleet_{section}"]
+    if facts.get("fleet_rollback_staged"):
+        node["rollback_package"] = facts["fleet_rollback_staged"]
 
-    if "findings" in node:  # the plan marks only its own
+    if facts.get("fleet_findings"):  # the plan marks only its own
         node["findings"] = _marked_findings(facts)
     if facts.get("fleet_fingerprint"):
         node["fingerprint"] = comparison(facts)
@@ -109,12 +137,13 @@ def _report_node(host: str, facts: Facts, plan_entry: PlanEntry) -> dict[str, An
     return node
 
 
-def _marked_findings(facts: Facts) -> list[Facts]:
+def _marked_findings(facts: Facts) -> list[MarkedFinding]:
     """Return the host's findings, each with the key accepted."""
     settings: HostSettings = facts.get("fleet_wish") or {}
     accepted = accepted_ids(settings.get("accept"))
-    marked: list[Facts] = []
-    for finding in facts["fleet_findings"]:
+    findings: list[Finding] = facts["fleet_findings"]
+    marked: list[MarkedFinding] = []
+    for finding in findings:
         is_accepted = finding["severity"] == "blocker" and finding["id"] in accepted
         marked.append({**finding, "accepted": is_accepted})
     return marked

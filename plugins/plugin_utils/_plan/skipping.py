@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from .._report.status import LEFT_OUT
 from .._versions import same
 from .amounts import count_of
 from .model import FORWARD, REFUSED, UPGRADE, Finding, Options, PlannedNode
@@ -22,7 +23,7 @@ RELAPSED = "node-relapsed"
 
 def left_out_with(refused: str) -> str:
     """Return the reason of a node whose cluster has a refused member."""
-    return f"Left out with its cluster: {refused} was refused"
+    return f"{LEFT_OUT}: {refused} was refused"
 
 
 def weigh_relapses(planned: Sequence[PlannedNode], findings: Sequence[Finding]) -> list[Finding]:

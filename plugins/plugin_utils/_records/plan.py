@@ -74,10 +74,10 @@ class PlanStep(TypedDict):
 
 
 # A class cannot declare the key "from".
-_Versions = TypedDict("_Versions", {"from": str, "to": str}, total=False)
+Versions = TypedDict("Versions", {"from": str, "to": str}, total=False)
 
 
-class PlanEntry(_Versions, total=False):
+class PlanEntry(Versions, total=False):
     """A node in a plan, and fleet_plan_node."""
 
     name: str

@@ -24,6 +24,14 @@ class RunInfo(TypedDict, total=False):
     undoes: list[str]  # the ids in fleet_rollback_run
 
 
+class ReportedRun(RunInfo, total=False):
+    """The option run of fleet_report."""
+
+    plan_only: bool
+    slice: str
+    unfinished: bool
+
+
 class RunSettings(TypedDict, total=False):
     """fleet_settings: the variables fleet_KEY on which all hosts must agree.
 

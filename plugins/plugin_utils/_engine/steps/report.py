@@ -15,6 +15,7 @@ from ..._inputs.values import as_list
 from ..._node.fleet import Fleet
 from ..._records import Facts
 from ..._records.plan import PlanRecord
+from ..._records.run import ReportedRun
 from ..._report import files
 from ..._status.node import node_status, objections
 from ..._steps.scope import flag
@@ -51,7 +52,7 @@ def report_progress(fleet: Fleet, under_way: Sequence[str]) -> None:
     fleet.host.call(
         "fleet_report",
         dest=fleet.run.settings["report_dir"],
-        run={**_run_record(fleet), "unfinished": True},
+        run=_run_record(fleet, is_unfinished=True),
         plan=plan,
         nodes=progress_nodes(fleet.host.hostvars, plan, under_way),
         quiet=True,
@@ -68,9 +69,14 @@ def report_results(fleet: Fleet) -> Facts:
     return result
 
 
-def _run_record(fleet: Fleet) -> Facts:
+def _run_record(fleet: Fleet, is_unfinished: bool = False) -> ReportedRun:
     settings = fleet.run.settings
-    return {**fleet.run.info, "plan_only": flag(settings["plan_only"]), "slice": settings["slice"]}
+    return {
+        **fleet.run.info,
+        "plan_only": flag(settings["plan_only"]),
+        "slice": settings["slice"],
+        "unfinished": is_unfinished,
+    }
 
 
 def _report(fleet: Fleet, plan: PlanRecord) -> Facts:

@@ -75,7 +75,7 @@ def _check_upgrade(db: InfluxDB) -> None:
     node["rehearsal"] = {}
     if is_fresh and node["service"]["active"] and not has_raft(node["version"]):
         node["rehearsal"] = db.host.call("influxdb_rehearsal", **db.unit_options, config=node["config_path"])
-    rollback_package: PackageInfo | StagedPackage = {}
+    rollback_package: PackageInfo | StagedPackage = StagedPackage()
     if not node["resume"]:
         rollback_package = packages.find_rollback_package(fleet, db.package, node["version"])
     node["tls_files"] = _stat_tls_files(db)
