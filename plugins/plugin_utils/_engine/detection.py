@@ -31,7 +31,7 @@ from .._records.node import Lock, NodeSummary, Recovery
 from .._records.plan import PlannerNode
 from .._records.run import HostSettings
 from .._versions import parse
-from .hooks import configured
+from .hooks import configured, hook_digests
 from .packages import moves
 
 LOST = "the connection was lost while the node was inspected"
@@ -75,6 +75,7 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
         "accept": accepted_ids(settings["accept"]),
         "package": node.get("package"),
         "hooks": configured(settings),
+        "hook_sha256": hook_digests(facts),
         "role": facts.get("fleet_role") or "",
         "path": node.get("path") or "",
         "unfinished": recovery.get("unfinished"),

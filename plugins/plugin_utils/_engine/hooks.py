@@ -7,11 +7,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from ...module_utils._errors import FleetError
+from ...module_utils._host.files import digest_of
 from .._ansible.invocation import command_line
-from .._records import HostVars
+from .._records import Facts, HostVars
 from .._records.change import Outcome
 from .._records.run import HostSettings
 from .settings import requested
@@ -50,6 +52,18 @@ def _find(name: str, file: str, directories: Sequence[Path]) -> str:
         if str(candidate) not in searched:
             searched.append(str(candidate))
     raise FleetError(f"fleet_hook_{name} was not found", f"a task file at {' or '.join(searched)}")
+
+
+def hook_digests(facts: Facts) -> dict[str, str]:
+    """Return the SHA-256 of each of a host's hook files, by hook name."""
+    files = dict(facts.get("fleet_hook_files") or {})
+    if facts.get("fleet_preflight_tasks"):
+        files["preflight"] = facts["fleet_preflight_tasks"]
+    digests = {}
+    for name, file in files.items():
+        with suppress(OSError):  # such a hook fails when it is due
+            digests[name] = digest_of(file)
+    return digests
 
 
 def succeeded(outcome: Outcome) -> bool:

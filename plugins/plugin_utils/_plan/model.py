@@ -134,6 +134,7 @@ class Hook(NamedTuple):
 
     name: str
     file: str
+    sha256: str = ""  # "" if unknown, as in the plans of earlier releases
 
 
 @dataclass(frozen=True)
@@ -172,10 +173,12 @@ class Node:
     failed_phase: str = ""  # of its last attempt with the same package
 
 
-def _read_hooks(data: Reader | None) -> tuple[Hook, ...]:
-    if data is None:
+def _read_hooks(node: Reader) -> tuple[Hook, ...]:
+    files = node.part("hooks")
+    if files is None:
         return ()
-    hooks = [Hook(name, data.text(name)) for name in ("preflight", *HOOKS)]
+    digests = node.part("hook_sha256") or Reader({}, node.where)
+    hooks = [Hook(name, files.text(name), digests.text(name)) for name in ("preflight", *HOOKS)]
     return tuple(hook for hook in hooks if hook.file)
 
 
@@ -215,7 +218,7 @@ def read_node(entry: Any) -> Node:
         snapshot_bytes=data.number("snapshot_bytes"),
         rollback_removed=data.flag("rollback_removed", default=False),
         findings=_read_node_findings(data, name, accept),
-        hooks=_read_hooks(data.part("hooks")),
+        hooks=_read_hooks(data),
         revision=tuple(data.texts("revision")),
         footprint=tuple(data.texts("footprint")),
         idle_footprint=tuple(data.texts("idle_footprint")),
@@ -307,6 +310,11 @@ class PlannedNode:
         """The reference of the image to run, or "" if there is none."""
         return self.package.image if self.package else ""
 
+    @property
+    def hook_files(self) -> dict[str, str]:
+        """The file of each hook, by its name."""
+        return {hook.name: hook.file for hook in self.hooks}
+
     def to_dict(self) -> PlanEntry:
         """Write the node for JSON."""
         return {
@@ -326,7 +334,8 @@ class PlannedNode:
             "snapshot_bytes": self.snapshot_bytes,
             "backup_id": self.backup_id,
             "package": self.package.to_dict() if self.package else None,
-            "hooks": dict(self.hooks),
+            "hooks": self.hook_files,
+            "hook_sha256": {hook.name: hook.sha256 for hook in self.hooks},
             "footprint": list(self.footprint),
             "hold": self.hold,
             "from": self.from_version,
@@ -382,7 +391,7 @@ def _read_planned_node(data: Reader) -> PlannedNode:
         moves=data.flag("moves", default=False),
         disk_needed=data.number("disk_needed"),
         snapshot_bytes=data.number("snapshot_bytes"),
-        hooks=_read_hooks(data.part("hooks")),
+        hooks=_read_hooks(data),
         footprint=tuple(data.texts("footprint")),
         hold=data.text("hold"),
         backup_id=data.text("backup_id"),

@@ -10,7 +10,7 @@ cluster, versions, path, package, hooks and hold. A saved plan that was refused 
 Progress is no difference, and a part of the plan may run: a node may have reached its target, be refused, or be absent.
 The others may then move to other waves.
 
-review.py compares the findings. Notes and side effects are not compared, and hooks only by file name.
+review.py compares the findings. Notes and side effects are not compared, nor are the files that a hook includes.
 """
 
 from __future__ import annotations
@@ -100,8 +100,7 @@ def _different_goal(before: PlannedNode, now: PlannedNode) -> Iterable[str]:
 
 def _different_work(before: PlannedNode, now: PlannedNode) -> Iterable[str]:
     """Yield the differences in what the run would do to a node."""
-    if before.hooks != now.hooks:
-        yield f"The hooks of {now.name} changed"
+    yield from _different_hooks(before, now)
     if before.image and before.image != now.image:
         yield f"The image of {now.name} changed from {before.image} to {now.image or 'a package'}"
     elif _digest(before) != _digest(now):
@@ -112,6 +111,15 @@ def _different_work(before: PlannedNode, now: PlannedNode) -> Iterable[str]:
         yield f"{now.name} ran {version_before} and runs {version_now}"
     if _path_label(before) != _path_label(now):
         yield f"{now.name} changed from {_path_label(before)} to {_path_label(now)}"
+
+
+def _different_hooks(before: PlannedNode, now: PlannedNode) -> Iterable[str]:
+    if before.hook_files != now.hook_files:
+        yield f"The hooks of {now.name} changed"
+        return
+    for approved, hook in zip(before.hooks, now.hooks, strict=True):
+        if approved.sha256 and approved.sha256 != hook.sha256:
+            yield f"The {hook.name} hook of {now.name} was edited ({hook.file})"
 
 
 def _digest(node: PlannedNode) -> str:

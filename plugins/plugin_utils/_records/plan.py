@@ -44,6 +44,7 @@ class PlannerNode(TypedDict, total=False):
     reachable: bool
     reason: str  # why it is unreachable
     hooks: dict[str, str]
+    hook_sha256: dict[str, str]  # of their files
     revision: list[str]
     footprint: list[str]
     idle_footprint: list[str]
@@ -97,6 +98,7 @@ class PlanEntry(Versions, total=False):
     backup_id: str
     package: PlanPackage | None
     hooks: dict[str, str]
+    hook_sha256: dict[str, str]  # of their files
     footprint: list[str]
     hold: str
 

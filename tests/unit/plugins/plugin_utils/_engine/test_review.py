@@ -9,6 +9,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cleanup import Cleanup
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.detection import plan_nodes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import review, stage
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocker_messages, finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
@@ -136,3 +137,39 @@ def test_verification_does_not_get_an_id_that_was_for_another_node():
     assert bound(save(node("a"), node("b", blocker(PARTIAL))), [PARTIAL, DAMAGED, "trial-loss"]).accept == [
         "trial-loss"
     ]
+
+
+def node_with_hook(hook, file):
+    """Return the planner's input for a host as the step connect leaves it."""
+    facts = {
+        "fleet_wish": {"target_version": "1.4.3", "accept": [], "hooks": {hook: file.name}},
+        "fleet_node": {"product": "influxdb", "version": "1.3.9", "arch": "amd64", "package_manager": "dpkg"},
+    }
+    if hook == "preflight":
+        facts["fleet_preflight_tasks"] = str(file)
+    else:
+        facts["fleet_hook_files"] = {hook: str(file)}
+    return plan_nodes(["a"], {"a": facts})[0]
+
+
+@pytest.mark.parametrize("hook", ["preflight", "before_node"])
+def test_a_hook_that_is_edited_after_the_approval_refuses_the_run(tmp_path, hook):
+    file = tmp_path / "hook.yml"
+    file.write_text("- ansible.builtin.ping:\n")
+    saved = save(node_with_hook(hook, file))
+    assert action.run(node_with_hook(hook, file), artifact=saved)["verdict"] == "go"
+
+    file.write_text("- ansible.builtin.reboot:\n")
+    result = action.run(node_with_hook(hook, file), artifact=saved)
+    assert result["verdict"] == "refused"
+    assert f"The {hook} hook of a was edited (hook.yml)" in result["reason"]
+
+
+def test_a_plan_of_an_earlier_release_binds_only_the_names_of_its_hooks(tmp_path):
+    file = tmp_path / "hook.yml"
+    file.write_text("- ansible.builtin.ping:\n")
+    current = node_with_hook("always", file)
+    plan = action.run(current)["plan"]
+    del plan["nodes"][0]["hook_sha256"]
+    saved = artifact({"ok": True, "outcome": "", "verdict": ""}, plan)
+    assert action.run(current, artifact=saved)["verdict"] == "go"
