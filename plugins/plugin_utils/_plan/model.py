@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
 from .._records.packages import PlanPackage
-from .._records.plan import PlanEntry, PlanFinding, PlanRecord
+from .._records.plan import PlanEntry, PlanFinding, PlanRecord, PlanStep
 from .._report.formatting import image_label
 from .._report.normalize import HOOKS
 from .amounts import read_amount, read_wave_sizes
@@ -317,6 +317,7 @@ class PlannedNode:
 
     def to_dict(self) -> PlanEntry:
         """Write the node for JSON."""
+        steps: list[PlanStep] = [{"name": step.name, "reversible": step.reversible} for step in self.steps]
         return {
             "name": self.name,
             "cluster": self.cluster,
@@ -327,7 +328,7 @@ class PlannedNode:
             "reason": self.reason,
             "wave": self.wave or None,
             "after": list(self.after),
-            "steps": [{"name": step.name, "reversible": step.reversible} for step in self.steps],
+            "steps": steps,
             "one_way": self.one_way,
             "moves": self.moves,
             "disk_needed": self.disk_needed,

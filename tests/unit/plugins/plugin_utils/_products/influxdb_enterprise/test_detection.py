@@ -44,7 +44,7 @@ def test_the_configuration_is_read_unless_node_info_has_returned_it(monkeypatch,
     requests = {}
 
     def call(module, **arguments):
-        name = module.rpartition(".")[2]
+        name = getattr(module, "name", module).rpartition(".")[2]
         requests[name] = arguments
         return {"node_info": info, "slurp": CONFIG}[name]
 
