@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.query import credentials_error
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.server.settings import QUERY
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise import inventory
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_to_enterprise import checks, migration
@@ -301,3 +302,9 @@ def test_the_configured_directories_must_be_those_that_the_server_uses() -> None
 def test_directories_that_were_not_inspected_need_a_decision(variant: Any) -> None:
     [gap] = checks.directory_findings(variant.sources)
     assert (gap["id"], gap["severity"]) == ("shards-unchecked", "blocker")
+
+
+def test_a_refused_login_names_the_variables_of_the_role() -> None:
+    api = {"reason": "credentials", "message": str(credentials_error("authorization failed"))}
+    (found,) = checks.migration_findings(move(node={**NODE, "server": None, "api": api}), CLUSTER, NOTHING)
+    assert found["remedy"].startswith("set influxdb_admin_user and influxdb_admin_password")
