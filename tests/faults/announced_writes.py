@@ -15,6 +15,7 @@ import subprocess
 from pathlib import Path
 
 from conftest import PODMAN
+from runs import phrase
 
 from dbfleet_lab.containers.node import container_name
 from dbfleet_lab.loopback import bbolt
@@ -43,43 +44,45 @@ CONFIGURATION = r"^write /etc/influxdb/influxdb.conf$"
 DIRECTORIES = STORAGE + "/(data|hh|meta|wal)$"
 WRITES = {
     "Edits /etc/influxdb/influxdb.conf": CONFIGURATION,
-    "Undoes any edits": CONFIGURATION,
-    "Backfills values that continuous queries": r"^POST [^/]+/query q=SELECT .* INTO ",
-    "Backfills values that tasks": r"^POST [^/]+/api/v2/(query|tasks/\w+/runs)",
-    "Moves index files": r"^(move|mkdir|chown|chmod) \S+/(data|wal)/.*/(index|_series|fields\.idx)",
-    "Restores the saved metadata": STORAGE + "/meta",
-    "moves the shards": r"^move /var/lib/influxdb/(data|wal)/",
-    "with the snapshot": STORAGE,
-    "from raft.db to meta.db": r"^run .*influxd restore -metadir|^chown /var/lib/influxdb/meta",
-    "Edits the image in": r"^write /srv/influxdb/compose.yml$",
-    "Gives the data to the user": r"^chown /srv/",
+    phrase("Undoes any edits"): CONFIGURATION,
+    phrase("Backfills values that continuous queries"): r"^POST [^/]+/query q=SELECT .* INTO ",
+    phrase("Backfills values that tasks"): r"^POST [^/]+/api/v2/(query|tasks/\w+/runs)",
+    phrase("Moves index files"): r"^(move|mkdir|chown|chmod) \S+/(data|wal)/.*/(index|_series|fields\.idx)",
+    phrase("Restores the saved metadata"): STORAGE + "/meta",
+    phrase("moves the shards"): r"^move /var/lib/influxdb/(data|wal)/",
+    phrase("with the snapshot"): STORAGE,
+    phrase("from raft.db to meta.db"): r"^run .*influxd restore -metadir|^chown /var/lib/influxdb/meta",
+    phrase("Edits the image in"): r"^write /srv/influxdb/compose.yml$",
+    phrase("Gives the data to the user"): r"^chown /srv/",
     # InfluxDB 2
-    "Rewrites the bolt file": r"^write /var/lib/influxdb/influxd\.(bolt|sqlite)$",
+    phrase("Rewrites the bolt file"): r"^write /var/lib/influxdb/influxd\.(bolt|sqlite)$",
     "Writes /etc/influxdb/config.toml": STORAGE + r"/(engine|influxd\.bolt)|^write /etc/influxdb/config.toml$",
-    "directory node.json": STORAGE + "/meta/node.json",
-    "rewrites meta.db": STORAGE + "/(data/|wal/|meta/meta.db)",
-    "Moves the files of 2.x": r"^(move|rmdir) /var/lib/influxdb/(engine|influxd\.)|^remove /etc/influxdb/config.toml$",
+    phrase("directory node.json"): STORAGE + "/meta/node.json",
+    phrase("rewrites meta.db"): STORAGE + "/(data/|wal/|meta/meta.db)",
+    phrase(
+        "Moves the files of 2.x"
+    ): r"^(move|rmdir) /var/lib/influxdb/(engine|influxd\.)|^remove /etc/influxdb/config.toml$",
     # InfluxDB 0.7
-    "Replaces the configuration while": r"^write /opt/influxdb/shared/config.toml$",
-    "Creates shard spaces": r"^POST [^/]+/cluster/(shard_spaces|migrate_data)",
-    "Restores the data as it was": r"^[a-z]+ /opt/influxdb/shared/data/",
+    phrase("Replaces the configuration while"): r"^write /opt/influxdb/shared/config.toml$",
+    phrase("Creates shard spaces"): r"^POST [^/]+/cluster/(shard_spaces|migrate_data)",
+    phrase("Restores the data as it was"): r"^[a-z]+ /opt/influxdb/shared/data/",
     # Into an InfluxDB cluster
-    "writes the points there": r"^POST [^/]+/(write\?|query q=(CREATE|GRANT|ALTER) )",
-    "DIRECTORY.dbfleet-oss": DIRECTORIES + "|" + CONFIGURATION,
-    "puts back those of OSS": DIRECTORIES + "|" + CONFIGURATION,
-    "Adds the node to the cluster": r"^POST [^/]+/(add-data|copy-shard|truncate-shards)",
-    "Removes the node from the cluster": r"^POST [^/]+/remove-data",
+    phrase("writes the points there"): r"^POST [^/]+/(write\?|query q=(CREATE|GRANT|ALTER) )",
+    phrase("DIRECTORY.dbfleet-oss"): DIRECTORIES + "|" + CONFIGURATION,
+    phrase("puts back those of OSS"): DIRECTORIES + "|" + CONFIGURATION,
+    phrase("Adds the node to the cluster"): r"^POST [^/]+/(add-data|copy-shard|truncate-shards)",
+    phrase("Removes the node from the cluster"): r"^POST [^/]+/remove-data",
     # CouchDB
-    "Keeps your ini files": r"^write /opt/couchdb/etc/(local\.ini|vm\.args)$",
-    "Sets maintenance mode": r"^(PUT|DELETE) \S+/_config/couchdb/maintenance_mode",
-    "dbfleet_view_check_": r"^[A-Z]+ \S+/dbfleet_view_check_",
-    "dbfleet_function_check_": r"^[A-Z]+ \S+/dbfleet_function_check_",
-    "_sync_shards": r"^POST \S+/_sync_shards",
-    "_security": r"^PUT \S+/_security",
-    "_replicator documents": r"^(PUT|DELETE) [^/]+/_replicator/dbfleet ",
-    "Creates databases": r"^PUT \S+\?q=\d",
-    "limits and _local documents": r"^PUT \S+/(_revs_limit|_purged_infos_limit|_local/)",
-    "compacts _replicator": r"^POST [^/]+/_replicator/_compact",
+    phrase("Keeps your ini files"): r"^write /opt/couchdb/etc/(local\.ini|vm\.args)$",
+    phrase("Sets maintenance mode"): r"^(PUT|DELETE) \S+/_config/couchdb/maintenance_mode",
+    phrase("dbfleet_view_check_"): r"^[A-Z]+ \S+/dbfleet_view_check_",
+    phrase("dbfleet_function_check_"): r"^[A-Z]+ \S+/dbfleet_function_check_",
+    phrase("_sync_shards"): r"^POST \S+/_sync_shards",
+    phrase("_security"): r"^PUT \S+/_security",
+    phrase("_replicator documents"): r"^(PUT|DELETE) [^/]+/_replicator/dbfleet ",
+    phrase("Creates databases"): r"^PUT \S+\?q=\d",
+    phrase("limits and _local documents"): r"^PUT \S+/(_revs_limit|_purged_infos_limit|_local/)",
+    phrase("compacts _replicator"): r"^POST [^/]+/_replicator/_compact",
 }
 """By the words in a plan, the writes that they announce."""
 DISPOSABLE = r"\.dbfleet-|/compose\.yml$|" + PACKAGE_DEFAULTS
@@ -127,10 +130,9 @@ def parsed(log):
 
 def announcements(run):
     """Return the plan's side effects, without those of a rollback that did not happen."""
-    plan = json.loads((run.reports / "plan.json").read_text(encoding="utf-8"))
-    lines = [line for node in plan["nodes"] for line in node["footprint"]]
+    lines = [line for node in run.plan["nodes"] for line in node["footprint"]]
     if "rolled_back" not in run.statuses().values():
-        lines = [line for line in lines if not line.startswith("A rollback")]
+        lines = [line for line in lines if not line.startswith(phrase("A rollback"))]
     return "\n".join(lines)
 
 

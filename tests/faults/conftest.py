@@ -4,10 +4,8 @@
 
 from __future__ import annotations
 
-import json
 import os
 import re
-import signal
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
@@ -24,12 +22,13 @@ sys.path[:0] = [str(TESTS / "tools"), str(TESTS / "lab")]
 
 import common  # noqa: E402  (the path above is needed first)
 import user  # noqa: E402  (the path above is needed first)
+from runs import Run, launch  # noqa: E402
 
 from dbfleet_lab.cache import Cache  # noqa: E402
 from dbfleet_lab.clients.influxdb_load import BUSY_TIMEOUT, Prober, Writer  # noqa: E402
 from dbfleet_lab.containers.node import container_name  # noqa: E402
 from dbfleet_lab.containers.podman import Podman  # noqa: E402
-from dbfleet_lab.shell import PATIENCE  # noqa: E402
+from dbfleet_lab.shell import PATIENCE, wait_until  # noqa: E402
 
 LAB = TESTS / "lab" / "lab"
 PODMAN = Podman(Cache.of_user())
@@ -48,14 +47,6 @@ def succeed(command: list[str]) -> str:
 
 def lab(*arguments: str) -> str:
     return succeed([str(LAB), *arguments])
-
-
-def task(role: str, name: str) -> str:
-    """Return a task's title in the output. Fail if the task does not exist, instead of waiting for it."""
-    files = (TESTS.parent / "roles" / role / "tasks").glob("*.yml")
-    found = re.search(rf"- name: {re.escape(name)}\n +(?!\S+import_)(\S+)", "".join(file.read_text() for file in files))
-    assert found, f"the role {role} has no task {name!r}"
-    return f"TASK [{name}]" if "include_role" in found[1] else f"TASK [dbfleet.upgrade.{role} : {name}]"
 
 
 @cache
@@ -79,48 +70,6 @@ def installation(core: str) -> user.Installation:
 
 
 @dataclass
-class Run:
-    """A running or finished playbook."""
-
-    process: subprocess.Popen[bytes]
-    output: Path
-    reports: Path
-
-    def wait(self) -> Run:
-        """Wait for the end. A run that hangs is killed, so that it does not outlive its nodes."""
-        try:
-            self.process.wait(PATIENCE)
-        except subprocess.TimeoutExpired:
-            self.kill()
-            raise
-        return self
-
-    def kill(self) -> None:
-        """Kill all controller processes at once, like a power failure."""
-        os.killpg(self.process.pid, signal.SIGKILL)
-        self.process.wait(10)
-
-    @property
-    def code(self) -> int:
-        return self.process.returncode
-
-    @property
-    def text(self) -> str:
-        return self.output.read_text(encoding="utf-8", errors="replace")
-
-    @property
-    def report(self) -> dict[str, Any]:
-        return json.loads((self.reports / "report.json").read_text(encoding="utf-8"))
-
-    @property
-    def nodes(self) -> dict[str, dict[str, Any]]:
-        return {node["name"]: node for node in self.report["nodes"]}
-
-    def statuses(self) -> dict[str, str]:
-        return {name: (node["outcome"] or {"status": "none"})["status"] for name, node in self.nodes.items()}
-
-
-@dataclass
 class Fleet:
     """Lab nodes and the playbook runs on them."""
 
@@ -130,6 +79,7 @@ class Fleet:
     core: str = CORE
     count: int = 0
     variables: dict[str, Any] = field(default_factory=dict)
+    latest: Run | None = None
     playbook: ClassVar[str] = "influxdb"
     """The upgrade playbook, which has the same name as the inventory group."""
     release: ClassVar[tuple[str, str]] = ("1.4.3", "influxdb_1.4.3_amd64.deb")
@@ -162,7 +112,8 @@ class Fleet:
         output = self.folder / f"output-{self.count}.txt"
         there = installation(self.core)
         command = there.command(playbook or self.playbook, self.inventory, settings, *options)
-        return Run(there.start(command, output), output, reports)
+        self.latest = launch(there, command, output, reports)
+        return self.latest
 
     def run(self, *options: str, playbook: str = "", **extra: Any) -> Run:
         return self.start(*options, playbook=playbook, **extra).wait()
@@ -170,6 +121,16 @@ class Fleet:
     def sh(self, node: str, script: str) -> str:
         """Run a shell script on a node and return its output."""
         return succeed(PODMAN.argv("exec", container_name(self.name, node), "sh", "-c", script))
+
+    def spawn(self, node: str, *command: str) -> subprocess.Popen[str]:
+        """Start a watcher on a node."""
+        argv = PODMAN.argv("exec", container_name(self.name, node), "timeout", str(PATIENCE), *command)
+        return subprocess.Popen(argv, stdout=subprocess.PIPE, text=True)
+
+    def act_when(self, run: Run, node: str, condition: str, script: str = "true") -> None:
+        """Run a script on a node as soon as a shell condition holds there, which must be during the run."""
+        watcher = self.spawn(node, "sh", "-c", f"until {condition}; do sleep 0.02; done; {script}")
+        run.wait_for_watcher(condition, watcher)
 
     def version(self, node: str) -> str:
         """Return the version that the node serves, as a client sees it."""
@@ -190,20 +151,28 @@ class Fleet:
         )
         return set(seen.splitlines())
 
-    def is_at(self, *titles: str) -> bool:
-        """Return whether the latest run is in a task with one of these titles."""
-        output = self.folder / f"output-{self.count}.txt"
-        if not output.exists():
-            return False
-        with output.open("rb") as stream:
-            stream.seek(max(0, output.stat().st_size - 4096))
-            return (b"TASK [" + stream.read().rpartition(b"TASK [")[2]).decode("utf-8", "replace").startswith(titles)
-
     def writer(self, node: str) -> Writer:
         return Writer(self.address(node), user=self.variables.get("writer", ""), password="")
 
     def prober(self, node: str) -> Prober:
         return Prober(self.address(node), timeout=BUSY_TIMEOUT)
+
+
+def refused(one: Fleet, *finding_ids: str, **extra: Any) -> Run:
+    """Require that a run's plan is refused, with these findings, and that it changes no file or process."""
+    before = {host: one.effects(host) for host in one.hosts}
+    run = one.run(**extra)
+    assert run.refusal
+    assert [id_ for id_ in finding_ids if not run.is_stopped_by(id_)] == [], run.text
+    for host in one.hosts:
+        assert one.effects(host) == before[host]
+    return run
+
+
+def wait_for_workers(one: Fleet) -> None:
+    """Wait until all controller processes for this fleet have exited."""
+    search = ["pgrep", "-f", f"ansible-playbook.* {one.inventory} "]
+    wait_until("no worker outlives its controller", lambda: subprocess.run(search, check=False).returncode != 0)
 
 
 def fleets(folder: Path, prefix: str) -> Iterator[Callable[..., Fleet]]:

@@ -14,8 +14,9 @@ from dataclasses import dataclass
 from typing import Any
 
 import pytest
-from conftest import PODMAN, Fleet, Run
+from conftest import PODMAN, Fleet
 from influxdb2_fleet import NODE, SETUP, Fleet2
+from runs import Run
 from test_cloudant_db import Cluster
 
 from dbfleet_lab.clients import influxdb2_api

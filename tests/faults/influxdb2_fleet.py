@@ -11,8 +11,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import Fleet, Run, packages
+from conftest import Fleet, packages
 from histories.host import Host
+from runs import Run
 
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.clients.production_clients import Clients
@@ -107,8 +108,3 @@ def verified(run: Run) -> Run:
     assert run.code == 0, run.text
     assert {(node["status"], node["data"]) for node in run.nodes.values()} == {("done", "same")}, run.text
     return run
-
-
-def findings(run: Run, node: str = NODE) -> dict[str, str]:
-    """Return a node's findings as messages by id."""
-    return {one["id"]: one["message"] for one in run.nodes[node]["findings"]}

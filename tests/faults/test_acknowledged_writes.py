@@ -19,8 +19,9 @@ import test_influxdb_enterprise as enterprise
 import test_influxdb_join as join
 import test_influxdb_to_enterprise as migration
 import test_new_cluster as new_cluster
-from conftest import Fleet, Run, task
-from test_resume import SWAP, wait_for_output
+from conftest import Fleet
+from runs import Run
+from triggers import SWAP, Moment, is_in, module, step, wait_for
 
 from dbfleet_lab.clients.couch_load import Load
 from dbfleet_lab.clients.influxdb_load import Writer
@@ -30,10 +31,10 @@ server, move = migration.server, new_cluster.move
 
 
 @contextmanager
-def flood(one: Fleet, node: str, *titles: str, **options: Any) -> Iterator[list[Writer]]:
-    """Run four writers, which do not pause during the tasks with these titles."""
+def flood(one: Fleet, node: str, *tasks: Moment, **options: Any) -> Iterator[list[Writer]]:
+    """Run four writers, which do not pause during these tasks. Without any, they never do."""
     with ExitStack() as stack:
-        options.update(interval=0.2, hurries=lambda: one.is_at(*titles))
+        options.update(interval=0.2, hurries=lambda: not tasks or is_in(one.latest, *tasks))
         yield [stack.enter_context(Writer(one.address(node), **options)) for _client in range(4)]
 
 
@@ -54,15 +55,15 @@ def test_influxdb_0_11(fleet: Start) -> None:
 
 def test_influxdb_cluster(fleet: Start) -> None:
     one = fleet(*enterprise.OPTIONS, kind=enterprise.Cluster, **enterprise.ROLLBACK)
-    with flood(one, "data1", task("influxdb_enterprise", "Change the version")) as writers:
+    with flood(one, "data1", step("influxdb_enterprise.swap")) as writers:
         run = one.run()
     survived(run, writers, *map(one.address, enterprise.DATA))
 
 
 def test_influxdb_into_a_cluster(server: migration.Server) -> None:
     run = server.move(influxdb_to_enterprise_finish=True)
-    wait_for_output(run, task(join.ROLE, "Record that the server is being stopped"))
-    with flood(server, "old1", "TASK", user=migration.ADMIN[0], password=migration.ADMIN[1]) as writers:
+    wait_for(run, step("influxdb_to_enterprise.record_stop"))
+    with flood(server, "old1", user=migration.ADMIN[0], password=migration.ADMIN[1]) as writers:
         run.wait()
     survived(run, writers, *(node.address for node in server.data_nodes()))
 
@@ -71,18 +72,17 @@ def test_influxdb_join(fleet: Start) -> None:
     one = join.simulated(fleet, "debian12")
     join.prepare(one)
     join.add_names(one)
-    title = task(join.ROLE, "Replace the server with an empty data node")
-    with flood(one, "old1", title) as writers:
+    with flood(one, "old1", module("influxdb_join")) as writers:
         run = one.move(fleet_accept=["clients-writing"])
-        wait_for_output(run, task(join.ROLE, "Locate the server's directories"))
+        wait_for(run, step("influxdb_to_enterprise.locate_directories"))
     survived(run.wait(), writers, one.address("old1"), *(node.address for node in one.data_nodes()))
 
 
 @pytest.mark.parametrize("nodes", [1, 3])
 def test_couchdb(fleet: Start, nodes: int) -> None:
     one = fleet("--product", "couchdb", "--nodes", str(nodes), "--balancers", "1", kind=couchdb.Cluster)
-    swap = task("cloudant_db", "Install the version")
-    with replace(one.load(), writers=4, interval=0.3, hurries=lambda: one.is_at(swap)) as load:
+    swap = step("cloudant_db.install")
+    with replace(one.load(), writers=4, interval=0.3, hurries=lambda: is_in(one.latest, swap)) as load:
         run = one.run(fleet_accept=["balancer-last-server"] if nodes == 1 else [])
     assert run.code == 0, run.text[-6000:]
     assert (load.writes > 100, load.lost(one.couches(list(one.hosts)), 60)) == (True, [])

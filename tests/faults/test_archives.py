@@ -9,7 +9,6 @@ DBFLEET_BINARIES names a directory with one subdirectory of binaries for each ve
 
 from __future__ import annotations
 
-import json
 import os
 import subprocess
 import tarfile
@@ -19,7 +18,7 @@ from pathlib import Path
 import pytest
 import yaml
 from conftest import LAB, Fleet
-from test_resume import frozen_swap, kill_swap, wait_for_workers
+from swaps import SwapStep, kill_run_and_swap
 
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.clients.influxdb_meta_api import MetaNode
@@ -101,12 +100,7 @@ def test_oss_is_rehearsed_upgraded_rolled_back_and_cleaned_up(fleet, tmp_path):
     assert binaries(one, "influx1") == before
 
     with Clients(server, model):
-        frozen, run = frozen_swap(one, "install"), one.start()
-        wait_until("the installation begins", lambda: frozen.poll() is not None or run.process.poll() is not None)
-        assert run.process.poll() is None, run.text[-4000:]
-        run.kill()
-        kill_swap(one, frozen, "install")
-        wait_for_workers(one)
+        kill_run_and_swap(one, one.start, SwapStep("install"))
         succeeded(one.run())
     assert (server.wait(), production.differences(server, model)) == ("1.12.4", [])
 
@@ -123,9 +117,7 @@ def test_the_status_finds_a_custom_service(fleet, tmp_path):
     start(one, "influx1", "metrics", "influxd", DATA.format(auth=""))
 
     def status(**variables):
-        return json.loads((succeeded(one.run(playbook="status", **variables)).reports / "status.json").read_text())[
-            "nodes"
-        ][0]
+        return succeeded(one.run(playbook="status", **variables)).status_nodes[0]
 
     assert "influxdb_service" in status()["health_detail"]
     assert status(influxdb_service="metrics")["version"] == "1.8.10"
@@ -231,17 +223,17 @@ def test_a_partial_inventory_is_refused_with_the_entries_to_write(cluster, tmp_p
     single.inventory.write_text(yaml.safe_dump({cluster.playbook: group}))
     run = single.run()
     assert run.code != 0 and cluster.versions() == [OLD] * 5
-    assert "(combined-host, node-unlisted)" in run.report["verdict"]
+    assert run.is_stopped_by("combined-host") and run.is_stopped_by("node-unlisted"), run.text
     entry = f"influx1-data: {{ansible_host: {single.address('influx1')}, fleet_instance: data, fleet_state_dir: /var/lib/dbfleet-data}}"
-    assert entry in " ".join(run.text.split())
+    assert entry in run.remedy("combined-host", "influx1")
     selected = succeeded(single.run("--check", fleet_instance="meta", fleet_state_dir="/var/lib/dbfleet-meta"))
-    assert "-e fleet_instance=data" in " ".join(selected.text.split())
+    assert "-e fleet_instance=data" in selected.remedy("node-unlisted")
     assert "influx1-data: {" in (succeeded(single.run(playbook="status")).reports / "status.json").read_text()
 
 
 def test_partial_runs_keep_the_order_and_end_verified(cluster):
     cluster.reset()
-    assert "member-order" in cluster.run("--limit", "influx1-data").report["verdict"]
+    assert cluster.run("--limit", "influx1-data").is_stopped_by("member-order")
     cluster.change("--limit", "*-meta")
     assert cluster.change("--limit", "influx1-data").nodes["influx1-data"]["status"] == "waiting"
     assert cluster.versions() == [NEW] * 4 + [OLD]

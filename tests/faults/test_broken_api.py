@@ -19,7 +19,8 @@ import test_cloudant_lb as haproxy
 import test_influxdb_enterprise as enterprise
 import test_influxdb_join as join
 import test_influxdb_legacy as legacy
-from conftest import Fleet, Run
+from conftest import Fleet
+from runs import Run
 
 from dbfleet_lab.clients.influxdb_api import Influx
 

@@ -14,6 +14,7 @@ from dataclasses import replace
 import engines
 import pytest
 from influxdb2_fleet import NEW, NODE, OLD, needs_real_servers, start, verified
+from runs import phrase
 
 from dbfleet_lab.datasets.influxdb2_fixture import ORG, TOKEN, UNMAPPED
 
@@ -56,7 +57,7 @@ def change_and_return(one):
         for node in one.hosts:
             retype(one.client(node), measurement)
         run = verified(change())
-        assert "SIGTERM" not in json.dumps(run.report)
+        assert phrase("stopped with SIGTERM") not in json.dumps(run.report)
         for node in one.hosts:
             assert (node, flux_values(one.client(node), measurement)) == (node, ["2.5"])
         one.require(version)

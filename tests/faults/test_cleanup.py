@@ -7,6 +7,9 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from conftest import Fleet
+from runs import phrase
+
+CHANGE = "influxdb-1.3.9-1.4.3"
 
 
 def test_cleanup_waits_for_verification_and_ends_the_rollback(fleet: Callable[..., Fleet]) -> None:
@@ -16,18 +19,21 @@ def test_cleanup_waits_for_verification_and_ends_the_rollback(fleet: Callable[..
     one.sh("influx1", "rm /var/lib/dbfleet/backup/*/proved.json")
     refused = one.run(playbook="cleanup")
     assert refused.code != 0
-    assert "influxdb-1.3.9-1.4.3 is not verified" in refused.text
+    [blocker] = refused.fact("cleanup_survey")["blockers"]
+    assert CHANGE in blocker and phrase("is not verified") in blocker
+    assert blocker in refused.error_of("cleanup.remove")
     assert one.run().code == 0
 
     before = one.effects("influx1")
     listing = one.run("--check", "--limit", "influx1", playbook="cleanup")
-    assert "would remove backup /var/lib/dbfleet/backup/influxdb-1.3.9-1.4.3" in listing.text
+    kinds = {entry["path"]: entry["kind"] for entry in listing.fact("cleanup_survey")["removed"]}
+    assert kinds[f"/var/lib/dbfleet/backup/{CHANGE}"] == "backup"
     assert one.effects("influx1") == before
-    assert "Rollback is now unavailable" in one.run(playbook="cleanup", fleet_hosts="influx1").text
+    assert one.run(playbook="cleanup", fleet_hosts="influx1").fact("cleanup_result")["rollback_removed"] == [CHANGE]
     assert one.sh("influx1", "cd /var/lib/dbfleet; find backup stage -mindepth 1") == ""
-    assert "Nothing to remove." in one.run(playbook="cleanup").text
+    assert one.run(playbook="cleanup").fact("cleanup_result")["removed"] == []
 
     rollback = one.run(playbook="rollback", fleet_hosts="influx1")
     assert rollback.code != 0
-    assert "Rollback is unavailable" in rollback.report["verdict"]
+    assert rollback.is_stopped_by("rollback-removed")
     assert one.version("influx1") == "1.4.3"

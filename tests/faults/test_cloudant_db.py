@@ -13,9 +13,10 @@ from typing import Any, ClassVar
 
 import pytest
 import yaml
-from conftest import Fleet, Run, packages, task
-from test_refusals import refused
-from test_resume import frozen_swap, kill_at, kill_swap, wait_for_workers
+from conftest import Fleet, packages, refused, wait_for_workers
+from runs import Run
+from swaps import SwapStep, kill_run_and_swap, kill_run_in_swap
+from triggers import kill_at, module, step
 
 from dbfleet_lab.clients.couch_load import FAILED, Load
 from dbfleet_lab.clients.couchdb_api import PORT, Couch
@@ -25,6 +26,7 @@ from dbfleet_lab.shell import wait_until
 OLD, NEW = "3.2.2", "3.3.1"
 NODES = ("db1", "db2", "db3")
 MAINTENANCE, OK = "maintenance_mode", "ok"
+INSTALL = step("cloudant_db.install", "db1")
 
 
 def package(version: str, folder: str = ".") -> dict[str, str]:
@@ -191,7 +193,7 @@ def test_a_single_node_is_upgraded_and_reports_downtime(one: Cluster) -> None:
         run = one.run()
     done(one, run)
     assert watch.seen == [OK]
-    assert "node-alone" in run.text
+    assert run.findings("node-alone")
     assert documents(one.couch("db1")) == before
     assert run.nodes["db1"]["fingerprint"]["before"]["sole_copies"] > 0
 
@@ -207,7 +209,7 @@ def test_single_node_is_rolled_back_when_the_new_version_fails(one: Cluster) -> 
 
 
 def test_a_single_node_that_a_killed_run_left_is_recovered(one: Cluster) -> None:
-    kill_at(one.start(), "db1  swap: ")
+    kill_run_in_swap(one, one.start(), INSTALL)
     wait_for_workers(one)
     wait_until("the swap admits clients", lambda: (one.versions(), one.up()) == ([NEW], [OK]))
     run = one.run(playbook="recover")
@@ -247,35 +249,29 @@ def test_a_balancer_that_checks_only_the_port_or_another_page_takes_no_node_out_
     rebalance(three, "s,GET /_up,GET /,")
     with Watch(three.couch("db1")) as watch:
         run = three.run(cloudant_db_maintenance_wait=5)
-    assert run.code != 0 and "option httpchk GET /_up" in run.text
+    assert run.code != 0 and "option httpchk GET /_up" in run.nodes["db1"]["reason"]
     assert watch.seen == [OK, "nolb", OK]
     is_whole(three, OLD)
 
 
 def test_a_node_that_an_operator_took_out_keeps_all_others_in_service(three: Cluster) -> None:
     three.set("db1", "couchdb", "maintenance_mode", "true")
-    refused(three, "in-maintenance", "couchdb@db1")
+    assert "couchdb@db1" in refused(three, "in-maintenance").message("in-maintenance")
     assert three.up() == [MAINTENANCE, OK, OK]
     three.set("db1", "couchdb", "maintenance_mode", "false")
 
     three.sh("db2", "systemctl stop couchdb")
-    refused(three, "service-not-running", "member-down", "couchdb@db2")
+    assert "couchdb@db2" in refused(three, "service-not-running", "member-down").message("member-down")
     assert three.couch("db1").up()["status"] == three.couch("db3").up()["status"] == OK
-
-
-MARKS = [
-    task("cloudant_db", "Enable maintenance mode"),
-    task("cloudant_db", "Install the version"),
-    "db1  swap: ",
-    task("cloudant_db", "Wait until the node has caught up"),
-    task("cloudant_db", "Clear the maintenance state"),
-]
 
 
 def test_a_controller_that_is_killed_in_one_phase_after_the_other(three: Cluster) -> None:
     with three.load() as load:
-        for words in MARKS:
-            kill_at(three.start(), words)
+        kill_at(three.start(), module("cloudant_maintenance"))
+        kill_at(three.start(), INSTALL)
+        kill_run_in_swap(three, three.start(), INSTALL)
+        kill_at(three.start(), step("cloudant_db.catch_up"))
+        kill_at(three.start(), step("cloudant_db.clear_records"))
         again = three.run()
     done(three, again)
     noticed_nothing(load, three.couches())
@@ -283,18 +279,13 @@ def test_a_controller_that_is_killed_in_one_phase_after_the_other(three: Cluster
 
 
 def test_recover_during_and_after_the_swap(three: Cluster) -> None:
-    frozen = frozen_swap(three, "install", "db1")
     with three.load() as load:
-        run = three.start()
-        frozen.wait()
-        run.kill()
-        kill_swap(three, frozen, "install", "db1")
-        wait_for_workers(three)
+        kill_run_and_swap(three, three.start, SwapStep("install"), "db1")
         back = three.run(playbook="recover")
         assert (back.code, back.statuses()["db1"]) == (0, "done"), back.text
         is_whole(three, OLD)
 
-        kill_at(three.start(), task("cloudant_db", "Wait until the node has caught up"))
+        kill_at(three.start(), step("cloudant_db.catch_up"))
         wait_for_workers(three)
         assert three.up() == [MAINTENANCE, OK, OK]
         back = three.run(playbook="recover")
@@ -307,7 +298,7 @@ def test_check_upgrade_and_rollback_with_packages_that_edit_the_configuration(th
     """The packages remove db1's maintenance flag, reset db2's cookie and rename db3. Each would still respond as healthy."""
     effects = {node: three.effects(node) for node in NODES}
     check = three.run("--check")
-    assert check.code == 0 and "3 nodes to be upgraded to 3.3.1 in 3 waves" in check.text, check.text
+    assert (check.code, check.planned()) == (0, {"db1": (NEW, 1), "db2": (NEW, 2), "db3": (NEW, 3)}), check.text
     assert {node: three.effects(node) for node in NODES} == effects
 
     vm_args = {node: three.vm_args(node) for node in NODES}
@@ -322,7 +313,7 @@ def test_check_upgrade_and_rollback_with_packages_that_edit_the_configuration(th
         assert {node: three.vm_args(node) for node in NODES} == vm_args
 
         back = three.run(playbook="rollback", fleet_hosts="cloudant_db")
-        assert back.code == 0 and "Wave 3 of 3: db3" in back.text, back.text
+        assert (back.code, back.plan["waves"]) == (0, [["db1"], ["db2"], ["db3"]]), back.text
         assert set(back.statuses().values()) == {"done"}
         is_whole(three, OLD)
     noticed_nothing(load, three.couches())
@@ -365,7 +356,7 @@ def test_failed_comparison_stays_failed_until_it_is_accepted(one: Cluster) -> No
         "shop", "_design", "app", body={"language": "erlang", "views": {"all": {"map": "fun(_) -> Emit(1, 1) end."}}}
     )
     run = one.run(fleet_accept=["service-changed"])
-    assert run.code != 0 and "shop/_design/app/_view/all fails" in run.nodes["db1"]["outcome"]["reason"]
+    assert run.code != 0 and "shop/_design/app/_view/all" in run.nodes["db1"]["outcome"]["reason"]
     assert one.versions() == [OLD] and one.up() == [OK]
     assert run.statuses() == {"db1": "rollback_unverified"}
     accepted = one.run(playbook="recover", fleet_accept=["service-changed", "views-changed"])
@@ -382,7 +373,7 @@ def test_limit_with_busy_applications_shows_no_secret(three: Cluster) -> None:
     couch.put("shop", "_design", "app", body={"views": {"all": {"map": "function (d) { emit(d._id, 1); }"}}})
     three.set("db3", "couchdb", "maintenance_mode", "true")
     blocked = three.run("--limit", "db1")
-    assert blocked.code != 0 and "in-maintenance" in blocked.text
+    assert blocked.code != 0 and blocked.findings("in-maintenance")
     three.set("db3", "couchdb", "maintenance_mode", "false")
 
     def application() -> None:
@@ -407,4 +398,4 @@ def test_limit_with_busy_applications_shows_no_secret(three: Cluster) -> None:
     assert verified["pairs"] > 0 and verified["views"] > 0
     assert int(three.couch("db1").get("shop", "_security")["members"]["names"][0]) > 0
     cookie = three.sh("db1", "sed -n 's/^-setcookie //p' /opt/couchdb/etc/vm.args")
-    assert [secret for secret in (ADMIN[1], "lab-stats-pw", "-pbkdf2-", cookie) if secret in run.text] == []
+    assert not run.exposed(ADMIN[1], "lab-stats-pw", "-pbkdf2-", cookie)

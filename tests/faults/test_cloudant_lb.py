@@ -11,8 +11,9 @@ from typing import Any
 
 import pytest
 import yaml
-from conftest import Fleet, Run, packages, task
-from test_resume import kill_at
+from conftest import Fleet, packages
+from runs import FindingId, Run, phrase
+from triggers import after, has_reached, kill_at, module, step
 
 from dbfleet_lab.clients.influxdb_load import Prober
 from dbfleet_lab.shell import wait_until
@@ -76,7 +77,7 @@ def test_a_version_that_cannot_start_is_rolled_back_while_the_other_serves(pair:
     assert holds(pair, "lb1")
     assert prober.downtime < 5, prober.outages
     assert pair.sh("lb1", f"{OUT}; ls /var/lib/dbfleet/lock 2>/dev/null || true") == ""
-    assert any("The virtual address was polled" in note for note in run.nodes["lb1"]["swap"]["notes"])
+    assert any(phrase("was polled") in note for note in run.nodes["lb1"]["swap"]["notes"])
 
 
 def test_a_rollback_after_a_failed_hook_fails_over_first(pair: Fleet, tmp_path: Path) -> None:
@@ -88,9 +89,9 @@ def test_a_rollback_after_a_failed_hook_fails_over_first(pair: Fleet, tmp_path: 
     with Prober(address(pair), 5984, "/_up", 200, interval=0.1) as prober:
         run = upgrade(pair, fleet_hook_after_node=str(tmp_path / "hook.yml"))
     assert run.statuses() == {"lb1": "rolled_back", "lb2": "held"}, run.text
-    assert "The after_node hook failed" in run.nodes["lb1"]["outcome"]["reason"]
+    assert [phase["phase"] for phase in run.nodes["lb1"]["timeline"] if phase["status"] == "failed"] == ["after_node"]
     assert set(pair.sh("lb1", "cat /starts").split()) == {"out"}
-    assert not any("continued after an error" in note for note in run.nodes["lb1"]["swap"]["notes"])
+    assert not has_reached(run, step("cloudant_lb.continue_if_automatic"))
     assert prober.downtime < 5, prober.outages
     assert is_untouched(pair, "lb1") and is_untouched(pair, "lb2") and holds(pair, "lb1")
     assert pair.sh("lb1", f"{OUT}; ls /var/lib/dbfleet/lock 2>/dev/null || true") == ""
@@ -99,11 +100,11 @@ def test_a_rollback_after_a_failed_hook_fails_over_first(pair: Fleet, tmp_path: 
 def test_a_rollback_that_is_killed_after_its_swap_is_still_compared(pair: Fleet, tmp_path: Path) -> None:
     (tmp_path / "hook.yml").write_text("- fail:")
     run = pair.start(playbook="cloudant_lb", fleet_hook_after_node=str(tmp_path / "hook.yml"))
-    kill_at(run, task("cloudant_lb", "Verify the restored version"))
+    kill_at(run, step("cloudant_lb.verify_restored_version"))
     config = "/etc/haproxy/haproxy.cfg"  # only the process has the open page, so it is no operator's edit
     pair.sh("lb1", f"sed -i.own '/stats auth/d' {config}; systemctl restart haproxy; mv {config}.own {config}")
     refused = pair.run(playbook="recover", fleet_hosts="lb1")
-    assert refused.code != 0 and "access-anonymous" in refused.text, refused.text
+    assert refused.code != 0 and FindingId("access-anonymous") in refused.nodes["lb1"]["reason"], refused.text
     assert running(pair, "lb1") == ["active", "inactive"]
     pair.sh("lb1", "systemctl restart haproxy")
     back = pair.run(playbook="recover", fleet_hosts="lb1")
@@ -122,7 +123,7 @@ def test_the_last_balancer_is_left_alone_unless_that_is_accepted(pair: Fleet) ->
     pair.sh("lb2", "systemctl stop haproxy")
     refused = upgrade(pair, fleet_hosts="lb1")
     assert refused.code != 0
-    assert "last-balancer" in refused.text
+    assert refused.findings("last-balancer")
     assert is_untouched(pair, "lb1")
     accepted = upgrade(pair, fleet_hosts="lb1", fleet_accept=["last-balancer"])
     assert accepted.code == 0, accepted.text
@@ -131,8 +132,9 @@ def test_the_last_balancer_is_left_alone_unless_that_is_accepted(pair: Fleet) ->
 
 
 def test_a_controller_that_is_killed_in_one_phase_after_the_other(pair: Fleet) -> None:
-    for name in ("Stop HAProxy so that only a peer can respond", "Install the version", "Start keepalived"):
-        kill_at(pair.start(playbook="cloudant_lb"), task("cloudant_lb", name))
+    keepalived_stopped = after(module("service"))
+    for moment in (keepalived_stopped, step("cloudant_lb.install"), after(step("cloudant_lb.compare_service"))):
+        kill_at(pair.start(playbook="cloudant_lb"), moment)
     again = upgrade(pair)
     assert again.code == 0, again.text
     for node in ("lb1", "lb2"):
@@ -143,7 +145,7 @@ def test_a_controller_that_is_killed_in_one_phase_after_the_other(pair: Fleet) -
 
 
 def test_recover_puts_a_balancer_back_into_service(pair: Fleet) -> None:
-    kill_at(pair.start(playbook="cloudant_lb"), task("cloudant_lb", "Find the holder of the virtual address"))
+    kill_at(pair.start(playbook="cloudant_lb"), after(step("cloudant_lb.wait_for_failover")))
     assert "active" not in running(pair, "lb1")[1:]
     back = pair.run(playbook="recover", fleet_hosts="cloudant_lb")
     assert back.code == 0, back.text
@@ -160,19 +162,19 @@ def test_service_environment_and_templated_urls_with_limit(pair: Fleet) -> None:
         "cloudant_lb_url": "http://{{ ansible_host }}:5984/_up",
     }
     refused = pair.run("--limit", "lb1", playbook="cloudant_lb", **urls)
-    assert refused.code != 0 and "HAProxy does not accept" in refused.text
+    assert refused.is_stopped_by("config") and config in refused.message("config"), refused.text
     pair.sh("lb1", f"sed -i s/^#PORT/PORT/ {defaults}")
     run = pair.run("--limit", "lb1", "-vvv", "--diff", playbook="cloudant_lb", **urls)
     assert run.statuses() == {"lb1": "done"}, run.report["verdict"]
     assert version(pair, "lb1") == "2.6.13" and is_untouched(pair, "lb2")
-    assert "lab-stats-pw" not in run.text
+    assert not run.exposed("lab-stats-pw")
 
 
 def test_a_failed_failover_is_undone_and_a_missing_failback_is_noted(pair: Fleet) -> None:
     config, options = "/etc/keepalived/keepalived.conf", {"fleet_hosts": "lb1", "cloudant_lb_failover_timeout": 4}
     pair.sh("lb2", f"sed -i 's/-x haproxy/-x absent/' {config}; systemctl restart keepalived")
     failed = upgrade(pair, **options)
-    assert "Expected: another balancer that takes over" in failed.nodes["lb1"]["outcome"]["reason"], failed.text
+    assert phrase("balancer that takes over") in failed.nodes["lb1"]["outcome"]["reason"], failed.text
     assert failed.code != 0 and is_untouched(pair, "lb1")
 
     pair.sh("lb2", f"sed -i 's/-x absent/-x haproxy/' {config}; systemctl restart keepalived")
@@ -180,10 +182,10 @@ def test_a_failed_failover_is_undone_and_a_missing_failback_is_noted(pair: Fleet
     run = upgrade(pair, **options)
     assert run.statuses() == {"lb1": "done"}, run.text
     assert holds(pair, "lb2") and running(pair, "lb1") == ["active", "active"]
-    assert any("is now at lb2" in note for note in run.nodes["lb1"]["swap"]["notes"])
+    assert any("lb2" in note and "nopreempt" in note for note in run.nodes["lb1"]["swap"]["notes"])
 
     pair.sh("lb2", f"sed -i 's/-x haproxy/-x absent/' {config}; systemctl restart keepalived")
     wait_until("lb1 holds the address", lambda: holds(pair, "lb1"))
     back = pair.run(playbook="rollback", **options)
-    assert "Expected: another balancer that takes over" in back.nodes["lb1"]["outcome"]["reason"], back.text
+    assert phrase("balancer that takes over") in back.nodes["lb1"]["outcome"]["reason"], back.text
     assert holds(pair, "lb1") and running(pair, "lb1") == ["active", "active"] and version(pair, "lb1") == "2.6.13"

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import subprocess
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -13,15 +12,14 @@ from typing import Any, ClassVar
 
 import pytest
 import yaml
-from conftest import LAB, Fleet, Run, task
-from test_refusals import refused
-from test_resume import kill_at
+from conftest import Fleet, refused
+from runs import Run, phrase
+from triggers import kill_at, module, step
 
 from dbfleet_lab.clients.couch_load import Load
 from dbfleet_lab.clients.couchdb_api import Couch
 from dbfleet_lab.clients.influxdb_load import Prober
 from dbfleet_lab.datasets.couch_fixture import ADMIN
-from dbfleet_lab.shell import PATIENCE
 
 OLD, NEW = "1.0.0.5", "1.1.0"
 KILL = """
@@ -93,17 +91,16 @@ def done(one: Local, run: Run) -> None:
 @contextmanager
 def killed_installation(one: Local, node: str, *package: str) -> Iterator[None]:
     """Simulate a power cut: kill the installation once the old version is being uninstalled or its package is gone."""
-    command = [str(LAB), "exec", one.name, node, "--", "timeout", str(PATIENCE), "python3", "-c", KILL, *package]
-    with subprocess.Popen(command) as killer:
-        yield
-        assert killer.wait() == 0
+    killer = one.spawn(node, "python3", "-c", KILL, *package)
+    yield
+    assert killer.wait(10) == 0  # the run has ended, so nothing is left to wait for
 
 
 def test_traffic_is_seen_before_anything_is_changed(local: Callable[..., Local]) -> None:
     one = local("--nodes", "3", "--balancers", "1")
     inventory = yaml.safe_load(one.inventory.read_text(encoding="utf-8"))
     with Load(Couch(inventory["cloudant_lb"]["hosts"]["lb1"]["ansible_host"], ADMIN, 80)):
-        refused(one, "traffic", "requests from clients")
+        refused(one, "traffic")
 
 
 def test_host_name_mismatch_stops_the_run_while_the_old_version_serves(
@@ -119,18 +116,18 @@ def test_host_name_mismatch_stops_the_run_while_the_old_version_serves(
 
 
 MARKS = [
-    task("cloudant_db", "Enable maintenance mode with CAST"),
-    task("cloudant_db", "Install the version"),
-    task("cloudant_db", "Read the shard checkpoints on each member"),
-    task("cloudant_db", "Clear the maintenance state"),
+    module("cloudant_maintenance"),
+    step("cloudant_db.install"),
+    module("cloudant_copies_info"),
+    step("cloudant_db.clear_records"),
 ]
 
 
 def test_a_controller_that_is_killed_in_one_phase_after_the_other(local: Callable[..., Local]) -> None:
     one = local("--nodes", "2")
     before = one.documents()
-    for words in MARKS:
-        kill_at(one.start(), words)
+    for moment in MARKS:
+        kill_at(one.start(), moment)
     done(one, one.run())
     assert one.documents() == before
 
@@ -148,7 +145,7 @@ def test_recover_finishes_what_was_interrupted(local: Callable[..., Local], pack
     with killed_installation(one, "db1", *package):
         first = one.run()
     assert first.statuses() == {"db1": "failed", "db2": "held"}
-    assert "no rollback" in first.nodes["db1"]["outcome"]["reason"]
+    assert phrase("no rollback") in first.nodes["db1"]["outcome"]["reason"]
     back = one.run(playbook="recover")
     assert back.code == 0, back.text
     assert one.versions() == [NEW, OLD]
@@ -166,7 +163,7 @@ def test_a_balancer_that_was_interrupted_while_the_other_serves(local: Callable[
         with killed_installation(one, "lb1"):
             first = one.run(playbook="cloudant_lb")
         assert first.statuses() == {"lb1": "failed", "lb2": "held"}
-        assert "no rollback" in first.nodes["lb1"]["outcome"]["reason"]
+        assert phrase("no rollback") in first.nodes["lb1"]["outcome"]["reason"]
         again = one.run(playbook="cloudant_lb")
     assert again.code == 0, again.text
     assert one.sh("lb1", "cat /root/cloudant/version.txt") == NEW

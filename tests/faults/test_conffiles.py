@@ -44,11 +44,11 @@ def test_writes_and_edits_survive_a_version_that_cannot_start(
     with pair.writer("influx2") as writer:
         run = pair.run(fleet_package=BAD, influxdb_trial="never", fleet_rollback=mode)
     assert set(run.statuses().values()) == {"rolled_back" if mode == "auto" else "failed"}, run.text
-    assert "rebuilt" in run.text
+    assert {node["rollback_package"]["source"] for node in run.nodes.values()} == {"rebuilt"}
     if mode == "manual":
         run = pair.run(playbook="rollback", fleet_hosts="influxdb")
         assert run.code == 0, run.text
-    assert "config-unprotected" not in run.text
+    assert not run.findings("config-unprotected")
     assert {pair.version(node) for node in pair.hosts} == {"1.3.9"}
     assert pair.sh("influx2", "rpm -q influxdb") == "influxdb-1.3.9-1.x86_64"
     assert writer.lost() == []

@@ -6,14 +6,16 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable
 from dataclasses import replace
 
 import engines
-from conftest import PODMAN, Fleet, Run
+from conftest import PODMAN, Fleet
 from engines import SECRET, Definition, Server
-from influxdb2_fleet import NODE, findings
-from test_resume import frozen_swap, kill_swap, wait_for_workers
+from influxdb2_fleet import NODE
+from runs import FindingId, Run
+from swaps import SwapStep, kill_run_and_swap
 
 from dbfleet_lab.containers.node import container_name
 from dbfleet_lab.shell import wait_until
@@ -41,8 +43,7 @@ def changes_after(run: Run, status: str) -> list[str]:
     (node,) = run.nodes.values()
     assert node["status"] == status, run.text
     assert set(node["service"]["compared"]) >= KINDS, node["service"]
-    for file in (run.output, *run.reports.rglob("*")):
-        assert file.is_dir() or SECRET.encode() not in file.read_bytes(), file
+    assert not run.exposed(SECRET)
     return [f"{change['status']}: {change['text']}" for change in node["service"]["changes"] if change["kind"] in KINDS]
 
 
@@ -56,17 +57,17 @@ def test_a_check_that_fails_after_the_start_rolls_back(fleet: Callable[..., Flee
 
     run = host.run(fleet_hook_before_node=str(hook))
     (moved,) = changes_after(run, "rolled_back")
-    assert moved.startswith("announced: the published port 8088/tcp: ")
-    assert "8088/tcp" in findings(run)["container-port-moves"]
-    assert "health check: passes -> fails: exit code 1" in run.nodes[NODE]["reason"]
+    assert moved.startswith("announced: ") and "8088/tcp" in moved
+    assert "8088/tcp" in run.message("container-port-moves")
+    assert FindingId("health-failed") in run.nodes[NODE]["reason"] and "exit code 1" in run.nodes[NODE]["reason"]
     host.require("1.8.10")
 
     host.inside(NODE, "touch", f"{flags}/broken")
     wait_until("Docker notices", lambda: host.sh(NODE, "docker ps --quiet --filter health=unhealthy").strip())
     status = host.run(playbook="status")
-    (node,) = json.loads((status.reports / "status.json").read_text(encoding="utf-8"))["nodes"]
+    (node,) = status.status_nodes
     assert (node["health"], node["container_health"]) == ("degraded", "unhealthy")
-    assert "container-unhealthy" in [finding["id"] for finding in node["drift"]]
+    assert status.drift("container-unhealthy")
 
 
 AFTER_START = """\
@@ -96,20 +97,15 @@ def test_each_start_is_compared_with_the_old_container(fleet: Callable[..., Flee
     host = engines.influxdb(fleet, "2.7.12", "2.9.1", quadlet_with_network)
     PODMAN.write(container_name(host.name, NODE), "/srv/after-start", AFTER_START)
 
-    frozen, run = frozen_swap(host, "start"), host.start()
-    wait_until("the swap is suspended", lambda: frozen.poll() is not None or run.process.poll() is not None)
-    assert run.process.poll() is None, run.text
-    run.kill()
-    kill_swap(host, frozen, "start")
-    wait_for_workers(host)
+    kill_run_and_swap(host, host.start, SwapStep("start"))
     assert changes_after(host.run(playbook="recover"), "done") == []
 
     host.sh(NODE, "touch /srv/interfere")
     run = host.run()
     assert changes_after(run, "rolled_back") == []
     reason = run.nodes[NODE]["reason"]
-    assert "the network other: absent -> connected" in reason
-    assert 'the name "influxdb" on the network front: answers -> the engine\'s DNS fails' in reason
+    assert re.search(r"other: \w+ -> connected", reason)
+    assert re.search(r'"influxdb".* front: .*DNS', reason)
     host.require("2.7.12")
 
 

@@ -7,11 +7,13 @@
 from __future__ import annotations
 
 import json
+import re
 
 import engines
 import pytest
 from engines import HOSTS, SECRET
 from influxdb2_fleet import NODE, verified
+from runs import phrase
 from test_container_traps import DATA, NEW, OLD, QUIET, Small
 from test_containers import succeeded
 
@@ -75,11 +77,10 @@ def write(one, path, text):
 
 
 def pending(one, **variables):
-    """Return the output of a dry run with a difference that no acceptance lifts."""
+    """Return the message of a dry run with a difference that no acceptance lifts."""
     run = one.run("--check", fleet_accept=["container-pending"], **variables)
-    assert run.code and SECRET not in run.text, run.text
-    assert "container-pending" in run.text
-    return " ".join(run.text.split())
+    assert run.is_stopped_by("container-pending") and not run.exposed(SECRET), run.text
+    return run.message("container-pending")
 
 
 @pytest.mark.parametrize("compose", ["2.26", "5"])
@@ -95,11 +96,11 @@ def test_a_project_with_a_start_script(one, compose):
 
     one.sh(NODE, "cd /srv/p/parts; sed -i.applied 's/data: {}/data: {name: other}/; s,0.0/24,0.0/25,' services.yml")
     message = pending(one)
-    assert "the published port 8086/tcp (127.0.0.1:8086 -> 0.0.0.0:8086; depends on PUBLISH_ON)" in message
-    assert "the variable MY_PASSWORD (depends on MY_PASSWORD)" in message
-    assert "the mount at /var/lib/influxdb (the volume p_data -> the volume other" in message
+    assert re.search(r"8086/tcp \(127.0.0.1:8086 -> 0.0.0.0:8086;[^)]* PUBLISH_ON\)", message)
+    assert re.search(r"MY_PASSWORD \([^)]* MY_PASSWORD\)", message)
+    assert re.search(r"/var/lib/influxdb \([^)]* p_data -> [^)]* other", message)
     # Compose 2.26 leaves a network as it is.
-    assert ("the network p_back" in message) == (compose == "5")
+    assert ("p_back" in message) == (compose == "5")
     assert one.sh(NODE, ENGINE_OBJECTS) == objects
     one.sh(NODE, "cd /srv/p/parts; mv services.yml.applied services.yml")
 
@@ -121,11 +122,12 @@ def test_an_edit_during_the_run_is_not_applied(one, tmp_path):
     write(one, "/srv/p/.env", "TAG=1.8.10\nINFLUXDB_REPORTING_DISABLED=true\n")
     one.begin("cd /srv/p; docker compose up -d")
     (tmp_path / "edit.yml").write_text("- raw: sed -i s/127.0.0.1:// /srv/p/compose.yml")
-    one.refuses("127.0.0.1:8086 -> 0.0.0.0:8086", fleet_hook_before_node=str(tmp_path / "edit.yml"))
+    run = one.refuses(fleet_hook_before_node=str(tmp_path / "edit.yml"))
+    assert "127.0.0.1:8086 -> 0.0.0.0:8086" in run.nodes[NODE]["reason"]
     assert one.sh(NODE, "head -1 /srv/p/.env") == "TAG=1.8.10"
 
     one.sh(NODE, "sed -i 's/8086:8086/127.0.0.1:&/; /container_name/a \\    cap_drop: [MKNOD]' /srv/p/compose.yml")
-    one.refuses("the setting CapDrop", "add container-pending to fleet_accept")
+    assert "CapDrop" in one.refuses("container-pending").message("container-pending")
     verified(succeeded(one.run(fleet_accept=["container-pending"])))
     assert one.inspect()["HostConfig"]["CapDrop"] == ["MKNOD"]
 
@@ -169,7 +171,7 @@ def test_edits_of_units_are_named(one):
     one.begin("systemctl daemon-reload; systemctl start db")
     one.sh(NODE, f"sed -i 's/127.0.0.1://; s/=data/=other/' {file}")
     message = pending(one)
-    assert "the volume data -> the volume other" in message and "127.0.0.1:8086 -> 0.0.0.0:8086" in message
+    assert re.search(r" data -> [^)]* other", message) and "127.0.0.1:8086 -> 0.0.0.0:8086" in message
     assert one.sh(NODE, "podman volume ls -q; podman ps -aq | wc -l").split() == ["data", "1"]
     one.sh(NODE, f"systemctl stop db; rm {file}")
 
@@ -184,11 +186,11 @@ def test_edits_of_units_are_named(one):
         "echo ON=127.0.0.1:8086 > /etc/default/db; chmod +x /srv/start; systemctl daemon-reload; systemctl start db"
     )
     one.sh(NODE, "sleep 3; echo ON=8086 > /etc/default/db")
-    assert "whatever was edited in /etc/default/db" in pending(one)
+    assert "/etc/default/db" in pending(one)
     one.sh(NODE, "echo ON=127.0.0.1:8086 > /etc/default/db")
     one.begin("systemctl restart db")
     run = verified(succeeded(one.run()))
-    assert "a script or a shell creates it" in json.dumps(run.report)
+    assert phrase("a script or a shell creates it") in run.message("not-checked")
     one.serves(NEW)
 
 
@@ -233,6 +235,6 @@ def test_a_proxy_that_would_keep_the_old_address_needs_a_decision(one):
         f" docker run -d --name db --network n {QUIET} {DATA} {OLD};"
         f" docker run -d --name proxy -v /srv/nginx:/etc/nginx {neighbor}; docker rm -f once"
     )
-    one.refuses("container-dependents", "would keep using the old one: proxy")
+    assert "proxy" in one.refuses("container-dependents").message("container-dependents")
     run = verified(succeeded(one.run(fleet_accept=["container-dependents"])))
-    assert "the IP address on n: 10.78.0.3 -> 10.78.0.2" in json.dumps(run.report)
+    assert "10.78.0.3 -> 10.78.0.2" in json.dumps(run.nodes[NODE]["service"]["changes"])

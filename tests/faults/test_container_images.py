@@ -11,7 +11,8 @@ from contextlib import closing
 import engines
 from conftest import PODMAN, succeed
 from engines import HOSTS, SECRET, InfluxHost, Server, compose, quadlet
-from influxdb2_fleet import NODE, SETUP, findings, verified
+from influxdb2_fleet import NODE, SETUP, verified
+from runs import FindingId, phrase
 from test_container_traps import DATA, QUIET, Small
 from test_containers import contents, succeeded
 
@@ -36,7 +37,7 @@ export INFLUXDB_DATA_WAL_DIR="${INFLUXDB_DATA_WAL_DIR:-/tmp/wal}"
 echo 'reporting-disabled = true' > /tmp/vendor.conf
 exec influxd -config /tmp/vendor.conf
 """
-GENERATED_FILE = ["container-edited"]
+GENERATED_FILE = [FindingId("container-edited")]
 """These entry points write their configuration at each start."""
 PRIVATE = "127.0.0.1:5001"
 PRIVATE_REGISTRY = f"""\
@@ -81,11 +82,6 @@ def footprint(host, directory):
     )
 
 
-def refused(run, *words):
-    text = " ".join(run.text.split())
-    assert run.code and all(word in text for word in words) and SECRET not in text, run.text
-
-
 def test_an_image_with_other_paths_and_another_user(fleet):
     """The running image is like a vendor's: uid 1001, and an entry point that exports the paths."""
     old, new = engines.available("influxdb", "2.7.12"), engines.available("influxdb", "2.9.1")
@@ -103,16 +99,20 @@ def test_an_image_with_other_paths_and_another_user(fleet):
     load(host, Server("influxdb", old, (8086,), {"/srv/data": "/vendor"}, environment), of_vendor)
     before = footprint(host, "/srv/data")
     paths = {"INFLUXD_BOLT_PATH": "/vendor/influxd.bolt", "INFLUXD_ENGINE_PATH": "/vendor/engine"}
-    refused(host.run(playbook="rehearse"), "image-layout", *(f"{name}={path}" for name, path in paths.items()))
+    rehearsal = host.run(playbook="rehearse")
+    assert rehearsal.code != 0 and not rehearsal.exposed(SECRET), rehearsal.text
+    [result] = rehearsal.fact("influxdb_rehearse_report")["nodes"]
+    assert FindingId("image-layout") in result["reason"]
+    assert all(f"{name}={path}" in result["reason"] for name, path in paths.items())
     assert footprint(host, "/srv/data") == before
 
     host.deploy(NODE, Server("influxdb", old, (8086,), host.server.volumes, {**environment, **paths}), of_vendor)
     host.client().wait(engines.START)
     host.variables["fleet_accept"] = [*GENERATED_FILE, "service-changed"]
     run = verified(succeeded(host.run()))
-    assert "repository changes" in findings(run)["image-variant"]
+    assert "localhost/vendor" in run.message("image-variant")
     # The old entry point's variable ends with it, which the test server has shown before the stop.
-    assert "query-queue-size: 77 -> " in findings(run)["service-changed"]
+    assert "query-queue-size: 77 -> " in run.message("service-changed")
     host.require(new)
     assert host.sh(NODE, "stat -c %u /srv/data/influxd.bolt") == "1000"
     verified(succeeded(host.roll_back()))
@@ -156,7 +156,8 @@ def test_a_private_image_with_other_paths_over_a_tag_of_ones_own(fleet):
     ]
     owners = "find /var/lib/containers/storage/volumes/data -printf '%U:%G %m\\n' | sort -u"
     before = host.sh(NODE, owners)
-    host.refuses("image-layout", *paths)
+    remedy = host.refuses("image-layout").remedy("image-layout")
+    assert all(path in remedy for path in paths), remedy
     assert host.sh(NODE, owners) == before
     assert host.sh(NODE, "podman ps -a --format '{{.Names}}'; podman volume ls -q").split() == ["db", "data"]
 
@@ -164,7 +165,7 @@ def test_a_private_image_with_other_paths_over_a_tag_of_ones_own(fleet):
     options = f"{QUIET} {DATA} -e {' -e '.join(paths)} --health-cmd {needs_data}"
     host.begin(f"podman rm -f db; podman run -d --name db {options} {repository}:prod")
     run = verified(succeeded(host.run()))
-    assert "health check before the stop" in " ".join(run.text.split())
+    assert phrase("health check before the stop") in run.message("not-checked")
     host.serves(f"influxdb:{new}")
     host.sh(NODE, f"{session} push {repository}:{new} {repository}:prod")
     verified(succeeded(host.roll_back(fleet_accept=GENERATED_FILE)))
@@ -199,13 +200,15 @@ def test_a_health_check_that_the_new_variant_cannot_run(fleet):
     server = Server("influxdb", "alpine", (8086,), volumes, {"INFLUXD_REPORTING_DISABLED": "true", "PASSWORD": SECRET})
     load(host, server, with_check("wget -q -O /dev/null http://influxdb:8086/ping || exit 1"))
     publish(new)
-    assert "variant changes from alpine" in " ".join(host.run("--check").text.split())
+    assert "alpine" in host.run("--check").message("image-variant")
 
     # The entry point would give this file away, and an engine could relabel it.
     directory = "/var/lib/docker/volumes/influxdb_*/_data"
     host.sh(NODE, f"for top in {directory}; do install -o 7 -g 8 -m 604 /dev/null $top/marker; done")
     before = footprint(host, directory)
-    refused(host.run(), "health-failed", "wget: not found")
+    run = host.run()
+    assert run.is_stopped_by("health-failed") and not run.exposed(SECRET), run.text
+    assert "wget: not found" in run.message("health-failed")
     assert footprint(host, directory) == before
 
     host.deploy(NODE, server, with_check("influx ping --host http://influxdb:8086"))

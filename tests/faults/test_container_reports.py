@@ -10,6 +10,7 @@ from dataclasses import dataclass
 import engines
 import pytest
 from engines import HOSTS, SECRET, Hosts
+from runs import FindingId
 from test_containers import succeeded
 
 pytestmark = engines.needs_engines
@@ -49,7 +50,9 @@ class Report:
     image: str
     setup: str
     refusal: str = ""
-    """If set, the run may refuse with these words before any stop. It must succeed after the remedy."""
+    """The finding with which the run refuses before any stop. It must succeed after the remedy."""
+    advice: str = ""
+    """What the reason of a refusal in staging must name."""
     remedy: str = ""
     check: str = ""
     before_rollback: str = ""
@@ -67,7 +70,7 @@ REPORTS = {
         echo 'docker run -d --name db --read-only --tmpfs /tmp --user 1000 --cap-drop ALL --env-file env -p 8086:8086 \
           -v $PWD/data:/var/lib/influxdb2 -v $PWD/etc:/etc/influxdb2 influxdb:2.7.12' > start; sh start; put
         """,
-        refusal="INFLUXD_BOLT_PATH",
+        advice="INFLUXD_BOLT_PATH",
         remedy="paths; docker stop db; docker rm db; sh start",
     ),
     "root-tls-key": Report(
@@ -81,7 +84,7 @@ REPORTS = {
           ["./data:/var/lib/influxdb", "./cert.pem:/tls/cert.pem:ro", "./key.pem:/tls/key.pem:ro"]}}' > compose.yml
         docker compose up -d; echo URL=https://127.0.0.1:8086 > vars; . ./vars; put
         """,
-        refusal="1500",
+        advice="1500",
         remedy="chown 1500 key.pem",
     ),
     "backup-and-log-mounts": Report(
@@ -95,7 +98,7 @@ REPORTS = {
           ["./data:/var/lib/influxdb", "./backup:/var/lib/influxdb/backup", "./log:/log"]}}' > db.yml
         docker compose up -d; put; docker exec db influxd backup -portable /var/lib/influxdb/backup
         """,
-        refusal="container-owner",
+        refusal=FindingId("container-owner"),
         remedy="chown -R 1500:1500 backup log",
         check="docker exec db influxd backup -portable /var/lib/influxdb/backup; docker exec db test -w /log/access.log",
     ),
@@ -111,7 +114,7 @@ REPORTS = {
           secrets: [pw, token], volumes: ["./data:/var/lib/influxdb2", "./etc:/etc/influxdb2"]}}' > compose.yml
         docker compose up -d; put
         """,
-        refusal="INFLUXD_BOLT_PATH",
+        advice="INFLUXD_BOLT_PATH",
         remedy="paths; docker compose up -d",
     ),
     "moving-tag-and-flags": Report(
@@ -138,7 +141,7 @@ REPORTS = {
           ["./data:/opt/couchdb/data", "./local.ini:/opt/couchdb/etc/local.ini"]}}' > compose.yml
         docker compose up -d; fill; couch _node/_local/_config/cors/origins -X PUT -d '"app://notes"'
         """,
-        refusal="container-storage",
+        refusal=FindingId("container-storage"),
         remedy="move /opt/couchdb/etc/local.d",
         check="couch _node/_local/_config/cors | grep app://notes",
     ),
@@ -188,7 +191,7 @@ REPORTS = {
           volumes: ["./data:/var/lib/influxdb"]}}' > compose.yml
         docker compose up -d; put
         """,
-        refusal="container-storage",
+        refusal=FindingId("container-storage"),
         remedy="move /var/lib/influxdb2",
     ),
 }
@@ -216,13 +219,18 @@ def test_a_reported_setup_is_upgraded(fleet, report):
     one.shell(report.setup.replace("\n        ", "\n"))
     inspect = report.engine + " inspect -f '{{.State.Pid}}' db"
     process, run = one.shell(inspect), one.run()
-    if report.refusal:
+    if report.remedy:
         assert run.code and one.shell(inspect) == process, run.text
-        assert report.refusal in run.text and SECRET not in run.text, run.text
+        assert not run.exposed(SECRET)
+        if report.refusal:
+            assert run.is_stopped_by(report.refusal), run.text
+        else:
+            [node] = run.nodes.values()
+            assert node["status"] == "refused" and report.advice in node["reason"], run.text
         one.shell(report.remedy)
         one.serves()
         run = one.run()
-    assert SECRET not in succeeded(run).text
+    succeeded(run)
     one.serves(version)
     one.shell(report.check)
     if report.before_rollback:

@@ -12,7 +12,8 @@ import engines
 import pytest
 import yaml
 from engines import HOSTS, SECRET, Hosts, compose, docker_run, podman_run, quadlet
-from influxdb2_fleet import NODE, findings, verified
+from influxdb2_fleet import NODE, verified
+from runs import FindingId, phrase
 from test_containers import VERSIONS, contents, succeeded
 
 from dbfleet_lab.shell import wait_until
@@ -61,10 +62,12 @@ class Small(Hosts):
         assert image.partition(":")[2] in self.influx("SHOW DIAGNOSTICS")
         assert "m,1,7" in self.influx("SELECT v FROM m")
 
-    def refuses(self, *words, **variables):
+    def refuses(self, *finding_ids, **variables):
+        """Require that a run fails with these findings, and that the server's process stays."""
         process, run = self.inspect()["State"]["Pid"], self.run(**variables)
-        assert run.code and all(word in " ".join(run.text.split()) for word in words), run.text
-        assert SECRET not in run.text and self.inspect()["State"]["Pid"] == process
+        assert run.code and all(map(run.is_stopped_by, finding_ids)), run.text
+        assert not run.exposed(SECRET) and self.inspect()["State"]["Pid"] == process
+        return run
 
 
 @pytest.fixture
@@ -73,23 +76,24 @@ def one(fleet):
 
 
 def test_refusals_of_plain_containers(one):
-    for options, words in (
-        ("--rm", ["container-storage", "anonymous volume"]),
-        ("--tmpfs /var/lib/influxdb", ["container-storage"]),
-        (f"{DATA} -e INFLUXDB_DATA_WAL_DIR=/wal", ["container-storage", "/wal in the container's own"]),
-        (f"{DATA} -l com.docker.swarm.service.name=db", ["container-unsupported", "Swarm"]),
+    for options, id_, named in (
+        ("--rm", FindingId("container-storage"), "anonymous"),
+        ("--tmpfs /var/lib/influxdb", FindingId("container-storage"), "/var/lib/influxdb"),
+        (f"{DATA} -e INFLUXDB_DATA_WAL_DIR=/wal", FindingId("container-storage"), " /wal"),
+        (f"{DATA} -l com.docker.swarm.service.name=db", FindingId("container-unsupported"), "Swarm"),
     ):
         one.begin(f"docker rm -f db; sleep 1; docker run -d --name db {QUIET} {options} {OLD}")
-        one.refuses(*words)
+        assert named in one.refuses(id_).message(id_)
     one.begin(f"docker rm -f db; docker run -d --name db {QUIET} {DATA} {OLD}")
     one.refuses("container-path", fleet_package={"image": "influxdb:2.7.12"})
-    one.refuses("cannot be pulled", fleet_package={"image": "influxdb:1.11.99"})
+    assert phrase("cannot be pulled") in one.refuses(fleet_package={"image": "influxdb:1.11.99"}).nodes[NODE]["reason"]
     one.sh(NODE, f"docker tag {OLD} localhost/mine:1.12.4")
-    one.refuses("has version 1.8.10", fleet_package={"image": "localhost/mine:1.12.4"})
+    reason = one.refuses(fleet_package={"image": "localhost/mine:1.12.4"}).nodes[NODE]["reason"]
+    assert "localhost/mine:1.12.4" in reason and "1.8.10" in reason
     one.refuses("image-required", fleet_package={"repository": "influxdb"}, fleet_target_version="1.12.4")
     one.sh(NODE, "docker exec db sh -c 'echo [http] >> /etc/influxdb/influxdb.conf'")
     one.sh(NODE, f"docker run -d --name other --link db {QUIET} {OLD}; sleep 2")
-    one.refuses("container-ambiguous", "db, other")
+    assert "db, other" in one.refuses("container-ambiguous").message("container-ambiguous")
     one.refuses("container-edited", "container-dependents", fleet_container="db")
 
 
@@ -110,20 +114,22 @@ def test_the_manual_moves_data_out_of_an_anonymous_volume(one):
 def test_refusals_of_compose(one):
     one.project()
     one.sh(NODE, "cd /srv/p; echo MY_PASSWORD=other >> db.env; sed -i s,./data,./empty, compose.yml")
-    one.refuses("container-pending", "the mount at /var/lib/influxdb", "the variable MY_PASSWORD")
+    message = one.refuses("container-pending").message("container-pending")
+    assert "/var/lib/influxdb" in message and "MY_PASSWORD" in message
     one.project(PROJECT + "  backup:\n    image: influxdb:${TAG}\n    command: sleep 999\n")
-    one.refuses("container-definition", "backup")
+    assert "backup" in one.refuses("container-definition").message("container-definition")
     one.sh(NODE, "mv /srv/p/compose.yml /srv/p/gone")
-    one.refuses("container-definition", "lacks /srv/p/compose.yml")
+    assert "/srv/p/compose.yml" in one.refuses("container-definition").message("container-definition")
 
 
 def test_a_moving_tag_that_was_pulled(one):
     """The next up would upgrade it unchecked. No port is published."""
     one.sh(NODE, f"docker pull {OLD} && docker tag {OLD} influxdb:1 && docker rmi {OLD}")
     one.project(tag="1")
-    assert "moving tag" in one.run(playbook="status").text
+    assert one.run(playbook="status").drift("image-moving")
     one.sh(NODE, f"docker pull {NEW} && docker tag {NEW} influxdb:1")
-    assert {"image-moving", "package-mismatch"} <= set(findings(verified(succeeded(one.run()))))
+    run = verified(succeeded(one.run()))
+    assert run.findings("image-moving") and run.findings("package-mismatch")
     assert one.sh(NODE, "cat /srv/p/.env") == "TAG=1.12.4 # ours"
     one.sh(NODE, "systemctl stop docker-registry; docker system prune -af")
     verified(succeeded(one.roll_back()))
@@ -143,7 +149,7 @@ def test_a_container_keeps_its_own_settings(one, engine):
     )
     one.sh(NODE, f"chown -R 77:78 /srv/d/data/d; {engine} exec db touch /extra/file")
     for run, image, owners in ((one.run, NEW, "1500 1500 1500"), (one.roll_back, OLD, "0 0 77")):
-        assert "was killed" not in json.dumps(verified(succeeded(run())).report)
+        assert phrase("did not stop in time") not in json.dumps(verified(succeeded(run())).report)
         one.serves(image)
         found = one.inspect()
         assert {"A=b c", f"MY_PASSWORD={SECRET}", f"INFLUXDB_VERSION={image[9:]}"} <= set(found["Config"]["Env"])
@@ -161,7 +167,8 @@ def test_files_that_the_new_user_cannot_read(one):
         f"docker run --rm {OLD} influxd config > /srv/i.conf; chmod 600 /srv/i.conf;"
         f" docker run -d --name db {QUIET} {DATA} -v /srv/i.conf:/etc/influxdb/influxdb.conf:ro {OLD}"
     )
-    one.refuses("permission denied", "chown 1500 /srv/i.conf")
+    reason = one.refuses().nodes[NODE]["reason"]
+    assert "permission denied" in reason and "chown 1500 /srv/i.conf" in reason
     one.sh(NODE, "chmod 644 /srv/i.conf")
     rehearsal = one.run(playbook="rehearse")
     assert rehearsal.code == 0, rehearsal.text
@@ -174,7 +181,7 @@ def test_a_file_that_was_deleted_under_the_server(fleet):
     one = engines.influxdb(fleet, *VERSIONS["v1"], docker_run)
     one.inside(NODE, "sh", "-c", "rm $(find /var/lib/influxdb/data/telemetry -name '*.tsm' | head -1)")
     run = one.run()
-    assert run.code and "deleted while the server has it open" in " ".join(run.text.split()), run.text
+    assert run.is_stopped_by("data-damaged") and phrase("was deleted while") in run.message("data-damaged"), run.text
 
 
 @pytest.mark.parametrize("define", [compose, podman_run, quadlet])
@@ -188,10 +195,10 @@ def test_an_entry_point_that_fails_is_rolled_back(fleet, define):
     )
     one.sh(NODE, f"{engine} commit base localhost/bad:1.12.4 && {engine} rm base")
     run = one.run(fleet_package={"image": "localhost/bad:1.12.4"})
-    assert run.statuses() == {NODE: "refused"} and "cannot use ***" in findings(run)["image-start"], run.text
+    assert run.statuses() == {NODE: "refused"} and "cannot use ***" in run.message("image-start"), run.text
     run = one.run(fleet_package={"image": "localhost/bad:1.12.4"}, fleet_accept=["image-start"])
-    assert run.statuses() == {NODE: "rolled_back"} and "cannot use ***" in run.text, run.text
-    assert SECRET not in run.text and one.definitions() == definitions
+    assert run.statuses() == {NODE: "rolled_back"} and "cannot use ***" in run.nodes[NODE]["reason"], run.text
+    assert not run.exposed(SECRET) and one.definitions() == definitions
     one.require("1.8.10")
     assert not one.inside(NODE, "find", "/var/lib/influxdb", "-uid", "1500")
 
@@ -227,7 +234,8 @@ def test_nodes_with_different_images_are_refused(fleet):
         f"docker create --name base {NEW} && docker commit -c 'ENV OTHER=1' base {NEW} && docker rm base"
         " && systemctl stop docker-registry",
     )
-    one.refuses("here, but sha256:")
+    reason = one.refuses().nodes["influx2"]["reason"]
+    assert reason.count("sha256:") == 2 and NODE in reason
 
 
 def test_a_single_couchdb(fleet):
@@ -235,7 +243,7 @@ def test_a_single_couchdb(fleet):
     node, file = next(iter(one.hosts)), one.definition.file
     one.sh(node, f"cp {file} /srv/saved; sed -i /local.d/d {file}; {one.definition.again}")
     one.wait()
-    assert "local.d" in findings(one.run(), node)["container-storage"]
+    assert "local.d" in one.run().message("container-storage", node)
     single = "Volume=/srv/zz.ini:/opt/couchdb/etc/local.d/zz.ini"
     one.sh(node, f"touch /srv/zz.ini; sed '/^Image/a {single}' /srv/saved > {file}; {one.definition.again}")
     one.wait()

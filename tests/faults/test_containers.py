@@ -7,21 +7,21 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from subprocess import Popen
 from typing import Any
 
 import engines
 import pytest
-from conftest import Fleet, Run
+from conftest import Fleet, wait_for_workers
 from engines import SECRET, CouchHosts, Define, InfluxHost, compose, docker_run, podman_run, quadlet, unit
 from influxdb2_fleet import NODE, verified
-from test_resume import frozen_swap, kill_swap, wait_for_workers
+from runs import Run
+from swaps import Freeze, SwapStep, kill_run_and_swap, kill_swap
 
 from dbfleet_lab.clients.couch_load import FAILED, Load
 from dbfleet_lab.clients.couchdb_api import Couch
 from dbfleet_lab.clients.influxdb2_api import metadata
 from dbfleet_lab.datasets.couch_fixture import ADMIN, DATABASES
-from dbfleet_lab.shell import LabError, wait_until
+from dbfleet_lab.shell import LabError
 
 pytestmark = engines.needs_engines
 
@@ -32,8 +32,7 @@ def succeeded(run: Run) -> Run:
     """Require that the run changed every node, and that it revealed no secret."""
     assert run.code == 0, run.text
     assert set(run.statuses().values()) == {"done"}, run.text
-    for file in (run.output, *run.reports.rglob("*")):
-        assert file.is_dir() or SECRET.encode() not in file.read_bytes(), file
+    assert not run.exposed(SECRET)
     return run
 
 
@@ -70,67 +69,62 @@ def test_influxdb_up_and_back(fleet: Callable[..., Fleet], major: str, define: D
 @pytest.mark.parametrize(
     ("step", "major", "define"),
     [
-        ("snapshot", "v1", compose),
-        ("stop", "v2", quadlet),
-        ("install", "v1", docker_run),
-        ("stop", "v2", unit),
-        ("start", "v1", podman_run),
-        ("ready", "v2", compose),
+        (SwapStep("snapshot"), "v1", compose),
+        (SwapStep("stop"), "v2", quadlet),
+        (SwapStep("install"), "v1", docker_run),
+        (SwapStep("stop"), "v2", unit),
+        (SwapStep("start"), "v1", podman_run),
+        (SwapStep("ready"), "v2", compose),
     ],
 )
-def test_a_run_resumes_its_killed_swap(fleet: Callable[..., Fleet], step: str, major: str, define: Define) -> None:
+def test_a_run_resumes_its_killed_swap(fleet: Callable[..., Fleet], step: SwapStep, major: str, define: Define) -> None:
     one = engines.influxdb(fleet, *VERSIONS[major], define)
-    frozen = frozen_swap(one, step)
     with one.load():
-        run = one.start()
-        wait_for_freeze(frozen, run)
-        kill_swap(one, frozen, step)
-        succeeded(run.wait())
+        succeeded(kill_swap(one, one.start, step).wait())
     lasts(one, one.new)
 
 
 @pytest.mark.parametrize(
     ("step", "major", "define"),
-    [("install", "v1", compose), ("copy_keep", "v1", quadlet), ("start", "v1", docker_run), ("stay", "v2", unit)],
+    [
+        (SwapStep("install"), "v1", compose),
+        (SwapStep("copy_keep"), "v1", quadlet),
+        (SwapStep("start"), "v1", docker_run),
+        (SwapStep("stay"), "v2", unit),
+    ],
 )
-def test_recover_after_a_kill(fleet: Callable[..., Fleet], step: str, major: str, define: Define) -> None:
+def test_recover_after_a_kill(fleet: Callable[..., Fleet], step: SwapStep, major: str, define: Define) -> None:
     """The controller is killed too."""
     one = engines.influxdb(fleet, *VERSIONS[major], define)
     definitions = one.definitions()
     if step == "copy_keep":  # makes the step slow enough to catch
         one.inside(NODE, "sh", "-c", "head -c 50M /dev/zero > /var/lib/influxdb/meta/large")
-    frozen = frozen_swap(one, step)
     with one.load():
-        run = one.start()
-        wait_for_freeze(frozen, run)
-        run.kill()
-        kill_swap(one, frozen, step)
-        wait_for_workers(one)
+        kill_run_and_swap(one, one.start, step)
         verified(succeeded(one.run(playbook="recover")))
     lasts(one, one.server.version)
     assert one.definitions() == definitions
 
 
-@pytest.mark.parametrize(("step", "major", "define"), [("start", "v1", compose), ("stop", "v2", quadlet)])
-def test_the_host_crashes(fleet: Callable[..., Fleet], step: str, major: str, define: Define) -> None:
+@pytest.mark.parametrize(
+    ("step", "major", "define"), [(SwapStep("start"), "v1", compose), (SwapStep("stop"), "v2", quadlet)]
+)
+def test_the_host_crashes(fleet: Callable[..., Fleet], step: SwapStep, major: str, define: Define) -> None:
     """It crashes during the swap, and again after the run that finishes it."""
     one = engines.influxdb(fleet, *VERSIONS[major], define, "--restartable")
     host = one.host()
     host.pin_address()
     one.sh(NODE, "ip route del default || true")
-    frozen, run = frozen_swap(one, step), one.start()
-    wait_for_freeze(frozen, run)
+    freeze, run = Freeze(one, step), one.start()
+    freeze.wait(run)
     run.kill()
     host.crash()
     wait_for_workers(one)
-    succeeded(one.run(fleet_accept=["verification-partial"] if step == "stop" else []))
+    if step == "stop":
+        one.variables["fleet_accept"] = ["verification-partial"]
+    succeeded(one.run())
     host.crash()
     one.require(one.new)
-
-
-def wait_for_freeze(frozen: Popen[str], run: Run) -> None:
-    wait_until("the swap is suspended", lambda: frozen.poll() is not None or run.process.poll() is not None)
-    assert run.process.poll() is None, run.text
 
 
 @dataclass(frozen=True)
@@ -163,16 +157,12 @@ def contents(cluster: CouchHosts) -> list[Any]:
     ]
 
 
-@pytest.mark.parametrize(("step", "playbook"), [("ready", "recover"), ("stop", "couchdb")])
-def test_a_couchdb_swap_is_killed(fleet: Callable[..., Fleet], step: str, playbook: str) -> None:
+@pytest.mark.parametrize(("step", "playbook"), [(SwapStep("ready"), "recover"), (SwapStep("stop"), "couchdb")])
+def test_a_couchdb_swap_is_killed(fleet: Callable[..., Fleet], step: SwapStep, playbook: str) -> None:
     cluster = engines.couchdb(fleet, "3.3.1", "3.5.*", nodes=1)
     cluster.set("db1", "couchdb", "max_dbs_open", "777")
     before = contents(cluster)
-    frozen, run = frozen_swap(cluster, step, "db1"), cluster.start()
-    wait_for_freeze(frozen, run)
-    run.kill()
-    kill_swap(cluster, frozen, step, "db1")
-    wait_for_workers(cluster)
+    kill_run_and_swap(cluster, cluster.start, step, "db1")
     succeeded(cluster.run(playbook=playbook, fleet_hosts="db1"))
     version = "3.3.1" if playbook == "recover" else cluster.new
     assert (cluster.versions(), cluster.up(), cluster.left_behind()) == ([version], ["ok"], "")

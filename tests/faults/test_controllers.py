@@ -12,6 +12,7 @@ import pytest
 import venvs
 import yaml
 from conftest import CORE, installation, packages
+from runs import FindingId, phrase, unpacked
 
 from dbfleet_lab.shell import PATIENCE
 
@@ -69,11 +70,11 @@ def test_slices_are_planned_upgraded_and_merged_through_artifacts(fleet):
     [changed] = (
         Job(two, "changed", fleet_slice="1/2", fleet_plan="artifact", fleet_canary=1, **plans).artifacts().values()
     )
-    assert "saved plan" in changed["verdict"] and not changed["ok"]
+    assert changed["outcome"] == "refused" and "canar" in unpacked(changed, "plan")["verdict_reason"]
 
     results = artifacts([Job(two, f"run{k}", fleet_slice=f"{k}/2", fleet_plan="artifact", **plans) for k in (1, 2)])
     merged = Job(two, "merge", playbook="report", **results).artifacts()["fleet_merged"]
-    assert merged["ok"] and merged["verdict"].startswith("2 of 2 nodes")
+    assert merged["ok"] and unpacked(merged, "report")["totals"]["status"] == {"done": 2}
     assert {two.version(node) for node in two.hosts} == {"1.4.3"}
 
 
@@ -95,7 +96,7 @@ def test_of_two_jobs_on_one_cluster_only_one_changes_a_node(fleet, split):
         jobs = [Job(two, host, inventory=sliced(two, host), fleet_cluster="east") for host in two.hosts]
     loser, winner = sorted(artifacts(jobs).values(), key=lambda artifact: artifact["ok"])
     assert winner["ok"], winner["verdict"]
-    assert "cluster-busy" in loser["verdict"]
+    assert FindingId("cluster-busy") in loser["verdict"]
     assert sorted(two.version(node) for node in two.hosts) == ["1.3.9", "1.4.3"]
 
 
@@ -126,5 +127,5 @@ def test_a_conditional_import_with_the_json_callback(fleet):
         document = json.loads(done.stdout)
         assert document["plays"][-1]["tasks"][0]["hosts"]["influx1"]["msg"] == "after"
         assert document["stats"]["influx1"]["failures"] == 0
-        assert ("passed data verification" in done.stderr) == upgrades
+        assert (phrase("passed data verification") in done.stderr) == upgrades
         assert one.version("influx1") == version

@@ -8,16 +8,16 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from conftest import task
+from runs import phrase
 from test_cloudant_db import OK, Cluster, Start, is_whole, package
-from test_couchdb_service import FIRST, LAST, findings, passed, restart, start, upgrade
-from test_resume import wait_for_output
+from test_couchdb_service import FIRST, LAST, passed, restart, start, upgrade
+from triggers import step, wait_for
 
 from dbfleet_lab.datasets.couch_fixture import ADMIN
 from dbfleet_lab.packaging import variants, vendor_packages
 from dbfleet_lab.shell import wait_until
 
-NAMED = "authentication lockout"
+NAMED = phrase("authentication lockout")
 REQUEST = f"curl -s -u {ADMIN[0]}:former http://127.0.0.1:5984/_session"
 
 
@@ -50,7 +50,7 @@ def test_a_new_version_that_locks_is_rolled_back(fleet: Start, nodes: int) -> No
     start_job(one)
     run = upgrade(one, LAST, fleet_accept=["logins-locked"])
     assert run.statuses()["db1"] == "rolled_back" and NAMED in run.nodes["db1"]["reason"], run.text[-4000:]
-    assert "from 127.0.0.1" in findings(run)["logins-locked"]
+    assert "127.0.0.1" in run.message("logins-locked", "db1")
     is_whole(one, FIRST)
     one.sh("db1", "systemctl stop job")
     wait_until("the failures are over", lambda: upgrade(one, LAST, "--check").code == 0)
@@ -65,7 +65,7 @@ def test_an_old_version_that_locks_too_serves_until_it_can_be_verified(fleet: St
     one = start_locking(fleet)
     one.variables.update(route)
     run = one.start()
-    wait_for_output(run, task("cloudant_db", "Install the version"))
+    wait_for(run, step("cloudant_db.install"))
     start_job(one)
     run.wait()
     assert run.statuses() == {"db1": "rollback_unverified"} and NAMED in run.nodes["db1"]["reason"], run.text[-4000:]
@@ -83,7 +83,7 @@ def test_a_lockout_is_refused_in_preflight_until_a_remedy_is_followed(fleet: Sta
     start_job(one)
     wait_until("the lockout begins", lambda: is_locked(one))
     refused = one.run()
-    assert refused.code != 0 and NAMED in findings(refused)["api-locked"], refused.text[-4000:]
+    assert refused.code != 0 and NAMED in refused.message("api-locked"), refused.text[-4000:]
     own = one.run("--check", cloudant_db_admin_user="upgrades", cloudant_db_admin_password="pw-upgrades")
     assert own.code == 0, own.text[-4000:]
     one.sh("db1", "systemctl stop job")

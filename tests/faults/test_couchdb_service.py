@@ -14,15 +14,18 @@ import itertools
 import shlex
 from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import partial
 from threading import Event, Thread
 from typing import Any
 from urllib.error import HTTPError
 from urllib.request import ProxyHandler, Request, build_opener
 
 import pytest
-from conftest import Run, task
+from conftest import wait_for_workers
+from runs import FindingId, Run, phrase
+from swaps import SwapStep, kill_run_and_swap, swap
 from test_cloudant_db import MAINTENANCE, NEW, OK, OLD, Cluster, Start, Watch, is_whole, noticed_nothing, package
-from test_resume import frozen_swap, kill_at, kill_swap, wait_for_workers
+from triggers import kill_at, step
 
 from dbfleet_lab.clients.couch_load import FAILED
 from dbfleet_lab.clients.couchdb_api import Couch
@@ -62,14 +65,6 @@ def roll_back(one: Cluster, *options: str, **extra: Any) -> Run:
 def passed(one: Cluster, run: Run, version: str) -> None:
     assert run.code == 0, run.text[-6000:]
     is_whole(one, version)
-
-
-def findings(run: Run) -> dict[str, str]:
-    """Return the messages by id, one on each line."""
-    messages: dict[str, list[str]] = {}
-    for one in run.nodes["db1"]["findings"]:
-        messages.setdefault(one["id"], []).append(one["message"])
-    return {id_: "\n".join(lines) for id_, lines in messages.items()}
 
 
 def settings(one: Cluster) -> dict[str, dict[str, str]]:
@@ -140,7 +135,8 @@ def test_a_node_with_wider_access_is_stopped_until_that_is_accepted(fleet: Start
     as_package_script(one, f"sed -i 's/^; *admin_only_all_dbs = true/admin_only_all_dbs = false/' {ETC}/default.ini")
     for _attempt in range(2):
         run = upgrade(one, NEW, fleet_rollback="manual")
-        assert run.code != 0 and "GET /_all_dbs without credentials: refused -> allowed" in run.text
+        reason = run.nodes["db1"]["reason"]
+        assert run.code != 0 and FindingId("access-anonymous") in reason and "GET /_all_dbs" in reason, run.text
         assert one.sh("db1", "pgrep -x beam.smp || true") == ""
     passed(one, upgrade(one, NEW, fleet_accept=["access-anonymous", "service-changed"]), NEW)
 
@@ -157,7 +153,7 @@ def test_a_member_that_differs_after_a_rollback_stays_out_of_its_balancer(fleet:
         )
         with Watch(three.couch("db1")) as watch:
             back = roll_back(three, "--limit", "db1", fleet_accept=["clients-unchecked"])
-        assert back.code != 0 and "max_document_size" in back.text, back.text[-6000:]
+        assert back.code != 0 and "max_document_size" in back.nodes["db1"]["reason"], back.text[-6000:]
         assert watch.seen == [OK, "nolb", MAINTENANCE, "nolb", MAINTENANCE]
         passed(three, three.run("--limit", "db1", playbook="recover", fleet_accept=["service-changed"]), OLD)
     noticed_nothing(load, three.couches())
@@ -167,15 +163,13 @@ def test_an_interrupted_single_node_resumes_in_both_directions(fleet: Start) -> 
     """The first run dies with its swap, and the second during the verification."""
     one = start(fleet, OLD)
     one.variables.update(fleet_target_version=NEW, fleet_package=package(NEW), fleet_hosts="cloudant_db")
-    for playbook, version, step in (("cloudant_db", NEW, "install"), ("rollback", OLD, "undo_install")):
+    for playbook, version, swap_step in (
+        ("cloudant_db", NEW, SwapStep("install")),
+        ("rollback", OLD, SwapStep("undo_install")),
+    ):
         one.sh("db1", "rm -f /var/lib/dbfleet/swap.json")  # the watcher ends at a finished swap
-        frozen = frozen_swap(one, step, "db1")
-        run = one.start(playbook=playbook)
-        frozen.wait()
-        run.kill()
-        kill_swap(one, frozen, step, "db1")
-        wait_for_workers(one)
-        kill_at(one.start(playbook=playbook), task("cloudant_db", "Verify the cluster"))
+        kill_run_and_swap(one, partial(one.start, playbook=playbook), swap_step, "db1")
+        kill_at(one.start(playbook=playbook), step("cloudant_db.verify_cluster"))
         wait_for_workers(one)
         again = one.run(playbook=playbook)
         passed(one, again, version)
@@ -192,7 +186,8 @@ def test_a_failed_rollback_returns_the_node_to_service(fleet: Start, nodes: int)
     one.sh("db1", f"mkdir -p {unit}; printf '[Service]\\n%s\\n' '{check}' > {unit}/site.conf; systemctl daemon-reload")
     failed = roll_back(one, "--limit", "db1")
     assert failed.statuses() == {"db1": "rollback_failed"}, failed.text[-6000:]
-    assert "serves again" in failed.report["verdict"] and "out of service" not in failed.report["verdict"]
+    assert swap(one, "db1")["outcome"] == "swapped" and phrase("serves again") in failed.report["verdict"]
+    assert phrase("out of service") not in failed.report["verdict"]
     is_whole(one, NEW)
     one.sh("db1", f"rm {unit}/site.conf; systemctl daemon-reload")
     passed(one, roll_back(one), OLD)
@@ -202,7 +197,7 @@ def test_a_setting_that_became_an_administrator_is_named_on_a_node_with_nothing_
     one = start(fleet, NEW)
     restart(one, "mkdir /var/lib/dbfleet; sed -i '/^.admins.$/a timeout = 3600' local.ini")
     run = upgrade(one, NEW)
-    assert findings(run)["administrator-stray"].endswith(": timeout") and "administrator-stray" in run.text
+    assert run.message("administrator-stray").endswith(": timeout") and "administrator-stray" in run.console
 
 
 @needs_vendor
@@ -245,10 +240,10 @@ def test_the_plan_names_what_would_break_in_both_directions(fleet: Start) -> Non
     one.set("db1", "jwt_keys", "hmac:_default", base64.b64encode(b"key").decode())
     restart(one, second_address)
     wait_until("the token is accepted", lambda: status(one, "/_session", Authorization=f"Bearer {token()}") == 200)
-    found = findings(upgrade(one, LAST))
-    assert "more than one bind_address" in found["package-script-fails"]
-    assert '[jwt_auth] required_claims: "" -> exp' in found["defaults-differ"]
-    assert "[chttpd_auth_lockout] mode: off -> enforce" in found["defaults-differ"]
+    refused = upgrade(one, LAST)
+    assert "bind_address" in refused.message("package-script-fails")
+    assert '[jwt_auth] required_claims: "" -> exp' in refused.message("defaults-differ")
+    assert "[chttpd_auth_lockout] mode: off -> enforce" in refused.message("defaults-differ")
 
     one.sh("db1", one_address)
     one.set("db1", "jwt_auth", "required_claims", "sig")
@@ -260,10 +255,9 @@ def test_the_plan_names_what_would_break_in_both_directions(fleet: Start) -> Non
     sign_up(one, "ann")
     one.sh("db1", second_address)
     refused = roll_back(one)
-    found = findings(refused)
-    assert refused.code != 0 and one.versions() == [LAST] and "package-script-fails" in found
-    assert '"ann"' in found["logins-lost"] and '"second"' in found["logins-lost"]
-    assert found["settings-unsupported"].endswith(": [chttpd_auth] pbkdf2_prf")
+    assert refused.code != 0 and one.versions() == [LAST] and refused.findings("package-script-fails")
+    assert '"ann"' in refused.message("logins-lost") and '"second"' in refused.message("logins-lost")
+    assert refused.message("settings-unsupported").endswith(": [chttpd_auth] pbkdf2_prf")
 
 
 @needs_vendor
@@ -293,13 +287,12 @@ def test_what_only_the_newer_version_can_do(fleet: Start) -> None:
     }
     user = {"name": "old", "roles": [], "type": "user", **hashed}
     couch.put("_users", "org.couchdb.user:old", body=user)
-    assert "simple+pbkdf2, which needs CouchDB 3.5" in findings(roll_back(one))["logins-lost"]
+    assert "simple+pbkdf2" in roll_back(one).message("logins-lost")
 
     couch.put(*config, "uuids", "algorithm", body="uuid_v7")
     failed = roll_back(one, fleet_accept=["logins-lost"])
-    assert "unknown_uuid_algorithm" in failed.text and "The new version serves again" in failed.text, failed.text[
-        -6000:
-    ]
+    assert "unknown_uuid_algorithm" in failed.nodes["db1"]["reason"], failed.text[-6000:]
+    assert (failed.statuses(), swap(one, "db1")["outcome"]) == ({"db1": "rollback_failed"}, "swapped")
     is_whole(one, LAST)
     couch.put(*config, "uuids", "algorithm", body="random")
     passed(one, roll_back(one, fleet_accept=["logins-lost"]), MIDDLE)
@@ -313,11 +306,11 @@ def test_a_client_in_the_journal_that_the_old_version_refuses_is_named(fleet: St
     restart(one, "true")
     run = upgrade(one, LAST)
     passed(one, run, LAST)
-    assert "dreyfus" not in findings(run)["defaults-differ"] and findings(run)["clients-seen"].endswith(": none")
+    assert "dreyfus" not in run.message("defaults-differ") and run.message("clients-seen").endswith(": none")
     one.couch("db1").get("_node", "_local", "_smoosh", "status")
     back = roll_back(one, fleet_accept=["clients-unsupported"])
     passed(one, back, FIRST)
-    assert "does not have /_node/NODE/_smoosh: a client at" in findings(back)["clients-unsupported"]
+    assert "/_node/NODE/_smoosh" in back.message("clients-unsupported")
 
 
 @dataclass

@@ -13,6 +13,7 @@ import random
 from collections.abc import Callable
 
 from conftest import Fleet
+from runs import FindingId
 
 SEED = int(os.environ.get("ODD") or random.randrange(10**6))
 DROP_IN = "mkdir -p /etc/systemd/system/influxdb.service.d; cat > /etc/systemd/system/influxdb.service.d/{name}.conf"
@@ -37,14 +38,23 @@ ODD = {
     OWNED: "chgrp $(id -gn influxdb) /etc/influxdb/*.conf; chmod 0640 /etc/influxdb/*.conf",
 }
 
-# The running server does not notice; the next start would.
+# The running server does not notice; the next start would. Each key is a finding, and what its message must name.
 REFUSED = {
-    "its unit is masked": "systemctl mask influxdb",
-    "would start as daemon": f"printf '[Service]\\nUser=daemon\\n' | {{ {DROP_IN.format(name='late')}; }}; systemctl daemon-reload",
-    "max-row-limit: 0 -> 7": "sleep 3; sed -i '/^.http.$/a max-row-limit = 7' /etc/influxdb/influxdb.conf",
-    "shards-elsewhere": "mv /var/lib/influxdb/data /var/lib/influxdb/data.old; mkdir /var/lib/influxdb/data;"
+    (FindingId("restart-prevented"), "masked"): "systemctl mask influxdb",
+    (
+        FindingId("restart-differs"),
+        "daemon",
+    ): f"printf '[Service]\\nUser=daemon\\n' | {{ {DROP_IN.format(name='late')}; }}; systemctl daemon-reload",
+    (
+        FindingId("restart-differs"),
+        "max-row-limit: 0 -> 7",
+    ): "sleep 3; sed -i '/^.http.$/a max-row-limit = 7' /etc/influxdb/influxdb.conf",
+    (
+        FindingId("shards-elsewhere"),
+        "/var/lib/influxdb/data",
+    ): "mv /var/lib/influxdb/data /var/lib/influxdb/data.old; mkdir /var/lib/influxdb/data;"
     " chown influxdb: /var/lib/influxdb/data",
-    "/srv/types.db: no such file": "rm /srv/types.db",
+    (FindingId("restart-fails"), "/srv/types.db: no such file"): "rm /srv/types.db",
 }
 
 LISTENER = 's#^\\[\\[collectd\\]\\]#&\\nenabled = true\\ntypesdb = "/srv/types.db"\\nsecurity-level = "none"#'
@@ -128,5 +138,6 @@ def test_a_node_that_cannot_restart_safely_is_not_touched(fleet: Callable[..., F
     before = {node: late.effects(node) for node in late.hosts}
     run = late.run()
     assert run.code != 0
-    assert {words for words in REFUSED if words not in " ".join(run.text.split())} == set(), run.text
+    for node, (id_, named) in zip(late.hosts, REFUSED, strict=True):
+        assert run.is_stopped_by(id_, node) and named in run.message(id_, node), f"{node}: {run.text}"
     assert {node: late.effects(node) for node in late.hosts} == before

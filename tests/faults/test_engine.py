@@ -8,7 +8,8 @@ from functools import cache
 
 import pytest
 import simulated
-from conftest import CORE, TESTS, WORKER, Run
+from conftest import CORE, TESTS, WORKER
+from runs import launch, phrase
 
 installation = cache(lambda: simulated.install(CORE, WORKER))
 HOOKS = ("before_node", "after_node", "on_failure", "always")
@@ -32,7 +33,7 @@ class Simulation:
         if playbook.endswith(".yml"):
             command[1] = playbook
         output = self.directory / "output.txt"
-        return Run(installation().start(command, output), output, self.directory / reports).wait()
+        return launch(installation(), command, output, self.directory / reports).wait()
 
     @property
     def events(self):
@@ -78,13 +79,13 @@ def test_a_cluster_changes_serially_past_an_unreachable_node(tmp_path):
     back = fleet.run(playbook="rollback", fleet_hosts="influxdb", fleet_path="influxdb")
     assert (back.code != 0, statuses(back)) == (True, {"a1": "done", "a2": "refused", "a3": "done"}), back.text
     assert fleet.events == ["rollback a1", "rollback a3"]
-    assert "Wave 2 of 2: a3" in back.text
+    assert back.plan["waves"] == [["a1"], ["a3"]]
 
 
 def test_a_rollback_needs_a_selection_of_hosts(tmp_path):
     run = Simulation(tmp_path, a1={}).run(playbook="rollback")
     assert run.code != 0
-    assert "fleet_hosts=PATTERN" in run.text
+    assert "fleet_hosts=" in run.refusal
 
 
 def test_the_nodes_of_a_wave_run_in_parallel(tmp_path):
@@ -101,7 +102,8 @@ def test_losing_every_host_replaces_a_successful_report(tmp_path, options, statu
     assert fleet.run(fleet_plan_only=True).report["ok"]
     run = fleet.run(*options)
     assert (run.code != 0, run.report["ok"], statuses(run)) == (True, False, {"a1": status})
-    assert "nothing was changed" not in run.report["verdict"].lower()
+    assert run.report["outcome"] == ("unfinished" if status == "unknown" else "failed")
+    assert phrase("nothing was changed") not in run.report["verdict"].lower()
 
 
 @pytest.mark.sample
@@ -117,9 +119,9 @@ def test_each_hook_runs_in_order_and_its_failure_counts(tmp_path):
         "last": "before_node upgrade after_node always",
     }, run.text
     assert statuses(run) == {"good": "done", "early": "failed", "late": "rolled_back", "last": "failed"}
-    assert "after_node hook failed at 'Smoke'" in run.nodes["late"]["reason"]
+    assert "after_node" in run.nodes["late"]["reason"] and "Smoke" in run.nodes["late"]["reason"]
     assert "s3cr3t" not in json.dumps(run.report)
-    assert "Hook always on good, early, late, last: hook.yml" in run.report["plan"]["notes"]
+    assert any(re.search("always .*good, early, late, last.*hook.yml", note) for note in run.report["plan"]["notes"])
 
     assert fleet.run("--limit", "good,last", **fleet.hooks()).code != 0
     assert fleet.run("--limit", "good,last", failing="", **fleet.hooks()).code == 0
@@ -163,7 +165,7 @@ def test_reports_of_slices_merge_only_when_all_are_there(tmp_path):
     fleet = Simulation(tmp_path, a1=A, b1={}, a2=A)
     merge = {"playbook": "report", "fleet_report_sources": [str(tmp_path / "slice-*")]}
     assert set(fleet.run(fleet_slice="1/2", reports="slice-1").nodes) == {"a1", "a2"}
-    assert "no report of slice 2/2" in fleet.run(**merge).text
+    assert "2/2" in fleet.run(**merge).error_of("fleet.render_report")
     fleet.run(fleet_slice="2/2", reports="slice-2", fleet_plan_only=True)
     assert fleet.run(**merge).code != 0
     fleet.run(fleet_slice="2/2", reports="slice-2")
@@ -180,7 +182,7 @@ def test_preflight_is_shown_as_failed_until_the_blocker_is_accepted(tmp_path):
 def test_a_pattern_without_hosts_is_refused(tmp_path):
     run = Simulation(tmp_path, a1={}).run(fleet_hosts="typo")
     assert run.code != 0
-    assert run.text.count("matches no host") == 1
+    assert run.console.count(phrase("matches no host")) == 1
 
 
 @pytest.mark.sample
@@ -200,7 +202,7 @@ def test_the_callback_prints_a_failure_once(tmp_path, monkeypatch, failing):
         json.dumps([{"fail": {"msg": "smoke on {{ inventory_hostname }}"}, "loop": [1]}])
     )
     run = fleet.run(fleet_hook_after_node="hook.yml")
-    output = (tmp_path / "output.txt").read_text()
+    output = run.console
     assert statuses(run) == dict.fromkeys(failing, "rolled_back")
     assert [output.count(f"smoke on {host}") for host in failing] == [1] * len(failing)
     assert "One or more items failed" not in output
@@ -211,12 +213,12 @@ def test_the_callback_prints_a_failure_once(tmp_path, monkeypatch, failing):
     [
         ({"fleet_soak_time": "soon"}, "fleet_soak_time is"),
         ({"fleet_package": "absent.deb"}, "absent.deb"),
-        ({"fleet_target_version": "1.2.4"}, "downgrades are not supported"),
+        ({"fleet_target_version": "1.2.4"}, phrase("downgrades are not supported")),
     ],
 )
 def test_the_default_callback_prints_a_refusal_once(tmp_path, settings, error):
     run = Simulation(tmp_path, a1={}, b1={}).run(**settings)
-    output = (tmp_path / "output.txt").read_text()
+    output = run.console
     assert run.code != 0
     assert sum(error in line for line in output.splitlines()) == 1, output
     assert not re.search("One or more items failed|The filter plugin", output)
@@ -225,7 +227,7 @@ def test_the_default_callback_prints_a_refusal_once(tmp_path, settings, error):
 def test_the_default_callback_fails_one_task_with_a_hook_error(tmp_path):
     (tmp_path / "hook.yml").write_text(json.dumps([{"fail": {"msg": "smoke on {{ inventory_hostname }}"}}]))
     run = Simulation(tmp_path, a1={}).run(fleet_hook_after_node="hook.yml")
-    tasks = (tmp_path / "output.txt").read_text().split("\nTASK [")
+    tasks = run.console.split("\nTASK [")
     assert ["fatal:" in task for task in tasks if "smoke on a1" in task] == [True, False]  # the hook, then the summary
     assert "smoke on a1" in run.nodes["a1"]["reason"]
 
@@ -268,6 +270,7 @@ def test_a_step_sets_facts_as_set_fact_does_and_a_rescue_gets_those_of_a_failed_
     there, output = simulated.install(core, f"steps-{WORKER}"), tmp_path / "output.txt"
     (tmp_path / "play.yml").write_text(STEP_PLAY)
     command = there.command(str(tmp_path / "play.yml"), simulated.inventory(tmp_path, {"a1": {}}), {})
-    run = Run(there.start(command, output), output, tmp_path).wait()
+    run = launch(there, command, output, tmp_path).wait()
     assert run.code == 0, run.text
-    assert "rescued=2" in run.text and "fleet_plan_node" not in run.text
+    assert run.recap("rescued") == {"a1": 2}
+    assert "fleet_plan_node" not in run.console

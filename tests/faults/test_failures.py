@@ -9,6 +9,7 @@ from collections.abc import Callable
 
 import pytest
 from conftest import BAD, Fleet
+from runs import phrase
 
 from dbfleet_lab.shell import wait_until
 
@@ -24,8 +25,9 @@ def test_a_version_that_cannot_start_is_rolled_back(fleet: Callable[..., Fleet])
     assert cluster.version("influx1") == "1.3.9"
     assert len(writer.acknowledged) > 100
     assert writer.lost() == []
-    assert run.nodes["influx1"]["outcome"]["reason"] in run.text
-    assert "influx1 was rolled back to 1.3.9" in run.report["verdict"]
+    node = run.nodes["influx1"]
+    assert (node["status"], node["phase"], node["from"]) == ("rolled_back", "upgrade", "1.3.9")
+    assert node["swap"]["outcome"] == "restored"
     assert run.nodes["influx1"]["fingerprint"]["differences"] == []
     assert not cluster.sh("influx2", "ls /var/lib/dbfleet/lock 2>/dev/null || true")
 
@@ -72,7 +74,7 @@ def test_a_slow_start_times_out_only_without_progress(fleet: Callable[..., Fleet
     one.sh("influx1", "systemctl daemon-reload; systemctl restart influxdb")
     run = one.run(influxdb_ready_timeout=8, fleet_swap_timeout=15)
     assert run.statuses() == {"influx1": status}, run.text
-    expected = (
-        "elapsed; last status: waiting until the service responds" if status == "done" else "8 seconds without progress"
-    )
-    assert expected in run.text, run.text
+    if status == "done":
+        assert phrase("last status: ") + phrase("waiting until the service responds") in run.console, run.text
+    else:
+        assert "8 " + phrase("seconds without progress") in run.nodes["influx1"]["reason"], run.text

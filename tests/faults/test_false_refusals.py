@@ -14,7 +14,7 @@ from shlex import quote
 
 import pytest
 from conftest import installation
-from influxdb2_fleet import NODE, V1, findings, start, target, verified
+from influxdb2_fleet import NODE, V1, start, target, verified
 
 from dbfleet_lab.packaging import vendor_packages
 from dbfleet_lab.provisioning.influxdb import CONFIG, TLS_FOLDER
@@ -66,7 +66,7 @@ def test_only_an_edit_with_an_effect_is_refused(fleet):
         )
         + f"chmod +x /usr/local/bin/influxd; {RESTART}; sed -i '/^.http.$/a max-row-limit = 7' {CONFIG}",
     )
-    assert findings(one.run())["restart-differs"].endswith("([http] max-row-limit: 0 -> 7)")
+    assert one.run().message("restart-differs").endswith("([http] max-row-limit: 0 -> 7)")
     one.sh(NODE, f"{RESTART}; echo '# later' | tee -a {CONFIG} {DROP_IN} /etc/default/influxdb")
     run = one.run()
     assert run.code == 0, run.text
@@ -75,7 +75,7 @@ def test_only_an_edit_with_an_effect_is_refused(fleet):
 def test_a_variable_for_2x_is_named_before_the_conversion(fleet):
     one = start(fleet, V1)
     one.restart(write(DROP_IN, "[Service]\nEnvironment=INFLUXD_OPTS=\nEnvironment=INFLUXD_HTTP_BIND_ADDRESS=:9999\n"))
-    assert findings(one.run())["service-customized"].endswith(f": INFLUXD_HTTP_BIND_ADDRESS in {DROP_IN}")
+    assert one.run().message("service-customized").endswith(f": INFLUXD_HTTP_BIND_ADDRESS in {DROP_IN}")
     one.sh(NODE, f"sed -i /INFLUXD_HTTP_BIND_ADDRESS/d {DROP_IN}; systemctl daemon-reload; echo '# later' >> {CONFIG}")
     verified(one.run())
 
@@ -89,7 +89,7 @@ def test_a_shared_tls_key_stays_shared(fleet):
         NODE,
         f"groupadd -f ssl-cert; usermod -aG ssl-cert influxdb; chown root:ssl-cert {key}; chmod 640 {key}; {RESTART}",
     )
-    [remedy] = [found["remedy"] for found in one.run(**new).nodes[NODE]["findings"] if found["id"] == "tls-permissions"]
+    remedy = one.run(**new).remedy("tls-permissions")
     command, setting = re.search(r'run (.*?), .* set (https-private-key = ".*?")', remedy).groups()
     one.sh(NODE, f"{command}; sed -i 's|^ *https-private-key.*|{setting}|' {CONFIG}")
     run = one.run(**new)

@@ -22,7 +22,7 @@ pytestmark = pytest.mark.vendor
 def words(run, node):
     """Count the words from the plan on, without the progress lines."""
     progress = re.compile(rf"{node}  (\S.*: | +\w+ +ok )")
-    lines = run.text[run.text.index("Plan: ") :].splitlines()
+    lines = run.console[run.console.index("Plan: ") :].splitlines()
     return sum(len(line.split()) for line in lines if not progress.match(line))
 
 

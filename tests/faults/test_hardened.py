@@ -137,7 +137,7 @@ def test_a_cluster_of_influxdb(fleet: Start) -> None:
     with one.clients():
         there_and_back(one, list(one.hosts), "influxdb_enterprise", check)
     run = one.run(playbook="influxdb_rebalance")
-    assert run.code == 0 and "no differences" in run.text, run.text
+    enterprise.require_equal_replicas(run)
 
 
 def test_influxdb_0_7(fleet: Start) -> None:

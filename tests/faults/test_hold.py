@@ -18,18 +18,24 @@ VERSIONLOCK = (
 UPDATE = {"dnf": "dnf -y upgrade", "zypper": "zypper -n update"}
 
 
+def handed_back(run):
+    """Require that the report has steps for the node's other owners, and return the record behind them."""
+    assert [entry["nodes"] for entry in run.report["handback"]] == [[NODE]]
+    return run.nodes[NODE]["handback"]
+
+
 def test_a_conversion_and_its_rollback_are_held_and_handed_back(fleet):
     one = start(fleet, V1)
-    assert "Holds the package" in one.run("--check", **target(V2), fleet_hold=True).text
+    assert one.run("--check", **target(V2), fleet_hold=True).plan["nodes"][0]["hold"] == "due"
     assert not one.sh(NODE, "apt-mark showhold")
-    text = done(one, **target(V2), fleet_hold=True)
-    assert f"Require influxdb2 at version {V2}-1, and no longer influxdb." in text
-    assert "Keep the new file /etc/influxdb/config.toml" in text
+    record = handed_back(done(one, **target(V2), fleet_hold=True))
+    assert (record["package"], record["version"], record["replaces"]) == ("influxdb2", f"{V2}-1", "influxdb")
+    assert ("/etc/influxdb/config.toml", "created") in [(file["path"], file["change"]) for file in record["files"]]
     assert "influxdb2" in one.sh(NODE, "apt-mark showhold; apt-mark unhold influxdb2 >/dev/null").split()
-    assert "Holds the package" in done(one, "nothing", **target(V2), fleet_hold=True)
-    assert "changed:" not in done(one, "nothing", **target(V2), fleet_hold=True)
-    text = done(one, playbook="rollback", fleet_hosts=NODE, fleet_hold=True)
-    assert f"Require influxdb at version {V1}-1, and no longer influxdb2." in text
+    assert done(one, "nothing", **target(V2), fleet_hold=True).plan["nodes"][0]["hold"] == "due"
+    assert done(one, "nothing", **target(V2), fleet_hold=True).recap("changed") == {}
+    record = handed_back(done(one, playbook="rollback", fleet_hosts=NODE, fleet_hold=True))
+    assert (record["package"], record["version"], record["replaces"]) == ("influxdb", f"{V1}-1", "influxdb2")
     assert "influxdb" in one.sh(NODE, "apt-mark showhold").split()
 
 
@@ -43,8 +49,8 @@ def test_an_rpm_hold_stops_updates_but_not_this_collection(fleet, tmp_path, tool
     )
     if tool == "dnf":
         one.sh(NODE, "printf '[main]\\nenabled=0\\n' > /etc/dnf/plugins/versionlock.conf")
-        assert "hold-unsupported" in one.run(fleet_hold=True).report["verdict"]
+        assert one.run(fleet_hold=True).is_stopped_by("hold-unsupported")
         one.sh(NODE, VERSIONLOCK)
     for options, version in (({"fleet_hold": True}, "1.4.3"), ({"playbook": "rollback"}, "1.3.9")):
-        assert "The package is held" in done(one, **options)
+        assert handed_back(done(one, **options))["held"]
         assert one.sh(NODE, f"{UPDATE[tool]} >/dev/null && rpm -q influxdb") == f"influxdb-{version}-1.x86_64"

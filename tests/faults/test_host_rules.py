@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import json
 import subprocess
 from collections.abc import Callable
 from pathlib import Path
@@ -13,8 +12,8 @@ from typing import Any
 import pytest
 import test_cloudant_db as couchdb
 import test_influxdb_enterprise as enterprise
-from conftest import LAB, Fleet, packages
-from test_refusals import refused
+from conftest import LAB, Fleet, packages, refused
+from runs import Run, phrase
 from test_rpm import BOTH, REPOSITORIES, TOOLS
 
 from dbfleet_lab.packaging import variants
@@ -33,10 +32,10 @@ def put(one: Fleet, node: str, *files: Path) -> None:
         subprocess.run([LAB, "exec", one.name, node, "--", "sh", "-c", script], input=file.read_bytes(), check=True)
 
 
-def done(one: Fleet, status: str = "done", **extra: Any) -> str:
+def done(one: Fleet, status: str = "done", **extra: Any) -> Run:
     run = one.run(**extra)
     assert (run.code, set(run.statuses().values())) == (0, {status}), run.text
-    return run.text
+    return run
 
 
 @pytest.mark.sample
@@ -46,18 +45,21 @@ def test_dnf_signatures_locks_and_revisions(fleet: Start, tmp_path: Path) -> Non
     publish = "cd /srv/lab; createrepo_c -q .; dnf -q clean all; dnf -q makecache"
     configure = REPOSITORIES["dnf"].replace("gpgcheck=0", "gpgcheck=1")
     one.sh("influx1", f"set -e; mkdir -p /etc/yum.repos.d; {configure}; {publish}")
-    refused(one, "has no valid signature", "gpgcheck is on for lab")
+    message = refused(one, "package-repository").message("package-repository")
+    assert phrase("no valid signature") in message and "gpgcheck" in message
     one.sh(
         "influx1",
         f"set -e; {KEY}; rpmsign -D '_gpg_name lab@localhost' -D '__gpg /usr/bin/gpg' --addsign /srv/lab/*.rpm; {publish}",
     )
-    refused(one, "a key that rpm lacks", "rpm --import")
+    run = refused(one, "package-repository")
+    assert phrase("key that rpm lacks") in run.message("package-repository")
+    assert "rpm --import" in run.remedy("package-repository")
     one.sh(
         "influx1",
         """set -e; rpm --import /srv/lab.asc; cd /etc/dnf; echo localpkg_gpgcheck=1 >> dnf.conf
         printf '[main]\\nenabled=1\\nlocklist=/etc/dnf/locks\\n' > plugins/versionlock.conf; touch locks""",
     )
-    refused(one, "package-refused", "localpkg_gpgcheck", fleet_package=BOTH)
+    assert "localpkg_gpgcheck" in refused(one, "package-refused", fleet_package=BOTH).message("package-refused")
     one.sh("influx1", "echo 'influxdb-0:1.3.9-1.*' > /etc/dnf/locks")
     assert one.run().code != 0
     one.sh("influx1", ": > /etc/dnf/locks; echo '%_pkgverify_level all' > /etc/rpm/macros.verify")
@@ -76,13 +78,13 @@ def test_apt_signatures_pins_and_revisions(fleet: Start, tmp_path: Path) -> None
         rm -f /etc/apt/sources.list.d/*; echo 'deb file:/srv/lab ./' > /etc/apt/sources.list
         apt-get update --allow-insecure-repositories""",
     )
-    refused(one, "package-repository", "authenticated")
+    assert "authenticated" in refused(one, "package-repository").message("package-repository")
     one.sh(
         "influx1",
         f"""set -e; {KEY}; cp /srv/lab.asc /etc/apt/trusted.gpg.d/; cd /srv/lab; gpg --clearsign -o InRelease Release; apt-get update
         printf 'Package: influxdb\\nPin: version 1.3.*\\nPin-Priority: 1001\\n' > /etc/apt/preferences.d/influxdb""",
     )
-    refused(one, "package-pinned", "an apt pin selects 1.3.9-1")
+    assert "1.3.9-1" in refused(one, "package-pinned").message("package-pinned")
     one.sh("influx1", "sed -i s/1.3/1.4/ /etc/apt/preferences.d/influxdb")
     done(one)
     done(one, "nothing")
@@ -110,14 +112,16 @@ def test_the_unit_follows_the_package_unless_it_was_edited(fleet: Start, tmp_pat
     done(one, fleet_package=middle)
     assert f"ExecStart={shared}" in one.sh("influx1", f"cat {UNIT}")
     one.sh("influx1", f"cp {UNIT} /root/unit; sed -i s/65536/4000/ {UNIT}; systemctl daemon-reload")
-    refused(one, "service-file-dangling", f"{shared}/influxd-systemd-start.sh", **onward)
+    script = "influxd-systemd-start.sh"
+    assert f"{shared}/{script}" in refused(one, "service-file-dangling", **onward).message("service-file-dangling")
     one.sh(
         "influx1", f"cp /root/unit {UNIT}; systemctl daemon-reload; echo '# mine' >> {shared}/influxd-systemd-start.sh"
     )
-    assert "service-script-replaced" in done(one, **onward)
+    assert done(one, **onward).findings("service-script-replaced")
     assert f"ExecStart={usual}" in one.sh("influx1", f"cat {UNIT}; grep -r '# mine' /var/lib/dbfleet/backup/*/files")
     pid = one.sh("influx1", f"cp {UNIT} /root/new; echo '# mine' >> {UNIT}; systemctl daemon-reload; pgrep -x influxd")
-    assert "rollback package does not have" in one.run(playbook="rollback", fleet_hosts="influxdb").report["verdict"]
+    node = one.run(playbook="rollback", fleet_hosts="influxdb").nodes["influx1"]
+    assert node["status"] == "refused" and f"{usual}/{script}" in node["reason"]
     assert one.sh("influx1", f"cp /root/new {UNIT}; systemctl daemon-reload; pgrep -x influxd") == pid
     done(one, playbook="rollback", fleet_hosts="influxdb")
     assert one.version("influx1") == "1.4.3"
@@ -132,7 +136,7 @@ def test_a_script_that_the_service_cannot_run_is_found_before_the_stop(fleet: St
     one = fleet()
     pid = one.sh("influx1", "pgrep -x influxd")
     run = one.run(fleet_package={"file": str(variants.derive(NEW, tmp_path, edit=edit))})
-    assert "influxd-systemd-start.sh" in run.report["verdict"], run.text
+    assert "influxd-systemd-start.sh" in run.nodes["influx1"]["reason"], run.text
     assert (run.statuses(), one.sh("influx1", "pgrep -x influxd")) == ({"influx1": "rolled_back"}, pid)
 
 
@@ -144,7 +148,7 @@ def test_a_link_of_the_services_user_is_not_followed(fleet: Start) -> None:
         chown root: /srv/victim/meta.db; chmod 644 /srv/victim/meta.db; runuser -u influxdb ln -- -s /srv/victim meta
         systemctl start influxdb""",
     )
-    refused(one, "link-unsafe", "/var/lib/influxdb/meta")
+    assert "/var/lib/influxdb/meta" in refused(one, "link-unsafe").message("link-unsafe")
 
 
 REVISED: dict[str, tuple[tuple[str, ...], type[Fleet], str, str]] = {
@@ -180,12 +184,10 @@ def test_a_new_revision_is_rolled_out_and_back(fleet: Start, tmp_path: Path, pla
     def revised() -> list[bool]:
         return ["+u4" in one.sh(node, "dpkg-query -W") for node in nodes]
 
-    assert "+u4" in done(one, **target).rpartition("fleet : Report]")[2]
+    assert all("+u4" in node["revisions"][-1] for node in done(one, **target).nodes.values())
     assert all(revised())
     done(one, "nothing", **target)
     status = one.run(playbook="status", fleet_hosts=playbook)
-    assert all(node["rollback_to"] for node in json.loads((status.reports / "status.json").read_text())["nodes"]), (
-        status.text
-    )
+    assert all(node["rollback_to"] for node in status.status_nodes), status.text
     done(one, playbook="rollback", fleet_hosts=playbook)
     assert not any(revised())

@@ -9,8 +9,8 @@ import json
 from collections.abc import Callable
 
 import pytest
-from conftest import Fleet, Run, lab, packages
-from test_refusals import refused
+from conftest import Fleet, lab, packages, refused
+from runs import Run
 
 
 def upgraded(one: Fleet, run: Run) -> None:
@@ -26,7 +26,7 @@ def test_authentication_and_https_with_a_private_ca(fleet: Callable[..., Fleet])
     one = fleet("--nodes", "1", "--auth", "--https")
     run = one.run()
     upgraded(one, run)
-    assert "lab-admin-pw" not in run.text
+    assert not run.exposed("lab-admin-pw")
 
 
 def test_an_inventory_that_lists_localhost_without_an_interpreter(fleet: Callable[..., Fleet]) -> None:
@@ -34,7 +34,7 @@ def test_an_inventory_that_lists_localhost_without_an_interpreter(fleet: Callabl
     (one.folder / "local.ini").write_text("localhost ansible_connection=local\n")
     run = one.run("--check", "-vvv", "-i", str(one.folder / "local.ini"))
     assert run.code == 0, run.report["verdict"]
-    assert "AnsiballZ_influxdb_info" not in run.text
+    assert "AnsiballZ_influxdb_info" not in run.console
 
 
 def test_custom_paths_and_a_loopback_port_with_a_download_and_a_full_backup(fleet: Callable[..., Fleet]) -> None:
@@ -81,12 +81,13 @@ def test_a_package_from_a_repository_without_a_rollback_or_backup(fleet: Callabl
     before = one.effects("influx1")
     check = one.run("--check", "--diff", fleet_accept="rollback-none", influxdb_config_method="merge")
     assert check.code == 0, check.text
-    assert "+  # max-body-size = 25000000" in check.text
+    assert "+  # max-body-size = 25000000" in check.nodes["influx1"]["config"]["diff"]
     assert one.effects("influx1") == before
 
     run = one.run(fleet_accept="rollback-none", influxdb_backup="none-acknowledged")
     upgraded(one, run)
-    assert "rollback package none" in run.text
+    assert not (run.nodes["influx1"]["rollback_package"] or {}).get("source")
+    assert run.findings("rollback-none")[0]["accepted"]
     assert run.report["plan"]["nodes"][0]["package"]["version"] == "1.4.3"
     assert run.nodes["influx1"]["backup"]["kind"] == "none-acknowledged"
 
@@ -100,4 +101,4 @@ def test_a_newer_core(fleet: Callable[..., Fleet]) -> None:
     for playbook, version in (("influxdb", "1.4.3"), ("rollback", "1.3.9")):
         run = one.run(playbook=playbook, fleet_hosts="influxdb")
         assert (run.code, one.version("influx1"), run.nodes["influx1"]["data"]) == (0, version, "same"), run.text
-        assert "DEPRECATION" not in run.text and "REDACTED" not in json.dumps(run.report)
+        assert "DEPRECATION" not in run.console and "REDACTED" not in json.dumps(run.report)

@@ -17,7 +17,8 @@ from urllib.parse import urlencode
 from urllib.request import ProxyHandler, build_opener
 
 import pytest
-from conftest import Fleet, Run, packages
+from conftest import Fleet, packages
+from runs import Run, phrase
 
 from dbfleet_lab.packaging import deb, vendor_packages
 
@@ -112,7 +113,7 @@ def roll_back(one: Fleet, rebuilds: bool = True) -> Run:
     """Roll back, and check that tags select the right series and that old and new shards are all tsi1."""
     run = one.run(playbook="rollback", fleet_hosts="influxdb")
     assert run.code == 0, run.text
-    assert ("index-rebuild" in run.text) == rebuilds
+    assert bool(run.findings("index-rebuild")) == rebuilds
     assert counts(one) == [1000, 1]
     write(one, "prod", range(1), second=10**7)
     drop_test_series(one)
@@ -173,7 +174,8 @@ def test_a_crash_at_startup_is_named_and_recover_repairs_it(fleet: Callable[...,
     for path, text in files.items():
         one.sh(NODE, f"printf %s {shlex.quote(text)} >{path}; chmod 755 {path}")
     failed = one.run(playbook="rollback", fleet_hosts="influxdb", fleet_accept=["restart-differs"])
-    assert failed.code != 0 and "exited during startup" in failed.text and "SIGBUS" in failed.text, failed.text
+    reason = failed.nodes[NODE]["reason"]
+    assert failed.code != 0 and phrase("exited during startup") in reason and "SIGBUS" in reason, failed.text
     one.sh(NODE, f"rm {drop_in}")
     recovered = one.run(playbook="recover")
     assert recovered.code == 0, recovered.text

@@ -4,14 +4,13 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from typing import Any
 
 import pytest
 from conftest import Fleet
-from influxdb2_fleet import NODE, V1, Fleet2, findings, needs_real_servers, start, target, verified
+from influxdb2_fleet import NODE, V1, Fleet2, needs_real_servers, start, target, verified
 
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.clients import influxdb2_api as api
@@ -42,7 +41,7 @@ class Collector(Writer):
 
 def status(one: Fleet2) -> dict[str, Any]:
     run = one.run(playbook="status")
-    return json.loads((run.reports / "status.json").read_text(encoding="utf-8"))["nodes"][0]
+    return run.status_nodes[0]
 
 
 def exposed(one: Fleet2) -> list[str]:
@@ -162,7 +161,7 @@ def test_a_server_without_a_configuration_file_keeps_its_data(fleet: Callable[..
     )
     metadata = api.metadata(one.client())
     with one.load():
-        assert "config-missing" in findings(verified(one.run()))
+        assert verified(one.run()).findings("config-missing")
     one.restart("")
     one.require(NEW)
     assert api.metadata(one.client()) == metadata
@@ -174,7 +173,7 @@ def test_a_server_without_a_configuration_file_keeps_its_data(fleet: Callable[..
     assert status(one)["health"] == "down"
     refused = one.run()
     assert refused.code != 0
-    assert "server-empty" in findings(refused)
+    assert refused.findings("server-empty")
 
 
 def test_yaml_with_tls_and_a_rollback_to_the_snapshot(fleet: Callable[..., Fleet]) -> None:
@@ -185,7 +184,7 @@ def test_yaml_with_tls_and_a_rollback_to_the_snapshot(fleet: Callable[..., Fleet
         "echo INFLUXD_CONFIG_PATH=/etc/influxdb > /etc/default/influxdb2"
     )
     metadata = api.metadata(one.client())
-    assert "config-missing" in findings(verified(one.run()))
+    assert verified(one.run()).findings("config-missing")
     one.require(NEW)
     assert "config.toml" not in one.sh(NODE, "ls /etc/influxdb").split()
     influx = one.client()
@@ -196,7 +195,7 @@ def test_yaml_with_tls_and_a_rollback_to_the_snapshot(fleet: Callable[..., Fleet
     influx.write(UNMAPPED, "", ["room degrees=1 1"])
     refused = one.roll_back(influxdb_rollback_data="snapshot")
     assert refused.code != 0
-    assert "later/autogen" in findings(refused)["metadata-since"]
+    assert "later/autogen" in refused.message("metadata-since")
     verified(one.roll_back(influxdb_rollback_data="snapshot", fleet_accept=["metadata-since"]))
     one.require(OLD)
     assert api.metadata(one.client()) == metadata
@@ -222,7 +221,7 @@ def test_a_rollback_keeps_later_metadata_and_names_the_token_that_it_loses(fleet
 
     refused = one.roll_back()
     assert refused.code != 0
-    assert "created since" in findings(refused)["metadata-since"]
+    assert "created since" in refused.message("metadata-since")
     one.require(NEW)
     with one.load():
         verified(one.roll_back(fleet_accept=["metadata-since"]))

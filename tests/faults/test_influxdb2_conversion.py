@@ -4,15 +4,15 @@
 
 from __future__ import annotations
 
-import re
 import time
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
 import pytest
-from conftest import Fleet, Run
-from influxdb2_fleet import ACCEPTED, NODE, V1, findings, needs_real_servers, start, verified
+from conftest import Fleet
+from influxdb2_fleet import ACCEPTED, NODE, V1, needs_real_servers, start, verified
+from runs import FindingId, Run, phrase
 
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.clients import influxdb2_api as api
@@ -125,8 +125,8 @@ def test_odd_data_users_and_directories_arrive_whole_and_return(fleet: Callable[
 
     refused = one.run(fleet_accept=[])
     assert refused.code != 0
-    assert "short" in findings(refused)["passwords-short"].rpartition(":")[2]
-    limited, left_out = (found for found in refused.nodes[NODE]["findings"] if found["id"] == "users-limited")
+    assert "short" in refused.message("passwords-short").rpartition(":")[2]
+    limited, left_out = refused.findings("users-limited")
     assert "second admin" in limited["message"] and "no grants" in left_out["message"]
     with one.load():
         verified(one.run())
@@ -155,17 +155,17 @@ def test_what_2_cannot_do_is_a_blocker_and_the_rest_is_carried(fleet: Callable[.
     one.client().query("ALTER RETENTION POLICY p ON expired DURATION 2d SHARD DURATION 1h")
 
     blockers = {
-        "anonymous-clients": "no valid login",
-        "continuous-queries": "live 5s",
-        "passwords-unchecked": "as admin",
-        "subscriptions": "nobody",
-        "inputs-unsupported": "127.0.0.1:8089",
-        "settings-dropped": "[coordinator] query-timeout, [http] max-body-size",
+        FindingId("anonymous-clients"): phrase("no valid login"),
+        FindingId("continuous-queries"): "live 5s",
+        FindingId("passwords-unchecked"): "admin",
+        FindingId("subscriptions"): "nobody",
+        FindingId("inputs-unsupported"): "127.0.0.1:8089",
+        FindingId("settings-dropped"): "[coordinator] query-timeout, [http] max-body-size",
     }
     before = one.sh(NODE, one.processes)
     refused = one.run(fleet_accept=[])
     assert refused.code != 0
-    assert [id_ for id_, words in blockers.items() if words not in findings(refused).get(id_, "")] == [], refused.text
+    assert [id_ for id_, words in blockers.items() if words not in refused.message(id_)] == [], refused.text
     assert one.sh(NODE, one.processes) == before
 
     with one.load():
@@ -178,7 +178,7 @@ def test_what_2_cannot_do_is_a_blocker_and_the_rest_is_carried(fleet: Callable[.
 
     refused = one.roll_back()
     assert refused.code != 0
-    assert "access-anonymous" in findings(refused)
+    assert refused.findings("access-anonymous")
     verified(one.roll_back(fleet_accept=["access-anonymous"]))
     one.require(V1)
     assert one.client().query("SHOW SUBSCRIPTIONS")[0]["values"][0][1] == "nobody"
@@ -189,20 +189,20 @@ def test_one_check_shows_every_decision_in_both_directions(fleet: Callable[..., 
     one.restart("echo INFLUXDB_HTTP_PING_AUTH_ENABLED=true >> /etc/default/influxdb")
 
     def decisions(run: Run) -> list[str]:
-        assert f"estimate ({NODE})" in run.text, run.text
-        return re.findall(r"-e fleet_accept=(\S+)", run.text)[-1].split(",")
+        assert run.findings("estimate"), run.text
+        return run.offered("fleet_accept").split(",")
 
     plan = one.run("--check", fleet_accept=[], influxdb_org="")
-    for id_ in ("setup-incomplete", "access-anonymous", "settings-unused", "password-twice"):
-        assert f"{id_} ({NODE})" in plan.text, plan.text
+    assert plan.findings("setup-incomplete") and plan.findings("access-anonymous"), plan.text
+    assert plan.findings("settings-unused") and plan.findings("password-twice"), plan.text
     assert verified(one.run(fleet_accept=decisions(plan))).nodes[NODE]["service"]["not_compared"] == []
     assert Influx(one.address(NODE)).request("GET", "/metrics", {}).status == 403
 
     [user] = api.listing(one.client(), "users")
     api.call(one.client(), "POST", f"users/{user['id']}/password", {"password": "replaced-password"})
-    assert "password-stale" in one.run(playbook="status", fleet_hosts="influxdb").text
+    assert one.run(playbook="status", fleet_hosts="influxdb").drift("password-stale")
     plan = one.run("--check", playbook="rollback", fleet_hosts="influxdb", fleet_accept=[])
-    assert f'The password of user "{user["name"]}"' in " ".join(plan.text.split()), plan.text
-    assert {"access-privileges", "config-since"}.intersection(decisions(plan)) == {"access-privileges"}
+    assert f'"{user["name"]}"' in plan.message("access-privileges"), plan.text
+    assert plan.is_stopped_by("access-privileges") and not plan.is_stopped_by("config-since")
     verified(one.roll_back(fleet_accept=decisions(plan)))
     one.require(V1)

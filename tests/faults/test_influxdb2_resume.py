@@ -12,10 +12,12 @@ from collections.abc import Callable, Sequence
 from functools import partial
 
 import pytest
-from conftest import Fleet, Run, task
+from conftest import Fleet, wait_for_workers
 from histories.interruption import Interruption
 from influxdb2_fleet import NODE, V1, Fleet2, start, verified
-from test_resume import kill_at, swap, wait_for_workers
+from runs import Run
+from swaps import SwapStep, swap
+from triggers import kill_at, step
 
 from dbfleet_lab.clients.influxdb2_api import metadata
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
@@ -23,8 +25,8 @@ from dbfleet_lab.shell import wait_until
 
 NO_PACKAGE = "no package"
 """The moment after the removal of one package and before the installation of the other."""
-UPGRADE = (NO_PACKAGE, "conversion")
-ROLLBACK = ("undo_conversion", NO_PACKAGE)
+UPGRADE = (NO_PACKAGE, SwapStep("conversion"))
+ROLLBACK = (SwapStep("undo_conversion"), NO_PACKAGE)
 
 SUSPEND = """
 import json, os, signal, sys, time
@@ -57,13 +59,7 @@ def interrupt(one: Fleet2, moments: Sequence[str], begin: Callable[[], Run]) -> 
             host.sh(f"systemd-run python3 /root/suspend.py {moment}")
     run = begin()
     for node in nodes:
-        host = one.host(node)
-        wait_until(
-            f"the swap on {node} is suspended",
-            lambda host=host: run.process.poll() is not None or bool(host.sh("ls /root/suspended")),
-            300,
-        )
-        assert run.process.poll() is None, run.text
+        run.wait_until(f"the swap on {node} is suspended", partial(one.host(node).sh, "ls /root/suspended"))
     run.kill()
     for node, moment in nodes.items():
         record = swap(one, node)
@@ -106,9 +102,9 @@ def test_killed_changes_within_2_are_recovered_or_resumed(fleet: Callable[..., F
     one.variables.update(influxdb_trial="never", fleet_hosts="influxdb")
     before = metadata(one.client())
     for killed, moment, sequel, version in (
-        ("influxdb", "ready", "recover", OLD),
-        ("influxdb", "ready", "influxdb", NEW),
-        ("rollback", "undo_metadata", "rollback", OLD),
+        ("influxdb", SwapStep("ready"), "recover", OLD),
+        ("influxdb", SwapStep("ready"), "influxdb", NEW),
+        ("rollback", SwapStep("undo_metadata"), "rollback", OLD),
     ):
         with one.load():
             interrupt(one, [moment], partial(one.start, playbook=killed))
@@ -123,7 +119,7 @@ def test_a_host_that_crashes_before_the_conversion_does_not_start_empty(fleet: C
     host = one.host()
     host.pin_address()
     with one.load():
-        _run, reached = Interruption("outage", "stop", host).run(one.start)
+        _run, reached = Interruption("outage", SwapStep("stop"), host).run(one.start)
         assert reached
         wait_until("the service has tried to start", lambda: bool(host.sh("journalctl -u influxdb | grep -c .")))
         assert one.version(NODE) == ""
@@ -133,14 +129,9 @@ def test_a_host_that_crashes_before_the_conversion_does_not_start_empty(fleet: C
 
 def test_a_controller_that_is_killed_in_one_phase_after_the_other(fleet: Callable[..., Fleet]) -> None:
     one = start(fleet, V1)
-    names = (
-        "Try the restart on a clone, and compare it with the live server",
-        "Back up the configuration and service files, and record the service and the data",
-        "Verify the data and the metadata against the snapshot",
-    )
     with one.load():
-        for name in names:
-            kill_at(one.start(), task("influxdb2", name))
+        for moment in (step("influxdb2.try_restart"), step("influxdb2.back_up"), step("influxdb2.verify_data")):
+            kill_at(one.start(), moment)
         again = one.run()
     assert again.code == 0, again.text
     assert again.nodes[NODE]["data"] == "same"

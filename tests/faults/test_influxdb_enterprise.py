@@ -15,9 +15,10 @@ from typing import ClassVar
 from urllib.parse import urlsplit
 
 import pytest
-from conftest import Fleet, Run, packages, task
-from test_refusals import refused
-from test_resume import frozen_swap, kill_at, kill_swap, wait_for_workers
+from conftest import Fleet, packages, refused
+from runs import Run, phrase
+from swaps import SwapStep, kill_run_and_swap, kill_run_in_swap
+from triggers import Moment, after, kill_at, step
 
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.clients.influxdb_load import BUSY_TIMEOUT, Prober, Writer
@@ -112,7 +113,7 @@ def test_a_loss_is_reported_for_the_data_node_that_has_it(cluster: Cluster) -> N
     run = cluster.run()
     assert run.code != 0
     assert {name: run.nodes[name]["data"] for name in DATA} == {"data1": "differs", "data2": "same"}, run.text
-    assert "data-missing" in cluster.run().report["verdict"]
+    assert cluster.run().is_stopped_by("data-missing")
 
 
 def test_members_that_are_down_block_the_upgrade(lasting: Cluster) -> None:
@@ -124,7 +125,7 @@ def test_members_that_are_down_block_the_upgrade(lasting: Cluster) -> None:
         lasting.sh(node, f"systemctl start {service}")
     wait_until("all members report a version", lambda: lasting.is_whole(OLD))
     for node in services:
-        assert "service-not-running" in [one["id"] for one in run.nodes[node]["findings"]], node
+        assert run.findings("service-not-running", node), node
 
 
 def test_hinted_handoff_and_an_impossible_backup_block_the_upgrade(lasting: Cluster) -> None:
@@ -136,8 +137,9 @@ def test_hinted_handoff_and_an_impossible_backup_block_the_upgrade(lasting: Clus
     lasting.sh("data1", "cd /var/lib/influxdb/hh && for queue in *; do echo kept > $queue/0.held; done")
     lasting.sh("data2", "systemctl start influxdb")
     wait_until("all members report a version", lambda: lasting.is_whole(OLD))
-    expected = ("handoff-waiting", "backup-refused", "has no command backup")
-    refused(lasting, *expected, influxdb_enterprise_settle_limit=5, influxdb_enterprise_backup="full")
+    settings = {"influxdb_enterprise_settle_limit": 5, "influxdb_enterprise_backup": "full"}
+    run = refused(lasting, "handoff-waiting", "backup-refused", **settings)
+    assert phrase("has no command") in run.message("backup-refused")
     lasting.sh("data1", "rm /var/lib/influxdb/hh/*/0.held")
 
 
@@ -161,17 +163,19 @@ def balanced(fleet: Callable[..., Balanced]) -> Balanced:
     return fleet(*OPTIONS, "--balancers", "1", kind=Balanced, fleet_hosts="influxdb_enterprise", **ROLLBACK)
 
 
-DRAINED = "data1  drained in 1 load balancer"
-"""The output between the drain and the version change."""
+DRAINED = after(step("influxdb_enterprise.drain", "data1"))
 
 
 def test_a_controller_that_is_killed_in_one_phase_after_the_other(balanced: Balanced) -> None:
     with balanced.clients(), balanced.reader() as reader:
-        kill_at(balanced.start(), task("influxdb_enterprise", "Wait until the cluster reports the node's version"))
-        for words in (DRAINED, "data1  swap: ", task("influxdb_enterprise", "Wait for hinted handoff to this node")):
-            kill_at(balanced.start(), words)
-            assert balanced.servers()["data1"] != "UP", words
-        kill_at(balanced.start(), task("influxdb_enterprise", "Compare the data node with its baseline"))
+        kill_at(balanced.start(), step("influxdb_enterprise.wait_for_version"))
+        kill_at(balanced.start(), DRAINED)
+        assert balanced.servers()["data1"] != "UP"
+        kill_run_in_swap(balanced, balanced.start(), step("influxdb_enterprise.swap", "data1"))
+        assert balanced.servers()["data1"] != "UP"
+        kill_at(balanced.start(), step("influxdb_enterprise.wait_for_handoff", "data1"))
+        assert balanced.servers()["data1"] != "UP"
+        kill_at(balanced.start(), step("influxdb_enterprise.compare_data_node"))
         done(balanced, balanced.run())
     assert reader.outages == []
     assert balanced.servers() == dict.fromkeys(DATA, "UP")
@@ -214,7 +218,7 @@ def test_a_data_node_without_its_cluster_gets_no_requests(balanced: Balanced) ->
         assert failed.statuses() == {**dict.fromkeys(METAS, "done"), "data1": "failed", "data2": "held"}, failed.text
         assert "client.json" in failed.nodes["data1"]["reason"]
         assert "rebalance" not in failed.nodes["data1"]["reason"]
-        assert "membership-lost" in balanced.run().text
+        assert balanced.run().findings("membership-lost")
         assert balanced.servers()["data1"] != "UP"
 
         balanced.sh("data1", f"rm {fault}; systemctl daemon-reload; {copy_file}; systemctl restart influxdb")
@@ -230,12 +234,7 @@ def test_a_data_node_without_its_cluster_gets_no_requests(balanced: Balanced) ->
 def test_recover_undoes_killed_swaps_and_a_drain(balanced: Balanced) -> None:
     with balanced.clients():
         for node in ("meta2", "data1"):
-            frozen = frozen_swap(balanced, "ready", node)
-            run = balanced.start()
-            frozen.wait()
-            run.kill()
-            kill_swap(balanced, frozen, "ready", node)
-            wait_for_workers(balanced)
+            kill_run_and_swap(balanced, balanced.start, SwapStep("ready"), node)
             back = balanced.run(playbook="recover")
             assert (back.code, balanced.releases()[node]) == (0, OLD), back.text
 
@@ -266,13 +265,15 @@ class Enterprise(Cluster):
 
 
 JOINT_ROLLBACK = [
-    task("influxdb_enterprise", "Require that every node is stopped"),
-    task("influxdb_enterprise", "Wait until the meta nodes have a leader"),
+    step("influxdb_enterprise.require_all_stopped"),
+    step("influxdb_enterprise.find_unknown_shards"),
 ]
 
 
 @pytest.mark.parametrize("kills", [[], JOINT_ROLLBACK], ids=["uninterrupted", "killed"])
-def test_a_cluster_is_upgraded_from_1_1_and_rolled_back_with_the_old_metadata(fleet: Start, kills: list[str]) -> None:
+def test_a_cluster_is_upgraded_from_1_1_and_rolled_back_with_the_old_metadata(
+    fleet: Start, kills: list[Moment]
+) -> None:
     package = {"file": f"{packages()}/{PACKAGE}".replace("1.2.0", "1.1.5")}
     one = fleet(*OPTIONS, "--version", "1.1.5", kind=Enterprise, fleet_rollback_package=package)
     with one.clients():
@@ -286,11 +287,11 @@ def test_a_cluster_is_upgraded_from_1_1_and_rolled_back_with_the_old_metadata(fl
     back = {"playbook": "rollback", "fleet_hosts": "influxdb_enterprise"}
     losing = one.run(**back)
     assert losing.code != 0
-    assert "metadata-since" in losing.text
+    assert losing.findings("metadata-since")
     assert one.is_whole(LATER)
     back["fleet_accept"] = "metadata-since"
-    for words in kills:
-        kill_at(one.start(**back), words)
+    for moment in kills:
+        kill_at(one.start(**back), moment)
         back = {"playbook": "recover"}
     run = one.run(**back)
     assert run.code == 0, run.text
@@ -303,10 +304,13 @@ def test_a_cluster_is_upgraded_from_1_1_and_rolled_back_with_the_old_metadata(fl
         wait_until("both clients write again", lambda: all(len(writer.acknowledged) > 50 for writer in writers))
 
 
+def require_equal_replicas(rebalance: Run) -> None:
+    assert rebalance.code == 0, rebalance.text
+    assert rebalance.fact("__influxdb_rebalance_result")["comparison"]["differences"] == []
+
+
 def test_rebalance_compares_on_every_run(cluster: Cluster) -> None:
-    idle = cluster.run(playbook="influxdb_rebalance")
-    assert idle.code == 0, idle.text
-    assert "no differences" in idle.text
+    require_equal_replicas(cluster.run(playbook="influxdb_rebalance"))
     # The wrapped server's own port bypasses replication.
     write = "import urllib.request as u; u.urlopen('http://127.0.0.1:8087/write?db=metrics', b'only v=1 5')"
     Influx(cluster.address("data1")).write("metrics", "", ["both v=1 5"])
@@ -314,7 +318,7 @@ def test_rebalance_compares_on_every_run(cluster: Cluster) -> None:
     for _run in range(2):
         run = cluster.run(playbook="influxdb_rebalance")
         assert run.code != 0
-        assert "data2:8088 lacks values that data1:8088 has" in run.text
+        assert f"data2:8088 {phrase('lacks values that')} data1:8088" in run.error_of("influxdb_rebalance.apply")
 
 
 def test_stale_gossip_neither_stops_the_upgrade_nor_skips_the_verification(cluster: Cluster) -> None:

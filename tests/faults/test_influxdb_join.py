@@ -15,9 +15,9 @@ from typing import Any
 import pytest
 import test_archives as archives
 import yaml
-from conftest import Run, task
+from runs import Run
 from test_influxdb_to_enterprise import ADMIN, Cluster, Server, load_production, production_server, real_server
-from test_resume import kill_at
+from triggers import kill_at, step
 
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.clients.influxdb_api import Influx
@@ -26,7 +26,6 @@ from dbfleet_lab.datasets import production
 from dbfleet_lab.packaging import packages
 from dbfleet_lab.shell import LabError
 
-ROLE = "influxdb_to_enterprise"
 LICENSE = "0f8e-license-of-the-test"
 FILES = "cd /etc; stat -c '%n %a %U %G' influxdb/* default/influxdb; cat influxdb/* default/influxdb; systemctl cat influxdb"
 
@@ -63,8 +62,7 @@ def verified(run: Run, status: str = "done") -> None:
     run.wait()
     assert (run.statuses(), run.nodes["old1"]["data"]) == ({"old1": status}, "same"), run.text
     assert (run.code == 0) == (status == "done")
-    reports = [file.read_text(encoding="utf-8") for file in run.reports.rglob("*") if file.is_file()]
-    assert LICENSE not in "".join([run.text, *reports])
+    assert not run.exposed(LICENSE)
 
 
 def test_production_data_joins_and_rolls_back(fleet: Callable[..., Any]) -> None:
@@ -85,7 +83,7 @@ def test_production_data_joins_and_rolls_back(fleet: Callable[..., Any]) -> None
     for node in ("data1", "data2"):
         server.cluster.sh(node, "systemctl stop influxdb")
     refused = server.move(playbook="rollback").wait()
-    assert "only readable replica" in refused.nodes["old1"]["reason"], refused.text
+    assert refused.is_stopped_by("last-copy"), refused.text
     assert server.version("old1") == "1.8.11-c1.2.0"
     for node in ("data1", "data2"):
         server.cluster.sh(node, "systemctl start influxdb")
@@ -93,7 +91,8 @@ def test_production_data_joins_and_rolls_back(fleet: Callable[..., Any]) -> None
     with Clients(Influx(others[0].address, telegraf), model, ("write",)):
         rollback = server.move("-vvv", playbook="rollback")
         verified(rollback)
-    assert "cluster" not in rollback.report["verdict"]
+    node = rollback.nodes["old1"]
+    assert (node["moves"], node["to"]) == (False, "1.8.10") and "InfluxDB 1.8.10" in rollback.report["verdict"]
     assert (server.version("old1"), server.sh("old1", FILES)) == ("1.8.10", files)
     assert production.differences(host, before) == []
     assert [production.differences(node, model) for node in others] == [[], []]
@@ -143,7 +142,7 @@ def test_an_archive_replaces_each_kind_of_install_and_rolls_back(fleet, tmp_path
     model = load_production(server)
     add_names(server)
 
-    kill_at(server.move(influxdb_to_enterprise_passwords={}), task(ROLE, "Locate the server's directories"))
+    kill_at(server.move(influxdb_to_enterprise_passwords={}), step("influxdb_to_enterprise.locate_directories"))
     verified(server.move(influxdb_to_enterprise_passwords={}))
     server.sh("old1", "systemctl restart influxdb")
     host.close()
@@ -164,7 +163,7 @@ def test_preflight_and_a_data_node_that_does_not_start(fleet: Callable[..., Any]
     files, effects = prepare(server), server.effects("old1")
     with server.writer("old1"):
         refused = server.move("--check").wait()
-    assert all(name in refused.text for name in ("name-unresolved", "clients-writing")), refused.text
+    assert refused.is_stopped_by("name-unresolved") and refused.is_stopped_by("clients-writing"), refused.text
     assert server.effects("old1") == effects
 
     add_names(server)
@@ -193,9 +192,8 @@ def test_a_rollback_keeps_the_settings_made_since_the_join(fleet: Callable[..., 
     host = Influx(server.address("old1"))
     host.wait()
     refused = server.move(playbook="rollback").wait()
-    assert all(text in refused.text for text in ("has no administrator", "settings: [http] ping-auth-enabled")), (
-        refused.text
-    )
+    assert refused.is_stopped_by("admin-missing"), refused.text
+    assert "[http] ping-auth-enabled" in refused.message("config-rollback")
     server.variables.update(influxdb_admin_user=ADMIN[0], influxdb_admin_password=ADMIN[1])
     verified(server.move("-vvv", playbook="rollback", fleet_accept=["config-rollback", "access-anonymous"]))
     host.close()
@@ -215,7 +213,7 @@ def test_killed_runs_resume_in_both_directions_with_rpm(fleet: Callable[..., Any
     server = simulated(fleet, "rhel8")
     files = prepare(server, "rpm")
     add_names(server)
-    kill_at(server.move(), task(ROLE, "Copy the data into the cluster"))
+    kill_at(server.move(), step("influxdb_to_enterprise.transfer"))
     verified(server.move())
     assert (
         server.sh("old1", "rpm -qa --qf '%{NAME} ' 'influxdb*'; grep GOGC /etc/default/influxdb")
@@ -223,7 +221,7 @@ def test_killed_runs_resume_in_both_directions_with_rpm(fleet: Callable[..., Any
     )
     assert server.move().wait().statuses() == {"old1": "nothing"}
 
-    kill_at(server.move(playbook="rollback"), task(ROLE, "Restore the OSS package, configuration and directories"))
+    kill_at(server.move(playbook="rollback"), step("influxdb_to_enterprise.restore_server"))
     verified(server.move(playbook="recover"))
     assert (server.version("old1"), server.sh("old1", FILES)) == ("1.4.3", files)
     assert server.state().split() == ["active", "enabled"]

@@ -12,9 +12,10 @@ from dataclasses import dataclass
 from typing import Any, ClassVar
 
 import pytest
-from conftest import Fleet, Run, packages, task
-from test_refusals import refused, wait_for
-from test_resume import frozen_swap, kill_at, kill_swap, wait_for_output, wait_for_workers
+from conftest import Fleet, packages, refused, wait_for_workers
+from runs import FindingId, Run
+from swaps import Freeze, SwapStep, swap
+from triggers import Moment, after, has_reached, kill_at, step, wait_for
 
 from dbfleet_lab.clients.influxdb_legacy_clients import LegacyWriter, holdings
 from dbfleet_lab.datasets.influxdb_legacy_fixture import END, LegacyInflux
@@ -23,7 +24,7 @@ OLD, NEW, LATER = "0.7.3", "0.8.3", "0.8.8"
 SHARED = "/opt/influxdb/shared"
 SHARDS = f"{SHARED}/data/db/shard_db"
 STATE = "/var/lib/dbfleet"
-CREATING = task("influxdb_legacy", "Create the shard spaces, the least specific first")
+CREATING = step("influxdb_legacy.create_spaces")
 PAUSING: dict[str, Any] = {"influxdb_legacy_pause": "8s"}
 """Lets the migration of the lab's data rest, so that it can be met at work."""
 
@@ -139,20 +140,20 @@ def rollback(one: Legacy, **extra: Any) -> Run:
     return one.run(playbook="rollback", fleet_hosts="influxdb_legacy", **extra)
 
 
-STOPPED = task("influxdb_legacy", "Check for a remaining server process")
+STOPPED = step("influxdb_legacy.require_stopped")
 MARKS = [
     pytest.param(1, [CREATING], id="shard-spaces", marks=pytest.mark.sample),
-    pytest.param(2, [STOPPED, task("influxdb_legacy", "Restore the original configuration")], id="cluster"),
+    pytest.param(2, [STOPPED, step("influxdb_legacy.admit_clients")], id="cluster"),
 ]
 
 
 @pytest.mark.parametrize(("nodes", "kills"), MARKS)
-def test_a_killed_controller(small: Callable[..., Legacy], nodes: int, kills: list[str]) -> None:
+def test_a_killed_controller(small: Callable[..., Legacy], nodes: int, kills: list[Moment]) -> None:
     one = small(nodes)
     before = one.holdings()
     with LegacyWriter(one.influx(), "written") as writer:
-        for words in kills:
-            kill_at(one.start(), words)
+        for moment in kills:
+            kill_at(one.start(), moment)
         again = one.run()
     done(one, again, before)
     assert writer.lost() == []
@@ -162,7 +163,7 @@ def test_a_killed_controller(small: Callable[..., Legacy], nodes: int, kills: li
 def test_a_controller_that_is_killed_when_one_node_of_two_has_its_note(small: Callable[..., Legacy]) -> None:
     two = small(2)
     before = two.holdings()
-    kill_at(two.start(), task("influxdb_legacy", "Write the upgrade marker"))
+    kill_at(two.start(), step("influxdb_legacy.begin"))
     wait_for_workers(two)
     note = json.dumps({"id": f"influxdb_legacy-{OLD}-{NEW}", "source": OLD, "target": NEW})
     two.sh("influx1", f"echo '{note}' > {STATE}/influxdb_legacy.json")
@@ -174,11 +175,12 @@ def test_a_run_resumes_when_only_one_member_has_finished_its_swap(small: Callabl
     two = small(2)
     before = two.holdings()
     run = two.start()
-    wait_for_output(run, task("influxdb_legacy", "Write the upgrade marker"))
-    frozen = frozen_swap(two, "install", "influx2")
-    wait_for(lambda: '"outcome": "swapped"' in two.sh("influx1", f"cat {STATE}/swap.json 2>/dev/null || true"))
+    wait_for(run, step("influxdb_legacy.begin"))
+    freeze = Freeze(two, SwapStep("install"), "influx2")
+    freeze.wait(run)
+    run.wait_until("influx1 has swapped", lambda: swap(two).get("outcome") == "swapped")
     run.kill()
-    kill_swap(two, frozen, "install", "influx2")
+    freeze.kill()
     wait_for_workers(two)
     done(two, two.run(), before)
 
@@ -187,22 +189,25 @@ def test_a_controller_that_is_killed_during_the_migration(legacy: Callable[..., 
     two = legacy("--nodes", "2", "--cluster", "one")
     before = two.holdings()
     run = two.start(**PAUSING)
-    wait_for(lambda: two.marked() > 0)
+    run.wait_until("a shard is migrated", two.marked)
     run.kill()
+    migrated = two.marked()
     again = two.run()
     done(two, again, before)
-    assert "migrate: " in again.text, "the migration was over"
+    assert migrated < two.marked(), "the migration was over"
+    assert has_reached(again, after(step("influxdb_legacy.migrate")))
 
 
 def test_a_server_that_is_killed_during_the_migration(legacy: Callable[..., Legacy]) -> None:
     one = legacy("--nodes", "1")
     before = one.holdings()
     run = one.start(**PAUSING)
-    wait_for(lambda: one.marked() > 0)
+    run.wait_until("a shard is migrated", one.marked)
     one.sh("influx1", f"kill -9 $(cat {SHARED}/influxdb.pid)")
     run.wait()
     assert run.statuses() == {"influx1": "failed"}, run.text
-    assert "nothing is lost" in run.nodes["influx1"]["outcome"]["reason"]
+    assert run.error_of("influxdb_legacy.migrate")
+    assert "dbfleet.upgrade.rollback" in run.nodes["influx1"]["outcome"]["reason"]
     done(one, one.run(), before)
 
 
@@ -226,11 +231,11 @@ def test_a_release_that_cannot_start_on_one_node_leaves_all_on_the_old_one(small
     assert writer.lost() == []
 
 
-@pytest.mark.parametrize("words", [STOPPED, CREATING], ids=["only-stopped", "swapped"])
-def test_recover_takes_the_whole_cluster_back(small: Callable[..., Legacy], words: str) -> None:
+@pytest.mark.parametrize("moment", [STOPPED, CREATING], ids=["only-stopped", "swapped"])
+def test_recover_takes_the_whole_cluster_back(small: Callable[..., Legacy], moment: Moment) -> None:
     two = small(2)
     before = two.holdings()
-    kill_at(two.start(), words)
+    kill_at(two.start(), moment)
     wait_for_workers(two)
     run = two.run(playbook="recover")
     assert run.code == 0, run.text
@@ -247,10 +252,10 @@ def test_rollback_covers_all_nodes_and_needs_consent_to_lose_points(small: Calla
 
     alone = two.run(playbook="rollback", fleet_hosts="influx2")
     assert alone.code != 0
-    assert "influx1 is not in this run" in alone.text
+    assert "influx1" in alone.message("cluster-members")
     losing = rollback(two)
     assert losing.code != 0
-    assert "loses 1 point written since the upgrade" in losing.text
+    assert " 1 point " in losing.message("writes-since")
     assert two.versions() == [NEW] * 2
 
     run = rollback(two, fleet_accept=["writes-since"])
@@ -270,7 +275,7 @@ def test_old_shards_are_removed_after_a_complete_verification(small: Callable[..
     assert still(before, one)
     again = one.run(influxdb_legacy_cleanup=True)
     assert again.code == 0, again.text
-    assert "changed=0" in again.text
+    assert again.recap("changed") == {}
     assert again.statuses() == {"influx1": "nothing"}
 
 
@@ -278,14 +283,14 @@ def test_a_partial_verification_needs_acceptance(small: Callable[..., Legacy]) -
     one = small()
     partial = one.run(influxdb_legacy_fingerprint_row_budget=2)
     assert partial.code != 0
-    assert "row_budget is used up" in partial.text
+    assert "row_budget" in partial.nodes["influx1"]["reason"]
     assert one.versions() == [OLD]
 
     accepted = one.run(influxdb_legacy_fingerprint_row_budget=2, fleet_accept=["verification-partial"])
     assert accepted.code == 0, accepted.text
     cleanup = one.run(influxdb_legacy_cleanup=True)
     assert cleanup.statuses() == {"influx1": "refused"}, cleanup.text
-    assert "no record of a complete verification" in cleanup.nodes["influx1"]["outcome"]["reason"]
+    assert FindingId("verification-partial") in cleanup.error_of("influxdb_legacy.clean_up")
     assert one.marked() > 0
 
     cleanup = one.run(influxdb_legacy_cleanup=True, fleet_accept=["verification-partial"])
@@ -300,7 +305,8 @@ def test_a_later_release_is_a_second_run(small: Callable[..., Legacy]) -> None:
         "fleet_target_version": LATER,
         "fleet_package": {"file": str(packages() / f"influxdb_{LATER}_amd64.deb")},
     }
-    refused(one, "version-path", NEW, **later)
+    direct = refused(one, "version-path", **later)
+    assert NEW in direct.message("version-path") + direct.remedy("version-path")
     done(one, one.run(), before)
     run = one.run(**later)
     assert run.code == 0, run.text
@@ -327,7 +333,7 @@ def test_a_rehearsal_changes_nothing(node: Legacy) -> None:
     before = node.effects("influx1")
     run = node.run("--check", "--diff")
     assert run.code == 0, run.text
-    assert "1 node to be upgraded to 0.8.3" in run.text
+    assert run.planned() == {"influx1": (NEW, 1)}
     assert node.effects("influx1") == before
     assert not run.reports.exists()
 

@@ -5,14 +5,12 @@
 
 from __future__ import annotations
 
-import json
 import shlex
 
 import test_influxdb_to_enterprise as migration
+from runs import Run, phrase
 from test_influxdb_join import add_names
 from test_influxdb_to_enterprise import Server, finished
-
-from dbfleet_lab.shell import wait_until
 
 server = migration.server
 
@@ -29,33 +27,29 @@ sed -i s/127.0.0.1:8089/:8089/ /usr/lib/influxdb/lab/enterprise_sim/data.py
 systemctl restart {service}"""
 
 
-def plan(server: Server) -> str:
-    """Return the output of a dry run on one line."""
-    return " ".join(server.move("--check", influxdb_to_enterprise_influxd_ctl=CTL).wait().text.split())
+def plan(server: Server) -> Run:
+    return server.move("--check", influxdb_to_enterprise_influxd_ctl=CTL).wait()
 
 
 def test_databases_are_restored_once_and_compared(server: Server) -> None:
     """The second restore is interrupted, and then fails, before it has created its database."""
     cluster = server.cluster
     assert cluster
-    assert "which cannot restore a backup" in plan(server)
+    assert phrase("which cannot restore") in plan(server).message("restore-unavailable")
     for node in cluster.hosts:
         cluster.sh(node, ENTERPRISE.format(service="influxdb-meta" if "meta" in node else "influxdb"))
     for node in server.data_nodes():
         node.wait()
-    assert f"{CTL} has no command restore" in plan(server)
+    assert CTL in plan(server).message("restore-unavailable")
     script = SCRIPT.format(nodes=" ".join(map(cluster.address, ("data1", "data2"))))
     server.sh("old1", f"printf %s {shlex.quote(script)} > {CTL}; chmod +x {CTL}; touch /run/hold")
-    assert "cannot connect to data1:8088" in plan(server)
+    assert "data1:8088" in plan(server).message("restore-unavailable")
     add_names(server)
-    assert "This is not tested on InfluxDB Enterprise" in plan(server)
+    assert plan(server).findings("restore-untested")
     assert not server.sh("old1", "ls -d /var/lib/dbfleet /var/log/restores 2>/dev/null; true")
 
     killed = server.move(influxdb_to_enterprise_influxd_ctl=CTL)
-    wait_until(
-        "the second restore", lambda: killed.process.poll() is not None or "held" in server.sh("old1", "ls /run")
-    )
-    assert killed.process.poll() is None, killed.text
+    killed.wait_until("the second restore", lambda: "held" in server.sh("old1", "ls /run"))
     killed.kill()
     server.sh("old1", "rm /run/hold; ls /var/lib/dbfleet/stage/restore/*/verified.json")
 
@@ -65,7 +59,7 @@ def test_databases_are_restored_once_and_compared(server: Server) -> None:
 
     waiting = server.move(influxdb_to_enterprise_influxd_ctl=CTL).wait()
     assert (waiting.code, waiting.statuses()) == (0, {"old1": "waiting"}), waiting.text
-    assert json.loads((waiting.reports / "plan.json").read_text())["nodes"][0]["disk_needed"] > 0
+    assert waiting.plan["nodes"][0]["disk_needed"] > 0
     assert not server.sh("old1", "ls /var/lib/dbfleet/stage")
     restores = server.sh("old1", "cat /var/log/restores").splitlines()
     names = [line.partition(" restore -portable -db ")[2].partition(" -newrf 2 /")[0] for line in restores]

@@ -11,8 +11,9 @@ from dataclasses import dataclass
 from typing import Any, ClassVar
 
 import pytest
-from conftest import Fleet, Run, task
-from test_resume import kill_at, wait_for_output
+from conftest import Fleet
+from runs import FindingId, Run, phrase
+from triggers import kill_at, step, wait_for
 
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.clients.influxdb_load import Writer
@@ -81,7 +82,7 @@ def test_a_server_that_a_client_still_writes_to_stays_in_use(server: Server) -> 
     with alone:
         waiting = server.move(influxdb_to_enterprise_finish=True).wait()
         assert (waiting.code, waiting.statuses()) == (0, {"old1": "waiting"})
-        assert "Have these clients write to the cluster too" in waiting.nodes["old1"]["reason"]
+        assert phrase("write to the cluster too") in waiting.nodes["old1"]["reason"]
         with Writer(server.data_nodes()[0].address, interval=0.1):
             failed = server.move(influxdb_to_enterprise_finish=True).wait()
     assert failed.code != 0
@@ -96,7 +97,7 @@ def test_a_server_that_a_client_still_writes_to_stays_in_use(server: Server) -> 
 def test_writes_that_no_check_has_seen_are_copied_after_the_stop(server: Server) -> None:
     """The controller is paused between its last check and the stop. Another client's surplus must not hide them."""
     run = server.move(influxdb_to_enterprise_finish=True)
-    wait_for_output(run, task("influxdb_to_enterprise", "Record that the server is being stopped"))
+    wait_for(run, step("influxdb_to_enterprise.record_stop"))
     run.process.send_signal(signal.SIGSTOP)
     try:
         for side, name, count in (
@@ -112,9 +113,13 @@ def test_writes_that_no_check_has_seen_are_copied_after_the_stop(server: Server)
 
 
 def test_a_killed_run_resumes(server: Server) -> None:
-    for words in ("transfer: ", task("influxdb_to_enterprise", "Compare the data with each data node")):
-        kill_at(server.move(influxdb_to_enterprise_finish=True), words)
-        assert server.state().split() == ["active", "enabled"], words
+    run = server.move(influxdb_to_enterprise_finish=True)
+    wait_for(run, step("influxdb_to_enterprise.transfer"))
+    server.act_when(run, "old1", "test -e /var/lib/dbfleet/transfer/began.json")
+    run.kill()
+    assert server.state().split() == ["active", "enabled"]
+    kill_at(server.move(influxdb_to_enterprise_finish=True), step("influxdb_to_enterprise.compare"))
+    assert server.state().split() == ["active", "enabled"]
     finished(server, server.move(influxdb_to_enterprise_finish=True).wait())
 
 
@@ -123,12 +128,13 @@ def test_a_run_killed_after_the_stop_resumes_and_restarts_the_server_on_a_differ
     """The last run also has to copy a point that was written after the previous comparison."""
     old, new = Influx(server.address("old1"), ADMIN), server.data_nodes()[0]
     old.write("metrics", "autogen", ['orders state="open" 1'])
-    stopped = task("influxdb_to_enterprise", "Read the final metadata of the stopped server")
+    stopped = step("influxdb_to_enterprise.require_same_metadata")
     kill_at(server.move(influxdb_to_enterprise_finish=True), stopped)
     assert server.state().split() == ["inactive", "enabled"]
     new.write("metrics", "autogen", ['orders state="paid" 1'])
     failed = server.move(influxdb_to_enterprise_finish=True).wait()
-    assert "the server was started again" in failed.nodes["old1"]["reason"], failed.text
+    assert failed.error_of("influxdb_to_enterprise.restart_server")
+    assert failed.statuses() == {"old1": "failed"}
     assert server.state().split() == ["active", "enabled"]
     old.wait()
     old.write("metrics", "autogen", ['orders state="late" 2'])
@@ -154,7 +160,9 @@ def test_a_full_data_node_is_named_and_the_next_run_resumes(server: Server) -> N
     Influx(server.address("old1"), ADMIN).write("metrics", "autogen", late)
     full = server.move().wait()
     assert full.code != 0
-    assert f"http://{server.data_nodes()[1].address}:8086 cannot store writes" in full.nodes["old1"]["reason"]
+    assert (
+        f"http://{server.data_nodes()[1].address}:8086 {phrase('cannot store writes')}" in full.nodes["old1"]["reason"]
+    )
     server.cluster.sh("data2", "rm /dev/shm/filled; systemctl restart influxdb")
     finished(server, server.move(influxdb_to_enterprise_finish=True).wait())
 
@@ -167,7 +175,7 @@ printf XXXX | dd of=$(ls /var/lib/influxdb/data/metrics/autogen/*/*.tsm | head -
 def test_a_damaged_shard_stops_the_source_only_if_accepted(server: Server) -> None:
     server.sh("old1", DAMAGE)
     run = server.move(influxdb_to_enterprise_finish=True).wait()
-    assert "verification-partial" in run.nodes["old1"]["reason"], run.text
+    assert FindingId("verification-partial") in run.nodes["old1"]["reason"], run.text
     assert server.state().split() == ["active", "enabled"]
 
     accepted = server.move(fleet_accept=["verification-partial"], influxdb_to_enterprise_finish=True).wait()

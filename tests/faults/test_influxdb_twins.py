@@ -18,8 +18,10 @@ from typing import Any
 
 import engines
 import pytest
-from conftest import Run, succeed, task
+from conftest import succeed
 from influxdb2_fleet import NODE, Fleet2, needs_real_servers, verified
+from runs import Run
+from triggers import is_in, step
 
 from dbfleet_lab.influx_twins.trio import Trio, seeds
 from dbfleet_lab.influx_twins.twin import Twin
@@ -28,16 +30,15 @@ from dbfleet_lab.loopback.influx_server import InfluxServer
 from dbfleet_lab.loopback.influxd import Influxd
 from dbfleet_lab.loopback.influxd2 import Influxd2
 from dbfleet_lab.packaging import vendor_packages
-from dbfleet_lab.shell import wait_until
 
 pytestmark = [pytest.mark.vendor, needs_real_servers]
 
 VERSIONS = {"v1": ("influxdb", "1.8.10", "1.12.4"), "v2": ("influxdb2", "2.7.12", "2.9.1")}
 SWAPS = (
-    task("influxdb", "Swap to the target version, with the metastore restore if needed"),
-    task("influxdb", "Restore the old version"),
-    task("influxdb2", "Swap to the target version"),
-    task("influxdb2", "Restore the old version, with what was written since"),
+    step("influxdb.swap"),
+    step("influxdb.restore"),
+    step("influxdb2.swap"),
+    step("influxdb2.restore"),
 )
 
 
@@ -57,24 +58,20 @@ def loopback_servers(product: str, version: str, folder: Path) -> list[InfluxSer
 def accompany(run: Run, one: Fleet2, trio: Trio, restarted: InfluxServer, version: str, lateness: int) -> None:
     """Restart the second server along with ours, and hold the playbook back while clients resend and edit."""
 
-    def reach(what: str, condition: Callable[[], bool]) -> None:
-        wait_until(what, lambda: run.process.poll() is not None or condition())
-        assert run.process.poll() is None, run.text
-
     def serves() -> bool:
         with closing(one.client()) as client:
             return client.wait(0).lstrip("v") == version
 
     # Its outage encloses ours. Otherwise a run between the two stops would count against the collection.
-    reach("the swap", lambda: one.is_at(*SWAPS))
+    run.wait_until("the swap", lambda: is_in(one.latest, *SWAPS))
     trio.since = max(trio.since, time.time() - FINAL_AFTER)
     restarted.stop()
-    reach("the stop", lambda: trio.ours.backs_off or serves())
+    run.wait_until("the stop", lambda: trio.ours.backs_off or serves())
     stopped = time.time()
-    reach("the start", serves)
+    run.wait_until("the start", serves)
     up = time.time()
     restarted.start()
-    reach("the end of the swap", lambda: not one.is_at(*SWAPS))
+    run.wait_until("the end of the swap", lambda: not is_in(one.latest, *SWAPS))
     os.kill(run.process.pid, signal.SIGSTOP)
     try:
         trio.resend()

@@ -7,18 +7,20 @@
 from __future__ import annotations
 
 import hashlib
-import json
 import os
 import shutil
 import subprocess
 import zlib
+from dataclasses import replace
 
 import yaml
-from conftest import TESTS, Run, installation, lab, packages
+from conftest import TESTS, installation, lab, packages, wait_for_workers
+from runs import launch, phrase
+from swaps import swap
 from test_influxdb_enterprise import Cluster
 from test_influxdb_legacy import Legacy
 from test_metastore import RECORDED, holdings
-from test_resume import wait_for_workers
+from triggers import after, has_reached, step
 
 from dbfleet_lab.shell import wait_until
 
@@ -32,8 +34,9 @@ def start(fleet, playbook, *options, **variables):
     output = fleet.folder / f"output-{fleet.count}.txt"
     pairs = [f"-e{name}={value}" for name, value in {"fleet_cache_dir": fleet.folder / "cache", **variables}.items()]
     command = [there.tools / "ansible-playbook", playbook, "-i", fleet.inventory, *pairs, *options]
-    process = there.start(["env", "-C", fleet.folder, f"PWD={fleet.folder}", *command], output)
-    return Run(process, output, fleet.folder / "fleet-report")
+    return launch(
+        there, ["env", "-C", fleet.folder, f"PWD={fleet.folder}", *command], output, fleet.folder / "fleet-report"
+    )
 
 
 def succeed(*arguments, **variables):
@@ -43,7 +46,7 @@ def succeed(*arguments, **variables):
 
 
 def saved_status(run):
-    return {node["name"]: node for node in json.loads((run.reports / "status.json").read_text())["nodes"]}
+    return {node["name"]: node for node in run.status_nodes}
 
 
 def status(fleet, *options):
@@ -100,14 +103,15 @@ def test_strings_zstd_and_a_newer_minor_version(fleet, tmp_path):
     one.sh("influx1", f"cd /usr/bin; cp dpkg-deb dpkg-deb.real; echo '{wrapper}' > dpkg-deb")
     refused = start(one, "site/site.yml", "-v", fleet_canery=1, **given).wait()
     assert refused.code != 0
-    for words in ("version-untested", "package-compression", "Did you mean fleet_canary?"):
-        assert words in refused.text, refused.text
-    assert "hush-hush" not in refused.text
+    assert refused.is_stopped_by("version-untested") and refused.is_stopped_by("package-compression"), refused.text
+    suggestion = phrase("Did you mean")
+    assert f"{suggestion} fleet_canary" in refused.console
+    assert not refused.exposed("hush-hush")
     one.sh("influx1", "mv /usr/bin/dpkg-deb.real /usr/bin/dpkg-deb")
 
     run = succeed(one, "site/site.yml", fleet_accept="[version-untested,one-way]", **given)
     assert (one.version("influx1"), run.nodes["influx1"]["data"]) == ("1.99.0", "same")
-    assert "Did you mean" not in run.text
+    assert suggestion not in run.console
     node = status(one)["influx1"]
     assert (route(node), node["rollback_to"], node["unfinished"]) == (["1.99.0"], "1.8.10", [])
     assert node["space"]["bytes"] > new.stat().st_size
@@ -118,7 +122,7 @@ def test_couchdb_newer_than_the_table(fleet, tmp_path):
     restamp(packages("couchdb") / "couchdb_3.3.1_amd64.deb", tmp_path / "new.deb", "3.3.1", "3.6.0")
     given = {"fleet_accept": "version-untested", "cloudant_db_ssl": "false", "cloudant_db_sync_limit": 600}
     run = succeed(one, "dbfleet.upgrade.cloudant_db", fleet_package="new.deb", **given)
-    assert "predates couchdb 3.6.0" in run.text
+    assert "3.6.0" in run.message("version-untested")
     node = status(one)["db1"]
     assert (node["version"], node["health"], node["rollback_to"]) == ("3.6.0", "ok", "3.2.2")
 
@@ -155,8 +159,7 @@ def test_hops_from_0_11_resume_with_nodes_at_different_hops(fleet, tmp_path):
     example = EXAMPLES / "influxdb_0.11_to_1.12.yml"
 
     killed = start(two, example, "--limit", "influx1", package_dir=".")
-    while not two.sh("influx1", "grep -s 1.8.10-1.12.4 /var/lib/dbfleet/swap.json || sleep 2"):
-        assert killed.process.poll() is None, killed.text
+    killed.wait_until("the second hop's swap", lambda: swap(two).get("id", "").endswith("1.8.10-1.12.4"))
     killed.kill()
     wait_for_workers(two)
 
@@ -166,7 +169,7 @@ def test_hops_from_0_11_resume_with_nodes_at_different_hops(fleet, tmp_path):
     assert route(found["influx2"]) == ["0.11.1", "1.8.10", "1.12.4"]
     assert [two.version(host) for host in two.hosts] == ["1.12.4", "1.12.4"]
     assert holdings(two) == before
-    assert "Plan:" not in succeed(two, example, package_dir=".").text
+    assert not has_reached(succeed(two, example, package_dir="."), after(step("fleet.connect")))
 
 
 def test_hops_from_0_7_resume_after_a_failed_hop(fleet, tmp_path):
@@ -175,7 +178,8 @@ def test_hops_from_0_7_resume_after_a_failed_hop(fleet, tmp_path):
     example = EXAMPLES / "influxdb_0.7_to_0.8.8.yml"
     missing = start(one, example, package_dir=".").wait()
     assert missing.code != 0
-    assert "influxdb_0.8.8" not in missing.text
+    assert "influxdb_0.8.3" in replace(missing, reports=missing.reports / "0.8.3").refusal
+    assert not (missing.reports / "0.8.8").exists()
     shutil.copy(packages() / "influxdb_0.8.3_amd64.deb", tmp_path)
     first = start(one, example, package_dir=".").wait()
     assert (bool(first.code), one.versions()) == (True, ["0.8.3"]), first.text

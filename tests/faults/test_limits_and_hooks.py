@@ -7,9 +7,9 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from threading import Thread
 
 import pytest
-from conftest import TESTS
+from conftest import TESTS, wait_for_workers
 from test_cloudant_db import Cluster
-from test_resume import kill_at, wait_for_workers
+from triggers import kill_at, step
 
 EXAMPLES = TESTS.parent / "docs" / "examples" / "hooks"
 FILES = {"before_node": "pause_puppet", "after_node": "smoke_test", "on_failure": "notify", "always": "resume_puppet"}
@@ -57,15 +57,16 @@ def test_a_limited_run_with_hooks_is_killed_and_resumed(fleet, product, core):
     old = nodes.version(other)
     nodes.sh(node, NO_CLOUD_FACTS)
     killed = nodes.start("--limit", node, **HOOKS)
-    kill_at(killed, "Run the phase verify")
+    kill_at(killed, step("influxdb.verify_service") if product == "influxdb" else step("cloudant_db.verify"))
     wait_for_workers(nodes)
     assert not killed.report["ok"]
 
     run = nodes.run("--limit", node, **HOOKS)
     assert (run.code, list(run.nodes)) == (0, [node]), run.text
     assert (nodes.version(node), nodes.version(other)) == (nodes.release[0], old)
-    assert "dbfleet" in nodes.sh(node, PUPPET_LOCK) and "Puppet stays disabled" in run.text
-    assert [step["status"] for step in run.nodes[node]["timeline"] if step["phase"] == "after_node"] == ["ok"]
+    assert "dbfleet" in nodes.sh(node, PUPPET_LOCK)
+    assert any("puppet agent --enable" in entry["msg"] for entry in run.log.events("ok") if entry["name"] == "debug")
+    assert [phase["status"] for phase in run.nodes[node]["timeline"] if phase["phase"] == "after_node"] == ["ok"]
 
 
 def test_a_failed_smoke_test_rolls_back_and_notifies(fleet, webhook):
@@ -75,9 +76,9 @@ def test_a_failed_smoke_test_rolls_back_and_notifies(fleet, webhook):
     run = one.run(**HOOKS, puppet_pinned_version="1.3.9-1")
     assert (run.statuses(), one.version("influx1")) == ({"influx1": "rolled_back"}, "1.3.9"), run.text
     [message] = messages
-    assert "influx1: rolled_back. The after_node hook failed" in message
+    assert "influx1: rolled_back" in message and "after_node" in message
     assert not one.sh("influx1", PUPPET_LOCK)
-    assert [step["phase"] for step in run.nodes["influx1"]["timeline"] if step["status"] != "ok"] == ["after_node"]
+    assert [phase["phase"] for phase in run.nodes["influx1"]["timeline"] if phase["status"] != "ok"] == ["after_node"]
 
     hooks = {**HOOKS, "fleet_hook_after_node": "", "puppet_pinned_version": "1.3.9-1"}
     assert one.run(**hooks).code == 0 and "dbfleet" in one.sh("influx1", PUPPET_LOCK)
@@ -94,11 +95,11 @@ def test_a_node_that_stops_during_the_soak_time_holds_back_its_cluster(fleet, tm
     assert run.statuses() == {"influx1": "relapsed", "influx2": "held"}, run.text
 
     limited = two.run("--limit", "influx2")
-    assert "peer-unhealthy" in limited.report["verdict"], limited.text
+    assert limited.is_stopped_by("peer-unhealthy"), limited.text
     assert two.version("influx2") == "1.3.9"
 
     two.sh("influx1", "rm /var/lib/dbfleet/backup/*/proved.json")
-    assert "blocked on influx1" in two.run("--limit", "influx2", playbook="cleanup").text
+    assert "influx1" in two.run("--limit", "influx2", playbook="cleanup").error_of("cleanup.remove")
 
 
 def test_a_preflight_hook_adds_findings_in_both_directions(fleet, tmp_path):
@@ -107,11 +108,11 @@ def test_a_preflight_hook_adds_findings_in_both_directions(fleet, tmp_path):
     one.variables["ansible_become_flags"] = "-H -S -n -i"
     one.sh("influx1", "touch /etc/change-freeze; echo 'Defaults requiretty' >> /etc/sudoers.d/lab")
     check = one.run("--check")
-    option = "-e fleet_accept=change-freeze@influx1"
-    assert check.code and f"\n  {option}\n" in check.text, check.text
+    assert check.is_stopped_by("change-freeze"), check.text
+    assert check.offered("fleet_accept") == "change-freeze@influx1"
     one.sh("influx1", "test ! -e /var/lib/dbfleet")
 
-    run = one.run(*option.split())
+    run = one.run("-e", "fleet_accept=change-freeze@influx1")
     assert run.code == 0, run.text
     assert [found["id"] for found in run.nodes["influx1"]["findings"] if found["accepted"]] == ["change-freeze"]
     one.sh("influx1", 'test ! -e /var/lib/dbfleet/bytecode && test -z "$(ls /home/deploy/.ansible/tmp)"')
@@ -119,5 +120,5 @@ def test_a_preflight_hook_adds_findings_in_both_directions(fleet, tmp_path):
     (tmp_path / "broken.yml").write_text("- fail: {msg: 'No {{ fleet_direction }}'}\n", encoding="utf-8")
     back = {"playbook": "rollback", "fleet_hosts": "all", "fleet_hook_preflight": str(tmp_path / "broken.yml")}
     refused = one.run(**back)
-    assert "must be fixed: hook-failed (influx1)" in refused.text and "No rollback" in refused.report["verdict"]
+    assert refused.is_stopped_by("hook-failed") and "No rollback" in refused.message("hook-failed")
     assert one.run("-e", "fleet_hook_preflight=", **back).statuses() == {"influx1": "done"}

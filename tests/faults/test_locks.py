@@ -13,8 +13,11 @@ from functools import cache
 import pytest
 import simulated
 import user
-from conftest import CORE, WORKER, Run
-from test_refusals import wait_for
+from conftest import CORE, WORKER
+from runs import launch, phrase
+from triggers import SOAK, wait_for
+
+from dbfleet_lab.shell import wait_until
 
 NEW_CONTAINER = ["unshare", "--pid", "--fork", "--mount-proc"]
 
@@ -43,7 +46,7 @@ class Runners:
             settings.update(fleet_target_version="1.4.3", fleet_package={"repository": "influxdb"})
         command = installation().command(playbook, self.inventory, {**settings, **extra}, *options)
         output = reports.with_suffix(".txt")
-        self.runs.append(Run(installation().start([*prefix, *command], output), output, reports))
+        self.runs.append(launch(installation(), [*prefix, *command], output, reports))
         return self.runs[-1]
 
     def elsewhere(self, *options, **extra):
@@ -52,7 +55,7 @@ class Runners:
     def soaking(self):
         """Return a run that has upgraded a, and waits before b."""
         run = self.start(fleet_soak_time=1140)
-        wait_for(lambda: "Pausing for" in run.text or run.process.poll() is not None)
+        wait_for(run, *SOAK)
         assert self.events == ["upgrade a"], run.text
         return run
 
@@ -92,13 +95,15 @@ def processes(inventory):
 def test_locks_hold_through_a_soak_and_expire_after_the_run(runners, tmp_path):
     first = runners.soaking()
     runners.expire_locks()
-    wait_for(lambda: all(journal.stat().st_mtime for journal in tmp_path.glob("*/journal.jsonl")))
+    first.wait_until(
+        "the locks are renewed", lambda: all(journal.stat().st_mtime for journal in tmp_path.glob("*/journal.jsonl"))
+    )
     second = runners.elsewhere()
     assert (second.code != 0, runners.events) == (True, ["upgrade a"]), second.text
-    assert "lock-held" in second.text
+    assert second.is_stopped_by("lock-held")
 
     os.killpg(first.process.pid, signal.SIGTERM)
-    wait_for(lambda: not processes(runners.inventory))
+    wait_until("the run has ended", lambda: not processes(runners.inventory))
     runners.expire_locks()
     third = runners.elsewhere(fleet_target_version="1.4.2", fleet_hosts="b,c")
     assert (third.code, runners.events) == (0, ["upgrade a", "upgrade b", "upgrade c"]), third.text
@@ -106,14 +111,13 @@ def test_locks_hold_through_a_soak_and_expire_after_the_run(runners, tmp_path):
 
 def test_the_advice_after_a_killed_job_works(runners, tmp_path):
     first = runners.start(**runners.hook("before_node", "touch waits; while test -e waits; do sleep 0.2; done"))
-    wait_for((tmp_path / "waits").exists)
+    first.wait_until("the hook waits", (tmp_path / "waits").exists)
     first.kill()
     (tmp_path / "waits").unlink()
 
     refused = runners.elsewhere("--check", playbook="recover")
-    text = " ".join(refused.text.split())
-    assert re.search(r"expires in \d+ s", text), refused.text
-    advice = re.search(r"repeat this command with (-e) (\w+=true)", text).groups()
+    assert re.search(phrase("lock expires in") + r" \d+ s", refused.message("lock-held")), refused.text
+    advice = re.search(r"(-e) (\w+=true)", refused.remedy("lock-held")).groups()
     for options in (["--check"], []):
         run = runners.elsewhere(*advice, *options, playbook="recover")
         assert run.code == 0, run.text
@@ -126,7 +130,7 @@ def test_a_run_leaves_the_nodes_alone_whose_locks_it_has_lost(runners, tmp_path)
         **runners.hook("always", "echo always >> events"),
     ).wait()
     assert run.statuses() == {"a": "failed", "b": "held", "c": "held"}, run.text
-    assert all("The lock of the node was" in node["outcome"]["reason"] for node in run.nodes.values())
+    assert all(phrase("lock of the node was") in node["outcome"]["reason"] for node in run.nodes.values())
     assert (run.code != 0, runners.events) == (True, [])
     assert [lock.parent.name for lock in tmp_path.glob("*/lock")] == ["c"]
 
@@ -159,5 +163,5 @@ def test_a_lock_is_renewed_over_ssh_with_the_host_s_own_become_password(fleet, t
     )
     installed = with_quick_renewals(user.install(CORE, f"locks-{WORKER}"))
     output = tmp_path / "output.txt"
-    run = Run(installed.start(installed.command(str(playbook), one.inventory, {}), output), output, tmp_path).wait()
+    run = launch(installed, installed.command(str(playbook), one.inventory, {}), output, tmp_path).wait()
     assert run.code == 0, run.text

@@ -7,6 +7,7 @@ import subprocess
 import pytest
 from conftest import PODMAN
 from influxdb2_fleet import NODE, V1, Fleet2, verified
+from runs import phrase
 
 from dbfleet_lab.clients.influxdb_load import Writer
 from dbfleet_lab.containers.node import container_name
@@ -64,4 +65,4 @@ def test_an_upgrade_and_a_rollback_with_a_plain_ca_and_the_uptime_of_a_container
     # With a start in the future, no write would count as one that the restarted server has taken.
     for run in (upgrade, rollback):
         assert not run.report.get("clients"), run.text
-        assert any(note.startswith("Served again") for note in run.nodes[NODE]["clients"]["notes"]), run.text
+        assert any(note.startswith(phrase("Served again")) for note in run.nodes[NODE]["clients"]["notes"]), run.text

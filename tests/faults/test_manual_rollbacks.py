@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 import textwrap
 
@@ -32,15 +31,6 @@ def blocks(page, heading):
     return [textwrap.dedent(block) for block in re.findall(r"(?s)```sh\n(.*?) *```", section)]
 
 
-def drift(one):
-    run = one.run(playbook="status")
-    return [
-        found["id"]
-        for node in json.loads((run.reports / "status.json").read_text())["nodes"]
-        for found in node["drift"]
-    ]
-
-
 @needs_real_servers
 @pytest.mark.parametrize(
     ("old", "headings"),
@@ -57,7 +47,7 @@ def test_influxdb2(fleet, old, headings):
     print(one.sh(NODE, "\n".join(["set -e", login, *commands])))
 
     one.require(old)
-    assert "change-undone" in drift(one)
+    assert one.run(playbook="status").drift("change-undone")
     verified(one.run(influxdb_trial="never"))
     one.require(NEW)
 
@@ -85,6 +75,6 @@ def test_couchdb(fleet):
     is_whole(one, COUCHDB_OLD)
     assert one.vm_args("db1") == vm_args
     assert Couch(one.address("db1"), ("later", "later-password")).get("later", "document")["value"] == 1
-    assert "change-undone" in drift(one)
+    assert one.run(playbook="status").drift("change-undone")
     verified(one.run())
     is_whole(one, COUCHDB_NEW)

@@ -10,8 +10,10 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
-from conftest import BAD, Fleet, lab, packages, task
-from test_resume import SWAP, frozen_swap, kill_at, kill_swap, wait_for_workers
+from conftest import BAD, Fleet, lab, packages, wait_for_workers
+from runs import FindingId, phrase
+from swaps import SwapStep, act_in_swap, kill_run_and_swap
+from triggers import SWAP, kill_at, step
 
 from dbfleet_lab.shell import PATIENCE
 
@@ -50,8 +52,8 @@ def test_a_killed_run_is_finished_and_its_rollback_needs_consent_to_lose_metadat
     settle(one)
     before = holdings(one)
     assert len(before[QUERIES[-2]][0]["values"]) == 1200
-    for title in (SWAP, task("influxdb", "Verify the data against the snapshot")):
-        kill_at(one.start(), title)
+    for moment in (SWAP, step("influxdb.verify_data")):
+        kill_at(one.start(), moment)
         wait_for_workers(one)
     run = one.run()
     assert run.code == 0, run.text
@@ -61,7 +63,7 @@ def test_a_killed_run_is_finished_and_its_rollback_needs_consent_to_lose_metadat
     one.sh("influx1", CREATE.format(name="since"))
     refused = one.run(playbook="rollback", fleet_hosts="influxdb")
     assert refused.code != 0
-    assert "database since" in " ".join(refused.text.split())
+    assert "database since" in refused.message("metadata-since")
     assert one.version("influx1") == "1.4.3"
     back = one.run(playbook="rollback", fleet_hosts="influxdb", fleet_accept=["metadata-since", "access-network"])
     assert back.code == 0, back.text
@@ -82,16 +84,12 @@ def test_metadata_that_changes_at_the_last_moment_is_not_lost(fleet: Callable[..
     """A database that appears once the package is being installed: the first attempt goes back, the second has it."""
     one = fleet("--nodes", "1", *RECORDED, "--hardened", "077")
     run = one.start()
-    one.sh(
-        "influx1",
-        'until grep -q \'"step": "install"\' /var/lib/dbfleet/swap.json 2>/dev/null; do sleep 0.01; done;'
-        f" {CREATE.format(name='late')}",
-    )
+    act_in_swap(one, run, SwapStep("install"), CREATE.format(name="late"))
     run.wait()
     assert run.code == 0, run.text
     assert one.version("influx1") == "1.4.3"
     assert ["late"] in [json.loads(row) for series in ask(one, "SHOW DATABASES") for row in series["values"]]
-    steps = [step["name"] for step in run.nodes["influx1"]["swap"]["steps"] if step["status"] != "skipped"]
+    steps = [entry["name"] for entry in run.nodes["influx1"]["swap"]["steps"] if entry["status"] != "skipped"]
     assert steps.count("stop") == 2, "it was not the last moment"
 
 
@@ -125,7 +123,7 @@ def test_shards_of_old_engines_are_converted_and_come_back(fleet: Callable[..., 
     assert len(files.splitlines()) == 6
     refused = one.run()
     assert refused.code != 0
-    assert "shards-b1" in refused.text
+    assert refused.findings("shards-b1")
     assert one.version("influx1") == "0.10.3"
 
     run = one.run(**CONVERT)
@@ -134,7 +132,7 @@ def test_shards_of_old_engines_are_converted_and_come_back(fleet: Callable[..., 
     assert rows(one) == before
     assert shard_files(one) == ""
     assert one.sh("influx1", "find /var/lib/influxdb/data -not -user influxdb") == ""
-    assert "6 shards with 3,200 points converted" in " ".join(run.nodes["influx1"]["swap"]["notes"])
+    assert any("6 shards" in note and "3,200 points" in note for note in run.nodes["influx1"]["swap"]["notes"])
 
     back = one.run(playbook="rollback", fleet_hosts="influxdb", fleet_accept=["access-network"])
     assert back.code == 0, back.text
@@ -171,12 +169,7 @@ def test_a_swap_with_a_conversion_that_was_killed(fleet: Callable[..., Fleet], e
     settle(one)
     before, files = rows(one), shard_files(one)
     settings: dict[str, Any] = {**CONVERT, "influxdb_tsm_program": "/root/influx_tsm"}
-    frozen = frozen_swap(one, "shards")
-    run = one.start(**settings)
-    frozen.wait()
-    run.kill()
-    kill_swap(one, frozen, "shards")
-    wait_for_workers(one)
+    kill_run_and_swap(one, lambda: one.start(**settings), SwapStep("shards"))
     last = one.run(**settings) if end == "finish" else one.run(playbook="recover")
     assert last.code == 0, last.text
     assert rows(one) == before
@@ -191,12 +184,7 @@ def test_a_swap_from_0_11_that_was_killed(fleet: Callable[..., Fleet], end: str)
     one.sh("influx1", "cd /var/lib/influxdb/meta; head -c 150M /dev/zero > large; chown influxdb: large")
     settle(one)
     before = holdings(one)
-    frozen = frozen_swap(one, "metastore")
-    run = one.start()
-    frozen.wait()
-    run.kill()
-    kill_swap(one, frozen, "metastore")
-    wait_for_workers(one)
+    kill_run_and_swap(one, one.start, SwapStep("metastore"))
     last = one.run() if end == "finish" else one.run(playbook="recover")
     assert last.code == 0, last.text
     assert one.version("influx1") == ("1.4.3" if end == "finish" else "0.11.1")
@@ -222,8 +210,8 @@ def test_a_newer_release_that_was_installed_over_raft_db(fleet: Callable[..., Fl
     spring(one)
     refused = one.run()
     assert refused.code != 0
-    assert "metastore-raft" in refused.text
-    assert "do not delete it" in refused.text
+    assert refused.findings("metastore-raft")
+    assert phrase("do not delete it") in refused.message("metastore-raft")
     assert "raft.db" in one.sh("influx1", "ls /var/lib/influxdb/meta")
 
     checked = one.run("--check", **old_release())
@@ -241,7 +229,7 @@ def test_blocker_leaves_the_revived_version_serving(fleet: Callable[..., Fleet])
     spring(one)
     run = one.run(**old_release(), influxdb_admin_password="wrong")
     assert run.statuses() == {"influx1": "refused"}, run.text
-    assert "0.11.1 is running again" in run.nodes["influx1"]["outcome"]["reason"]
+    assert FindingId("api-credentials") in run.error_of("influxdb.start_old_version")
     assert one.version("influx1") == "0.11.1"
     again = one.run(**old_release())
     assert again.code == 0, again.text
@@ -261,7 +249,7 @@ def test_deleted_metadata_is_reported_and_nothing_changes(fleet: Callable[..., F
     before = one.sh("influx1", "cd /var/lib/influxdb; find . -type f | grep -v _internal | sort")
     run = one.run()
     assert run.code != 0
-    (found,) = [one for one in run.nodes["influx1"]["findings"] if one["id"] == "metastore-lost"]
+    (found,) = run.findings("metastore-lost")
     for said in ("metrics (forever, one_week)", "app (default, two_hours)", "/var/lib/influxdb/raft.db.old"):
         assert said in found["message"]
     assert one.sh("influx1", "cd /var/lib/influxdb; find . -type f | grep -v _internal | sort") == before

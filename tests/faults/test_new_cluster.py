@@ -10,14 +10,14 @@ from typing import Any, ClassVar
 
 import pytest
 import yaml
-from conftest import Fleet, task
+from conftest import Fleet
+from runs import phrase
 from test_cloudant_db import Cluster
-from test_resume import kill_at
+from triggers import kill_at, step
 
 from dbfleet_lab.clients.couch_load import Load
 from dbfleet_lab.clients.couchdb_api import Couch
 from dbfleet_lab.datasets.couch_fixture import ADMIN, load
-from dbfleet_lab.shell import wait_until
 
 OLD, NEW = "db1", "db2"
 FORBIDS = "function (newDoc, oldDoc, userCtx) { if (newDoc.changed) throw({forbidden: 'nothing that was changed'}); }"
@@ -80,7 +80,7 @@ def move(fleet: Callable[..., Fleet]) -> Move:
 def test_killed_while_it_copies_and_written_to_after_the_comparison(move: Move) -> None:
     move.set(NEW, "replicator", "startup_jitter", "4000")
     cut_off = move.start(cloudant_to_new_cluster_parallel=1)
-    wait_until("two databases are replicated", lambda: len(move.jobs()) > 2)
+    cut_off.wait_until("two databases are replicated", lambda: len(move.jobs()) > 2)
     cut_off.kill()
     again = move.run()
     assert (again.code, again.statuses()) == (0, {OLD: "waiting"})
@@ -96,13 +96,13 @@ def test_killed_while_it_copies_and_written_to_after_the_comparison(move: Move) 
 
 
 def test_a_controller_that_is_killed_in_one_phase_after_the_other(move: Move) -> None:
-    for name, variables in (
-        ("Replicate the smallest database", {}),
-        ("Copy security objects, limits and local documents", {}),
-        ("Compare the databases", OFF),
-        ("Remove the replication documents", FINISH),
+    for moment, variables in (
+        (step("cloudant_to_new_cluster.replicate_smallest"), {}),
+        (step("cloudant_to_new_cluster.copy_metadata"), {}),
+        (step("cloudant_to_new_cluster.compare_databases"), OFF),
+        (step("cloudant_to_new_cluster.remove_replications"), FINISH),
     ):
-        kill_at(move.start(**variables), task("cloudant_to_new_cluster", name))
+        kill_at(move.start(**variables), moment)
     again = move.run(**FINISH)
     assert again.code == 0 and again.statuses()[OLD] in ("done", "nothing"), again.text
     move.is_moved()
@@ -117,7 +117,7 @@ def test_rejected_documents_are_reported_and_copied_once_accepted(move: Move) ->
     run = move.run(fleet_accept=["documents-there"])
     assert (run.code, run.statuses()) == (2, {OLD: "failed"})
     reason = run.nodes[OLD]["outcome"]["reason"]
-    assert "accounts: " in reason and "not in the new cluster" in reason and "metrics/east" not in reason
+    assert "accounts: " in reason and phrase("not in the new cluster") in reason and "metrics/east" not in reason
     assert move.revisions(move.old, "accounts") == source
     move.new.put("accounts", "_design/guard", body={"_rev": guard["rev"]})
     run = move.run(fleet_accept=["documents-there"], **OFF)
@@ -129,7 +129,8 @@ def test_active_writers_are_detected_before_the_comparison(move: Move) -> None:
     with Load(move.old) as clients:
         run = move.run(**OFF)
     assert (run.code, run.statuses()) == (2, {OLD: "failed"})
-    assert f"still writes to the old cluster, to {clients.database}" in run.nodes[OLD]["outcome"]["reason"]
+    assert run.error_of("cloudant_to_new_cluster.require_no_writes")
+    assert clients.database in run.nodes[OLD]["outcome"]["reason"]
     assert move.run(**OFF).statuses() == {OLD: "waiting"}
     move.is_moved(clients.database)
 
@@ -139,7 +140,9 @@ def test_recover_removes_the_exemption_of_a_killed_run(move: Move) -> None:
     move.set(NEW, "replicator", "startup_jitter", "600000000")
     killed = move.start(cloudant_to_new_cluster_databases="accounts")
     # A job draws its delay, up to startup_jitter, when its process starts, which is later than its document appears.
-    wait_until("the job has a process", lambda: any(job["pid"] for job in move.new.get("_scheduler", "jobs")["jobs"]))
+    killed.wait_until(
+        "the job has a process", lambda: any(job["pid"] for job in move.new.get("_scheduler", "jobs")["jobs"])
+    )
     killed.kill()
     assert "dbfleet" in move.new.get("accounts", "_design", "guard")["validate_doc_update"]
     move.set(NEW, "replicator", "startup_jitter", "1")

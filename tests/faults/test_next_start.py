@@ -6,10 +6,9 @@
 
 from __future__ import annotations
 
-import json
-
 import pytest
-from influxdb2_fleet import NODE, V1, findings, needs_real_servers, start, target, verified
+from influxdb2_fleet import NODE, V1, needs_real_servers, start, target, verified
+from runs import phrase
 from test_cloudant_db import Cluster
 
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
@@ -31,7 +30,7 @@ def taken_by_root(path, user):
 
 def drift(one):
     run = one.run(playbook="status", fleet_status_strict=True)
-    [node] = json.loads((run.reports / "status.json").read_text())["nodes"]
+    [node] = run.status_nodes
     assert node["survives_restart"] is (run.code == 0), run.text
     return " ".join(found["message"] for found in node["drift"])
 
@@ -74,13 +73,13 @@ def test_units(fleet):
 def test_influxdb(fleet, version, file, later):
     one = start(fleet, version, "--https")
     cases = {
-        f"cannot read {KEY}": taken_by_root(KEY, "influxdb"),
-        "is not the key of": (f"cp -p {KEY} /srv; openssl genrsa > {KEY}", f"cp -p /srv/server.key {KEY}"),
+        KEY: taken_by_root(KEY, "influxdb"),
+        phrase("is not the key of"): (f"cp -p {KEY} /srv; openssl genrsa > {KEY}", f"cp -p /srv/server.key {KEY}"),
         file: taken_by_root(f"/var/lib/influxdb/{file}", "influxdb"),
     }
     compare(one, NODE, "influxdb", PING, cases)
     one.sh(NODE, f"groupadd keys; chown root:keys {KEY}; chmod 640 {KEY}")
-    assert KEY in findings(one.run(**target(later)))["start-needs"]
+    assert KEY in one.run(**target(later)).message("start-needs")
     one.sh(NODE, drop_in("[Service]\nSupplementaryGroups=keys")[0])
     assert not drift(one)
     verified(one.run(**target(later)))

@@ -16,11 +16,12 @@ from collections import Counter
 import pytest
 import test_cloudant_db as couchdb
 import yaml
-from conftest import CORE, Run, installation, packages, succeed
+from conftest import CORE, installation, packages, succeed
+from runs import launch
 from test_couchdb_lockout import needs
 from test_couchdb_service import FIRST, LAST
 from test_pipelines import PAGE
-from test_resume import wait_for_output
+from triggers import NODE_FINISHED, SOAK, after, step, wait_for
 
 from dbfleet_lab.packaging import vendor_packages
 
@@ -52,7 +53,7 @@ class Pipeline:
         environment = f"RUN_ID={run_id} ANSIBLE_STDOUT_CALLBACK=dbfleet.upgrade.fleet"
         script = f"cd {self.directory}; export {environment}; exec {command} -e {shlex.quote(json.dumps(extra))}"
         output = self.directory / f"job-{self.count}.txt"
-        return Run(installation(CORE).start(["sh", "-c", script], output), output, self.directory / "fleet-report")
+        return launch(installation(CORE), ["sh", "-c", script], output, self.directory / "fleet-report")
 
 
 def ends(run, outcome):
@@ -91,20 +92,20 @@ def test_a_nightly_rollout(fleet, tmp_path):
     # The canary crashes, and systemd restarts it. That also holds the next night.
     pipeline.release(package)
     run = pipeline.start(fleet_soak_time=15)
-    wait_for_output(run, "Pausing for")
+    wait_for(run, *SOAK)
     influx.sh("influx1", "pkill -9 -x influxd")
     statuses = ends(run, "failed")
     assert (statuses["influx1"], done(statuses)) == ("relapsed", set())
     run = pipeline.start(fleet_hosts="influx1,influx2")
     ends(run, "refused")
-    assert "node-relapsed@influx1" in run.text
+    assert run.is_stopped_by("node-relapsed", "influx1"), run.text
     pipeline.groups["influxdb"]["vars"]["fleet_accept"] = ["node-relapsed@influx1"]
 
     # A host is off, and a changed node is restarted by hand.
     last_host = pipeline.groups["influxdb"]["hosts"]["influx12"]
     last_host["ansible_port"] = 1
     run = pipeline.start(fleet_soak_time=15)
-    wait_for_output(run, "Pausing for")
+    wait_for(run, *SOAK)
     influx.sh("influx2", "systemctl restart influxdb")
     statuses = ends(run, "partial")
     assert (statuses["influx12"], statuses["influx2"], len(done(statuses))) == ("refused", "done", 6)
@@ -112,7 +113,7 @@ def test_a_nightly_rollout(fleet, tmp_path):
 
     # The job is canceled in its second wave.
     run = pipeline.start()
-    wait_for_output(run, "Wave 2 of")
+    wait_for(run, NODE_FINISHED, after(step("fleet.start_wave")))
     os.killpg(run.process.pid, signal.SIGTERM)
     finished = done(ends(run, "unfinished"))
     assert finished == {"db3", "influx6", "influx7"}

@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 import subprocess
 
@@ -12,7 +11,8 @@ import pytest
 from conftest import TESTS, installation, packages
 from histories import owner
 from histories.host import Host
-from influxdb2_fleet import NODE, V1, findings, needs_real_servers, start, target, verified
+from influxdb2_fleet import NODE, V1, needs_real_servers, start, target, verified
+from runs import FindingId, phrase
 from test_cloudant_db import Cluster
 
 from dbfleet_lab.packaging import influxdb2_packages, vendor_packages
@@ -53,7 +53,7 @@ def restart(one, error=""):
 
 def status(one, state):
     run = one.run(playbook="status", fleet_status_strict=True)
-    [node] = json.loads((run.reports / "status.json").read_text())["nodes"]
+    [node] = run.status_nodes
     assert (node["state"], run.code == 0) == (state, state == "consistent"), run.text
     return node
 
@@ -61,7 +61,7 @@ def status(one, state):
 def refused(run, id_):
     assert run.code != 0, run.text
     assert run.nodes[NODE]["status"] in ("refused", "nothing"), run.text
-    return findings(run)[id_]
+    return run.message(id_)
 
 
 def upgraded(fleet, source, version):
@@ -79,7 +79,7 @@ def test_a_pinned_version_returns_and_the_rollback_finishes_the_job(fleet):
     assert [node[key] for key in ("installed_version", "running_version", "rollback_to")] == [OLD, NEW, OLD]
     assert (node["health"], node["survives_restart"]) == ("degraded", False)
     restart(one, "migration")
-    assert "change-undone" in one.run(playbook="cleanup").text
+    assert FindingId("change-undone") in one.run(playbook="cleanup").error_of("cleanup.remove")
     refused(one.run(playbook="recover"), "change-undone")
     verified(one.roll_back())
     one.require(OLD)
@@ -95,7 +95,7 @@ def test_1_x_does_not_start_on_stale_data_and_the_rollback_brings_the_newer_poin
     node = status(one, "downgraded")
     assert "/var/lib/influxdb/engine/data" in node["drift"][0]["message"]
     assert (node["running_version"], [hop["path"] for hop in node["route"]]) == ("" if restarts else OLD, ["influxdb"])
-    assert "v2-directory" not in findings(one.run(**target(OLD)))
+    assert not one.run(**target(OLD)).findings("v2-directory")
     assert one.run(playbook="cleanup").code != 0
     verified(one.roll_back())
     one.require(V1)
@@ -108,7 +108,7 @@ def test_after_a_cleanup_1_x_does_not_start_empty_and_2_x_can_be_installed_again
     install(one, V1)
     restart(one, GUARD)
     assert "/var/lib/influxdb/engine/data" in refused(one.roll_back(), "change-undone")
-    assert f"install influxdb2 {OLD} again" in status(one, "downgraded")["drift"][0]["remedy"]
+    assert f"influxdb2 {OLD}" in status(one, "downgraded")["drift"][0]["remedy"]
     install(one, OLD)
     restart(one)
     one.require(OLD)
@@ -125,7 +125,7 @@ def test_the_manual_merges_the_writes_to_both_versions(fleet):
     buckets = "\n".join(status(one, "diverged")["buckets"])
     for run in (one.run(**target(OLD)), one.roll_back(), one.run(playbook="recover")):
         assert "/var/lib/influxdb/engine/data" in refused(run, "data-diverged")
-    assert "data-diverged" in one.run(playbook="cleanup").text
+    assert FindingId("data-diverged") in one.run(playbook="cleanup").error_of("cleanup.remove")
 
     script = re.search(r"(?s)If 1.x returns\n.*?```sh\n(.*?)```", (TESTS.parent / "docs/influxdb2.md").read_text())[1]
     one.sh(
@@ -163,7 +163,9 @@ def test_one_run_finishes_what_a_system_update_began(fleet):
     restart(one)
     status(one, "bypassed")
     run = one.run()
-    assert run.statuses() == {NODE: "nothing"} and f"Require influxdb2 at version {NEW}" in run.text, run.text
+    assert run.statuses() == {NODE: "nothing"} and run.report["handback"], run.text
+    handback = run.nodes[NODE]["handback"]
+    assert handback["package"] == "influxdb2" and handback["version"].startswith(NEW)
     status(one, "consistent")
 
 
@@ -176,7 +178,7 @@ def test_status_says_which_version_reads_the_data(fleet, source, installed):
     for version in installed:
         install(one, version)
         restart(one, "migration" if version == source else "")
-    assert "intact in /var/lib/influxdb" in status(one, "stranded")["drift"][0]["message"]
+    assert "/var/lib/influxdb" in status(one, "stranded")["drift"][0]["message"]
     writer = [source, *installed][-2]
     install(one, writer)
     restart(one)
@@ -189,9 +191,9 @@ def test_status_names_what_a_restart_of_couchdb_would_change(fleet):
     status(one, "consistent")
     one.sh("db1", "sed -i 's/^-name .*/-name couchdb@127.0.0.2/; /^-setcookie/d' /opt/couchdb/etc/vm.args")
     run = one.run(playbook="status", fleet_status_strict=True)
-    assert run.code != 0 and "at risk" in run.text and "couchdb@127.0.0.2" in run.text and "-setcookie" in run.text, (
-        run.text
-    )
+    [node] = run.status_nodes
+    assert run.code != 0 and node["survives_restart"] is False, run.text
+    assert "couchdb@127.0.0.2" in str(node["drift"]) and "-setcookie" in str(node["drift"])
 
 
 def test_a_single_couchdb_that_no_longer_starts_is_rolled_back(fleet):
@@ -201,7 +203,7 @@ def test_a_single_couchdb_that_no_longer_starts_is_rolled_back(fleet):
     one.couch("db1").put("later")
     one.couch("db1").put("later", "a", body={"v": 1})
     one.sh("db1", "systemctl stop couchdb; rm /opt/couchdb/erts-*/bin/erlexec; systemctl start couchdb; sleep 3")
-    assert "verification-partial" in findings(one.run(playbook="rollback", fleet_hosts="db1"), "db1")
+    assert one.run(playbook="rollback", fleet_hosts="db1").findings("verification-partial", "db1")
     run = one.run(playbook="rollback", fleet_hosts="db1", fleet_accept=["verification-partial"])
     assert run.code == 0, run.text
     assert (one.versions(), one.up(), one.couch("db1").get("later", "a")["v"]) == ([old], ["ok"], 1)
@@ -217,11 +219,12 @@ def test_status_names_the_paths_that_a_system_update_changed(fleet):
     )
     install(one, NEW)
     assert [found["id"] for found in status(one, "replaced")["drift"]] == ["package-mismatch", "shards-elsewhere"]
-    assert findings(one.run()).keys() & {"shards-elsewhere", "owners-unchecked"} == {"shards-elsewhere"}
+    run = one.run()
+    assert run.findings("shards-elsewhere") and not run.findings("owners-unchecked")
     install(one, OLD)
-    assert "degraded" in one.run(playbook="status").text
+    assert one.run(playbook="status").status_nodes[0]["health"] == "degraded"
     restart(one)
-    assert "/var/lib/influxdb/.influxdbv2" in one.run(playbook="status").text
+    assert "/var/lib/influxdb/.influxdbv2" in str(one.run(playbook="status").status_nodes)
     one.restart("sed -i 's,/var/lib/influxdb,&/.influxdbv2,' /etc/influxdb/config.toml")
     one.require(OLD)
     status(one, "consistent")
@@ -254,8 +257,8 @@ def test_an_older_couchdb_that_hides_documents_must_be_replaced(fleet):
     owner.install(host, packages() / "couchdb_3.3.1_amd64.deb")
     serve("systemctl start couchdb")
     assert couch.get("kept")["doc_count"] == 0
-    assert status(one, "stranded")["drift"][0]["remedy"].startswith("stop the service now")
-    assert "data-stranded" in findings(one.run(**new), "db1")
+    assert status(one, "stranded")["drift"][0]["remedy"].startswith(phrase("stop the service now"))
+    assert one.run(**new).findings("data-stranded", "db1")
     one.sh("db1", "systemctl stop couchdb")
     owner.install(host, packages() / "couchdb_3.5.2_amd64.deb")
     serve("systemctl start couchdb")

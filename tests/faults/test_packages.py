@@ -9,8 +9,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from conftest import Fleet, lab, packages
-from test_refusals import refused
+from conftest import Fleet, lab, packages, refused
 
 DEBIANS = "1.6.7~rc0"
 INSTALL = "apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends influxdb influxdb-client"
@@ -29,7 +28,7 @@ def test_upgrade_and_rollback_of_debians_influxdb(fleet: Callable[..., Fleet]) -
     assert (one.version(host), before.count(" ok installed")) == (DEBIANS, 2)
     run = one.run(fleet_target_version="1.8.10", fleet_package={"file": str(packages() / "influxdb_1.8.10_amd64.deb")})
     assert run.code == 0, run.text
-    assert "package-displaces" in run.text
+    assert run.findings("package-displaces")
     assert one.version(host) == "1.8.10"
     assert "reporting-disabled = true" in one.sh(host, "cat /etc/influxdb/influxdb.conf")
     back = one.run(playbook="rollback", fleet_hosts="influxdb")
@@ -46,15 +45,14 @@ def test_a_missing_dependency(fleet: Callable[..., Fleet], tmp_path: Path) -> No
     fields = [line for line in control.read_text(encoding="utf-8").splitlines() if not line.startswith("Depends:")]
     control.write_text("\n".join([*fields, "Depends: no-such-package", ""]), encoding="utf-8")
     subprocess.run(["dpkg-deb", "--root-owner-group", "-Zgzip", "-b", tree, needy], check=True, capture_output=True)
-    refused(
-        fleet("--nodes", "1"), "package-needs", "no-such-package is not installed", fleet_package={"file": str(needy)}
-    )
+    run = refused(fleet("--nodes", "1"), "package-needs", fleet_package={"file": str(needy)})
+    assert "no-such-package" in run.message("package-needs")
 
 
 def test_an_interrupted_installation(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1")
     [host] = one.hosts
     one.sh(host, f"curl -s {lab('serve')}/influxdb_1.3.9_amd64.deb -o /root/old.deb && dpkg --unpack /root/old.deb")
-    refused(one, "package-unfinished", "dpkg --configure -a")
+    assert "dpkg --configure -a" in refused(one, "package-unfinished").remedy("package-unfinished")
     one.sh(host, "dpkg --configure -a")
     assert one.run().code == 0

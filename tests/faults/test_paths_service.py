@@ -5,13 +5,15 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 
-from conftest import Fleet, Run, task
+from conftest import Fleet, wait_for_workers
+from runs import Run
 from test_cloudant_lb import package, running, version
 from test_influxdb_enterprise import DATA, METAS, OPTIONS, ROLLBACK, Cluster
 from test_influxdb_legacy import NEW, OLD, SHARED, Legacy, fill
-from test_resume import kill_at, wait_for_workers
+from triggers import kill_at, step
 
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.shell import wait_until
@@ -44,17 +46,17 @@ def test_balancer(fleet: Start) -> None:
     pair.sh("lb1", f"printf '\\nfrontend unloaded\\n bind *:7000\\n' >> {config}")
     for _attempt in range(2):
         run = pair.run(playbook="cloudant_lb")
-        assert run.code != 0 and "TCP port 7000: closed -> 0.0.0.0" in run.nodes["lb1"]["outcome"]["reason"], run.text
+        assert run.code != 0 and re.search(r"7000: \w+ -> 0.0.0.0", run.nodes["lb1"]["outcome"]["reason"]), run.text
         assert running(pair, "lb1")[1] != "active"
     run = pair.run(playbook="cloudant_lb", fleet_accept=["access-network"])
     assert verified(run, "lb1") == {"listeners", "tls", "anonymous"}
 
     pair.sh("lb1", f"echo ' newer-keyword' >> {config}")
     refused = pair.run(playbook="rollback")
-    assert refused.code != 0 and "unknown keyword 'newer-keyword'" in refused.text
+    assert refused.code != 0 and "unknown keyword 'newer-keyword'" in refused.nodes["lb1"]["reason"]
     assert version(pair, "lb1") == "2.6.13"
     pair.sh("lb1", f"sed -i '/newer-keyword/d; s/7000/7001/' {config}; systemctl restart haproxy")
-    kill_at(pair.start(playbook="rollback"), task("cloudant_lb", "Verify the restored version"))
+    kill_at(pair.start(playbook="rollback"), step("cloudant_lb.verify_restored_version"))
     crash(pair, "lb1", "haproxy keepalived")
     assert verified(pair.run(playbook="rollback"), "lb1")
     assert version(pair, "lb1") == "2.6.12" and running(pair, "lb1") == ["active", "active"]
@@ -67,7 +69,7 @@ def test_influxdb_0_7(fleet: Start) -> None:
     fill(one.influx())
     config = f"{SHARED}/config.toml"
     one.sh("influx1", f"chown influxdb {config}; chmod 640 {config}")
-    kill_at(one.start(), task("influxdb_legacy", "Migrate the shards of 0.7"))
+    kill_at(one.start(), step("influxdb_legacy.migrate"))
     crash(one, "influx1")
     one.sh("influx1", f"echo '# edited' >> {config}")
     assert verified(one.run(), "influx1") == {"listeners", "tls", "anonymous"}
@@ -76,9 +78,9 @@ def test_influxdb_0_7(fleet: Start) -> None:
     one.influx().post("/db/metrics/series", [{"name": "new", "columns": ["value"], "points": [[1]]}])
     one.sh("influx1", f"echo '# edited again' >> {config}")
     refused = one.run(playbook="rollback")
-    assert refused.code != 0 and "writes-since" in refused.text
+    assert refused.code != 0 and refused.findings("writes-since")
     back = one.start(playbook="rollback", fleet_accept=["writes-since"])
-    kill_at(back, task("influxdb_legacy", "Record the rollback result"))
+    kill_at(back, step("influxdb_legacy.record_restored"))
     crash(one, "influx1")
     assert verified(one.run(playbook="rollback", fleet_accept=["writes-since"]), "influx1")
     assert one.versions() == [OLD] and one.left_behind() == ""
@@ -87,7 +89,7 @@ def test_influxdb_0_7(fleet: Start) -> None:
 
 def test_cluster(fleet: Start) -> None:
     cluster = fleet(*OPTIONS, kind=Cluster, **ROLLBACK)
-    swapped = task("influxdb_enterprise", "Require that the new version is running")
+    swapped = step("influxdb_enterprise.require_new_version")
     kill_at(cluster.start(), swapped)
     first = next(node for node in METAS if "swap.json" in cluster.sh(node, "ls /var/lib/dbfleet"))
     crash(cluster, first, "influxdb-meta")
@@ -99,7 +101,7 @@ def test_cluster(fleet: Start) -> None:
     cluster.sh("data1", f"echo '  log-enabled = false' >> {config}; systemctl restart influxdb")
     wait_until("data1 serves", lambda: bool(Influx(cluster.address("data1")).query("SHOW DATABASES")))
     back = cluster.start("--limit", "data1,data2", **options)
-    kill_at(back, task("influxdb_enterprise", "Wait until the cluster reports the node's version"))
+    kill_at(back, step("influxdb_enterprise.wait_for_version"))
     first = next(node for node in DATA if "restored" in cluster.sh(node, "cat /var/lib/dbfleet/swap.json"))
     crash(cluster, first)
     run = cluster.run("--limit", "data1,data2", **options)

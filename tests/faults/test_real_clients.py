@@ -13,6 +13,7 @@ import pytest
 from conftest import TESTS, common
 from influxdb2_fleet import NODE, SETUP, V1, Fleet2, needs_real_servers, verified
 from real_clients import RealClients
+from runs import FindingId, phrase
 
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.datasets import influxdb2_fixture
@@ -135,7 +136,7 @@ def require_writes(node, names=NAMES):
 def planned(node, **variables):
     """Return the blockers of a plan by id."""
     run = node.run(fleet_plan_only=True, **variables)
-    assert WRITER[1] not in run.text + str(run.report)
+    assert not run.exposed(WRITER[1])
     return {one["id"]: one for one in run.nodes[NODE]["findings"] if one["severity"] == "blocker"}
 
 
@@ -145,7 +146,7 @@ def settings_in(finding):
 
 def problems(run):
     found = [one["problem"] for one in verified(run).report["clients"]]
-    assert ("Clients need attention" in run.text) is bool(found)
+    assert (phrase("Clients need attention") in run.console) is bool(found)
     return " ".join(found)
 
 
@@ -153,7 +154,7 @@ def problems(run):
 def test_every_client_keeps_working_within_1_x_and_back(node):
     run = node.run(fleet_target_version=LATEST_V1, fleet_package={"file": str(PACKAGES[LATEST_V1])})
     assert problems(run) == ""
-    back = next(one for one in run.nodes[NODE]["clients"]["notes"] if one.startswith("Served again"))
+    back = next(one for one in run.nodes[NODE]["clients"]["notes"] if one.startswith(phrase("Served again")))
     assert all(name in back for name in ("python-requests", "influxdb-client-python", "Prometheus", "collectd"))
     require_writes(node)
     assert problems(node.roll_back()) == ""
@@ -163,9 +164,9 @@ def test_every_client_keeps_working_within_1_x_and_back(node):
 def test_every_client_that_2_x_or_its_rollback_breaks_is_named_and_works_as_the_plan_says(node, clients, tmp_path):
     blockers = planned(node)
     broken = {
-        "clients-login": "influxdb-client-python",
-        "clients-endpoint": "Prometheus",
-        "inputs-unsupported": "collectd",
+        FindingId("clients-login"): "influxdb-client-python",
+        FindingId("clients-endpoint"): "Prometheus",
+        FindingId("inputs-unsupported"): "collectd",
     }
     assert [id_ for id_, name in broken.items() if name not in blockers[id_]["message"]] == []
     assert "python-requests" not in str(blockers)
@@ -193,10 +194,10 @@ def test_every_client_that_2_x_or_its_rollback_breaks_is_named_and_works_as_the_
 
         blockers = planned(node, playbook="rollback", fleet_hosts="influxdb")
         # 2.x does not show which login the relay sends, and 1.x has never seen that program.
-        assert [id_ for id_ in blockers if id_.startswith("clients")] == ["clients-login", "clients-tokens"]
+        assert [id_ for id_ in blockers if id_.startswith("clients")] == ["clients-login", FindingId("clients-tokens")]
         assert "influxdb-client-python" in blockers["clients-login"]["message"]
         reported = problems(node.roll_back(fleet_accept=list(blockers)))
-        assert re.fullmatch(r"Requests to /api/v2/write .* HTTP 401: influxdb-client-python\S* at \S+", reported)
+        assert re.fullmatch(r"[^/]*/api/v2/write .* 401: influxdb-client-python\S* \w+ \S+", reported)
         own = {"USER:PASSWORD": ":".join(WRITER), "DATABASE/POLICY": "v2/autogen"}
         clients.library(
             "v2", **{name: own.get(value, value) for name, value in settings_in(blockers["clients-login"]).items()}

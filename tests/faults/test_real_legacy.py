@@ -14,9 +14,10 @@ from contextlib import contextmanager, suppress
 from typing import Any
 
 import pytest
-from conftest import LAB, TESTS, Fleet, Run, packages, task
+from conftest import LAB, TESTS, Fleet, packages
+from runs import Run
 from test_influxdb_legacy import LATER, NEW, OLD, SHARED, Legacy, back, done, fill, rollback
-from test_resume import kill_at
+from triggers import Moment, is_in, kill_at, module, step
 
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.clients.influxdb_legacy_clients import FAILED
@@ -33,15 +34,7 @@ pytestmark = [
 ]
 
 BATCH = 200
-UP_TO_THE_STOP = tuple(
-    task("influxdb_legacy", name)
-    for name in (
-        "Place the temporary configuration",
-        "Restart one member at a time",
-        "Stop the server",
-        "Swap the package",
-    )
-)
+UP_TO_THE_STOP = (step("influxdb_legacy.turn_clients_away"), module("service"), step("influxdb_legacy.swap"))
 
 
 def start(fleet: Callable[..., Any], nodes: int = 1) -> Legacy:
@@ -58,14 +51,14 @@ def write(one: Legacy, series: str, times: list[int], column: str = "v", databas
 
 
 @contextmanager
-def flood(one: Legacy, *titles: str) -> Iterator[dict[str, int]]:
-    """Four clients write as fast as they can during the tasks with these titles. Yield the acknowledged points of each series."""
+def flood(one: Legacy, *tasks: Moment) -> Iterator[dict[str, int]]:
+    """Four clients write as fast as they can during these tasks. Yield the acknowledged points of each series."""
     acknowledged, ended = dict.fromkeys("abcd", 0), threading.Event()
 
     def client(series: str, node: str) -> None:
         influx = one.influx(node)
         while not ended.is_set():
-            if not one.is_at(*titles):
+            if not is_in(one.latest, *tasks):
                 ended.wait(0.05)
                 continue
             with suppress(*FAILED):
@@ -102,7 +95,7 @@ def test_every_acknowledged_write_arrives(fleet: Callable[..., Any], nodes: int)
 def test_every_write_that_0_8_acknowledged_arrives(fleet: Callable[..., Any]) -> None:
     one = start(fleet)
     assert one.run().code == 0
-    with flood(one, task("influxdb_legacy", "Swap the package")) as acknowledged:
+    with flood(one, step("influxdb_legacy.swap")) as acknowledged:
         run = one.run(
             fleet_target_version=LATER, fleet_package={"file": str(packages() / f"influxdb_{LATER}_amd64.deb")}
         )
@@ -132,7 +125,7 @@ def arrived(one: Legacy, run: Run, acknowledged: dict[str, int]) -> None:
 def test_a_run_that_is_killed_while_clients_are_turned_away(fleet: Callable[..., Any], playbook: str) -> None:
     one = start(fleet)
     before, config = one.holdings(), one.sh("influx1", f"cat {SHARED}/config.toml")
-    kill_at(one.start(), task("influxdb_legacy", "Wait until the server responds"))
+    kill_at(one.start(), step("influxdb_legacy.await_response"))
     run = one.run(playbook=playbook, fleet_hosts="all")
     back(one, before) if playbook else done(one, run, before)
     assert one.sh("influx1", f"cat {SHARED}/config.toml") == config
@@ -142,7 +135,7 @@ def test_errors_of_clients_do_not_fail_the_migration(fleet: Callable[..., Any]) 
     one = start(fleet)
     write(one, "many", list(range(END - 40_000, END)))
     before, run = one.holdings(), one.start(influxdb_legacy_pause="1s")
-    while run.process.poll() is None:
+    while run.is_running:
         with suppress(*FAILED):
             one.influx().post("/db", {"name": "metrics"})
         with suppress(*FAILED):
@@ -154,10 +147,6 @@ def test_errors_of_clients_do_not_fail_the_migration(fleet: Callable[..., Any]) 
     )
     assert rollback(one).code == 0
     back(one, before)
-
-
-def findings(run: Run) -> dict[str, str]:
-    return {one["id"]: one["message"] for one in run.nodes["influx1"]["findings"]}
 
 
 def test_what_would_fail_after_the_switch_is_refused_before_the_stop(fleet: Callable[..., Any]) -> None:
@@ -173,12 +162,11 @@ def test_what_would_fail_after_the_switch_is_refused_before_the_stop(fleet: Call
     write(one, "forecast", [int(time.time()) + 600 * number for number in range(2, 7)])
     one.sh("influx1", "runuser -u influxdb -- prlimit --nofile=1024 --pid $(pgrep -u influxdb -x influxdb)")
 
-    found = findings(one.run())
-    assert one.versions() == [OLD] and "5 points in forecast" in found["future-points"]
-    assert sorted(
-        re.findall(r"(?:: |, )([^,]+?) \(database metrics\)", found["series-names"].rpartition("column's")[2])
-    ) == sorted([*unmigratable, "tilde"])
-    print(found["open-files"])
+    refused = one.run()
+    assert one.versions() == [OLD] and re.search(r"\b5 points .*forecast", refused.message("future-points"))
+    listed = refused.message("series-names").partition(": ")[2]
+    assert sorted(listed.replace(" (database metrics)", "").split(", ")) == sorted([*unmigratable, "tilde"])
+    print(refused.message("open-files"))
 
     for statement in ("delete from /^(disk|win|say)/", 'drop series "a~b"', "drop series tilde"):
         one.influx().query("metrics", statement)
@@ -202,7 +190,7 @@ def run_example(one: Fleet, name: str, package: str, **variables: Any) -> None:
             *options, playbook=str(TESTS.parent / "docs" / "examples" / name), package="/root/new.deb", **variables
         )
         assert run.code == 0, run.text[-6000:]
-        changes.append(int(re.findall(r"changed=(\d+)", run.text)[-1]))
+        changes.append(sum(run.recap("changed").values()))
     assert changes[0] > 0 and changes[1] > 0 and changes[2] == 0
 
 

@@ -10,6 +10,7 @@ import engines
 import pytest
 import test_couchdb_service as couchdb
 from conftest import packages
+from runs import phrase
 from test_couchdb_lockout import needs
 from test_nightly_rollout import NEW, OLD, needs_influxdb
 from test_verification import FLUSH
@@ -27,7 +28,7 @@ def crash_hook(directory, program):
 def require_relapse(run):
     [node] = run.nodes.values()
     assert (run.code, node["status"]) == (2, "relapsed"), run.text
-    assert "crashed 1 time" in node["reason"]
+    assert phrase("has crashed") + " 1 " in node["reason"]
 
 
 @needs(couchdb.LAST)

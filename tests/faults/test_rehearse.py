@@ -7,9 +7,11 @@
 from __future__ import annotations
 
 import json
-import time
 
-from conftest import BAD, PATIENCE
+from conftest import BAD
+from runs import phrase
+
+from dbfleet_lab.shell import wait_until
 
 NODE = "influx1"
 
@@ -26,41 +28,34 @@ def result(run):
     return json.loads((run.reports / "rehearsal.json").read_text(encoding="utf-8"))["nodes"][0]
 
 
-def until(condition):
-    deadline = time.monotonic() + PATIENCE
-    while not condition():
-        assert time.monotonic() < deadline
-        time.sleep(0.5)
-
-
 def test_a_rehearsal_leaves_production_alone_however_it_ends(fleet):
     one = fleet("--nodes", "1", "--image", "oldhost")
     before = footprint(one)
 
     dry = one.run("--check", playbook="rehearse")
     assert dry.code == 0, dry.text
-    assert "ready: not started in check mode" in dry.text
+    assert dry.fact("influxdb_rehearse_report")["nodes"][0]["status"] == "ready"
     assert "dbfleet" not in one.sh(NODE, "ls /var/lib").split()
     assert not dry.reports.exists()
 
     refused = one.run(playbook="rehearse", influxdb_rehearse_memory_limit=1 << 30)
     assert (refused.code, result(refused)["status"]) == (2, "refused"), refused.text
-    assert "Not enough free memory" in result(refused)["reason"]
+    assert phrase("enough free memory") in result(refused)["reason"]
 
     broken = one.run(playbook="rehearse", **BAD)
     assert (broken.code, result(broken)["status"]) == (2, "failed"), broken.text
-    assert "The trial server exited" in result(broken)["reason"]
+    assert phrase("trial server exited") in result(broken)["reason"]
     assert leftovers(one) == ""
 
     killed = one.start(playbook="rehearse", fleet_reconnect_timeout=0)
-    one.sh(NODE, f"timeout {PATIENCE} sh -c 'until test -e /var/lib/dbfleet/trial/lease; do sleep 0.05; done'")
+    one.act_when(killed, NODE, "test -e /var/lib/dbfleet/trial/lease")
     killed.kill()
-    until(lambda: leftovers(one) == "")
+    wait_until("the trial is gone", lambda: leftovers(one) == "")
 
     with one.writer(NODE) as writer:
         good = one.run(playbook="rehearse")
     assert (good.code, result(good)["status"]) == (0, "passed"), good.text
-    assert result(good)["comparison"]["sentence"] in good.text
+    assert result(good)["comparison"]["sentence"] in good.console
     assert writer.lost() == []
     assert (footprint(one), leftovers(one)) == (before, "")
     assert "lock" not in one.sh(NODE, "ls /var/lib/dbfleet").split()

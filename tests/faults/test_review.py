@@ -4,6 +4,7 @@
 
 import pytest
 from test_engine import Simulation, statuses
+from triggers import has_reached, module, step
 
 HOST = {
     "findings": "{{ found[inventory_hostname] | default([]) }}",
@@ -28,9 +29,8 @@ def test_a_saved_plan_accepts_only_what_it_showed(tmp_path):
     now = {"fleet_plan": plan, "found": {"a": damage(9), "b": damage(5)}, "fleet_accept": "data-damaged"}
     run = fleet.run(**now)
     assert (run.code != 0, fleet.events) == (True, []), run.text
-    assert "Preflight failed on b (data-damaged)" in run.report["verdict"]
-    assert "needs a new review" in run.text
-    assert "fleet_skip_refused=1" in run.text
+    assert [node for node in "ab" if run.is_stopped_by("data-damaged", node)] == ["b"]
+    assert (run.offered("fleet_plan_only"), run.offered("fleet_skip_refused")) == ("true", "1")
 
     part = fleet.run("--limit", "a", **now)
     assert (part.code, fleet.events) == (0, ["upgrade a"]), part.text
@@ -49,12 +49,17 @@ def test_an_unknown_host_stops_every_playbook(tmp_path, playbook):
     fleet = Simulation(tmp_path, a=HOST, b={"fleet_accept": ["one-way@typo"]})
     run = fleet.run(playbook=playbook, fleet_hosts="influxdb", gone="a")
     assert run.code != 0
-    assert "the inventory has no such host" in " ".join(run.text.split()), run.text
-    assert "Failed to connect" not in run.text
+    errors = [entry["msg"] for entry in run.log.events("failed")]
+    assert "one-way@typo" in (run.refusal if playbook == "influxdb" else str(errors)), run.text
+    last_started = run.log.events("started")[-1]
+    assert step("fleet.check_accept").matches(last_started) or module("fail").matches(last_started)
+    assert not has_reached(run, step("fleet.connect")) and not has_reached(
+        run, step("influxdb_rehearse.select_package")
+    )
 
 
 def test_a_node_without_a_package_for_its_architecture_is_refused(tmp_path):
     source = {"repository": "influxdb"}
     fleet = Simulation(tmp_path, a={"package": {"amd64": source, "arm64": source}}, b={"package": {"s390x": source}})
     run = fleet.run(fleet_package="{{ package | default({}) }}")
-    assert "Preflight failed on b (package-arch)" in run.report["verdict"], run.text
+    assert [node for node in "ab" if run.is_stopped_by("package-arch", node)] == ["b"], run.text

@@ -6,9 +6,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from conftest import Fleet, task
+from conftest import Fleet
 from test_acknowledged_writes import flood, survived
-from test_resume import SWAP
+from triggers import SWAP, step
 
 
 def test_an_upgrade_and_its_rollback_keep_every_acknowledged_write(fleet: Callable[..., Fleet]) -> None:
@@ -26,15 +26,15 @@ def test_an_upgrade_and_its_rollback_keep_every_acknowledged_write(fleet: Callab
 
     check = one.run("--check", playbook="rollback", fleet_hosts="influxdb")
     assert check.code == 0, check.text
-    assert "1 node to roll back to 1.3.9 in 1 wave" in check.text
+    assert (check.plan["direction"], check.planned()) == ("rollback", {"influx1": ("1.3.9", 1)})
     # The old package is unpacked there for a test start, and removed again.
     assert {line.split()[0] for line in one.effects("influx1") ^ before} == {"/var/lib/dbfleet/stage"}
     assert not check.reports.exists()
 
-    with flood(one, "influx1", task("influxdb", "Restore the old version")) as later:
+    with flood(one, "influx1", step("influxdb.restore")) as later:
         back = one.run(playbook="rollback", fleet_hosts="influxdb")
     survived(back, later, one.address("influx1"))
     assert (back.statuses(), one.version("influx1")) == ({"influx1": "done"}, "1.3.9")
-    assert "back on InfluxDB 1.3.9" in back.report["verdict"]
+    assert (back.report["outcome"], back.plan["direction"]) == ("complete", "rollback")
     node = back.nodes["influx1"]
     assert (node["from"], node["to"], node["data"]) == ("1.4.3", "1.3.9", "same")

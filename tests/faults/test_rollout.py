@@ -9,6 +9,7 @@ import re
 
 import pytest
 import simulated
+from runs import FindingId, phrase
 from test_engine import A, B, Simulation, statuses
 
 BROKEN = {"afterwards": "false"}
@@ -17,8 +18,8 @@ BLOCKED = {"findings": [{"id": "risk", "severity": "blocker", "message": "A risk
 OFF = {"ansible_connection": "ssh", "ansible_ssh_common_args": "-o ProxyCommand=false"}
 
 
-def blamed(fleet):
-    return re.findall(r"(?m)^(\S+) +: ok=.*failed=[1-9]", (fleet.directory / "output.txt").read_text())
+def blamed(run):
+    return sorted(run.recap("failures"))
 
 
 def staged(fleet):
@@ -30,12 +31,12 @@ def test_a_bad_release_stops_itself_and_the_next_plan_names_its_failures(tmp_pat
     fleet = Simulation(tmp_path, n1=BROKEN, n2=BROKEN, n3=BROKEN)
     run = fleet.run(fleet_wave_limit=1)
     assert statuses(run) == {"n1": "rolled_back", "n2": "rolled_back", "n3": "held"}, run.text
-    assert (run.report["outcome"], blamed(fleet)) == ("failed", ["n1", "n2"])
-    assert "Wave 3" not in run.text
+    assert (run.report["outcome"], blamed(run)) == ("failed", ["n1", "n2"])
+    assert re.findall(phrase("Wave ") + r"(\d) of", run.console) == ["1", "2"]
 
     run_id = run.report["run"]["id"]
     findings = fleet.run(fleet_plan_only=True).report["plan"]["findings"]
-    named = [one["node"] for one in findings if one["id"] == "failed-before" and run_id in one["message"]]
+    named = [one["node"] for one in findings if one["id"] == FindingId("failed-before") and run_id in one["message"]]
     assert named == ["n1", "n2"]
 
 
@@ -45,7 +46,7 @@ def test_nothing_runs_after_a_failed_run_and_only_its_failed_hosts_are_retried(t
     later = {"hosts": "all", "gather_facts": False, "tasks": [{"raw": f"touch {tmp_path}/later"}]}
     (tmp_path / "site.yml").write_text(json.dumps([{"import_playbook": "dbfleet.upgrade.influxdb"}, later]))
     run = fleet.run("--limit", "n1,n2", playbook=str(tmp_path / "site.yml"))
-    assert (run.code, blamed(fleet), (tmp_path / "later").exists()) == (2, ["n2"], False), run.text
+    assert (run.code, blamed(run), (tmp_path / "later").exists()) == (2, ["n2"], False), run.text
     assert (tmp_path / "site.retry").read_text().split() == ["n2"]
 
 
@@ -56,7 +57,7 @@ def test_a_relapse_holds_the_rollout_and_is_not_rolled_back(tmp_path, culprit, l
     with simulated.servers(tmp_path) as url:
         run = fleet.run(fleet_wave_limit=1, fleet_soak_time=1, ping_url=url)
     assert statuses(run) == {"n1": "relapsed", "n2": "done", "n3": last}, run.text
-    assert (blamed(fleet), "rollback n1" in fleet.events) == (["n1"], False)
+    assert (blamed(run), "rollback n1" in fleet.events) == (["n1"], False)
 
 
 @pytest.mark.sample

@@ -10,7 +10,7 @@ import pytest
 import test_influxdb_legacy as legacy
 import test_metastore as metastore
 from conftest import Fleet, lab, packages
-from test_resume import frozen_swap, kill_swap
+from swaps import SwapStep, kill_swap
 
 BOTH = {
     "deb": {"file": str(packages() / "influxdb_1.4.3_amd64.deb")},
@@ -39,11 +39,8 @@ def test_a_host_with_python_2_and_init_scripts(fleet: Callable[..., Fleet], imag
 
 def test_a_run_resumes_a_swap_that_was_killed_in_the_installation(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1", "--image", "rhel8")
-    frozen = frozen_swap(one, "install")
     with one.writer("influx1") as writer:
-        run = one.start(fleet_package=BOTH)
-        kill_swap(one, frozen, "install")
-        run.wait()
+        run = kill_swap(one, lambda: one.start(fleet_package=BOTH), SwapStep("install")).wait()
     assert run.code == 0, run.text
     assert one.version("influx1") == "1.4.3"
     assert one.sh("influx1", "rpm -q influxdb") == "influxdb-1.4.3-1.x86_64"
@@ -60,7 +57,8 @@ def test_a_package_that_needs_the_old_version_is_named_before_any_change(fleet: 
     )
     run = one.run(fleet_package=BOTH)
     assert run.code != 0
-    assert "dashboards-1-1.noarch needs influxdb = 1.3.9" in " ".join(run.text.split()), run.text
+    message = run.message("package-conflicts")
+    assert "dashboards-1-1.noarch" in message and "influxdb = 1.3.9" in message
     assert one.version("influx1") == "1.3.9"
     assert one.sh("influx1", "rpm -q influxdb; ls /var/lib/dbfleet 2>/dev/null || true") == "influxdb-1.3.9-1.x86_64"
 

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import json
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -13,8 +12,9 @@ from typing import Any
 
 import pytest
 from conftest import Fleet, packages
-from conftest import task as task_title
-from influxdb2_fleet import ACCEPTED, NODE, SETUP, V1, Fleet2, findings, needs_real_servers, verified
+from influxdb2_fleet import ACCEPTED, NODE, SETUP, V1, Fleet2, needs_real_servers, verified
+from runs import FindingId
+from triggers import kill_at, step
 
 from dbfleet_lab.clients import influxdb2_api as api
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
@@ -62,13 +62,7 @@ def with_task(fleet: Callable[..., Any], flux: str) -> tuple[Fleet2, str]:
 def test_task_runs_are_backfilled_across_a_killed_run_and_in_a_rollback(fleet: Callable[..., Fleet]) -> None:
     one, _task = with_task(fleet, SUM)
     with source_points(one) as period:
-        killed = one.start()
-        wait_until(
-            "the catch-up",
-            lambda: one.is_at(task_title("influxdb2", "Backfill the task runs that the restart has skipped")),
-            200,
-        )
-        killed.kill()
+        kill_at(one.start(), step("influxdb2.make_up_tasks"))
         resumed = one.run()
         assert resumed.code == 0, resumed.text
         verified(one.roll_back())
@@ -80,10 +74,14 @@ def test_a_task_that_the_target_breaks_is_a_decision_and_shows_in_the_status(fle
     wait_until("a run", lambda: api.call(one.client(), "GET", task).get("lastRunStatus") == "success")
     refused = one.run()
     assert refused.code != 0 and one.version(NODE) == f"v{OLD}", refused.text
-    assert "limit offset cannot be negative" in findings(refused)["jobs-stopped"]
+    assert "limit offset cannot be negative" in refused.message("jobs-stopped")
     verified(one.run(fleet_accept=["jobs-stopped"], influxdb_catch_up=False))
-    status = json.loads((one.run(playbook="status").reports / "status.json").read_text(encoding="utf-8"))["nodes"][0]
-    assert (status["version"], status["health"], status["drift"][-1]["id"]) == (NEW, "degraded", "tasks-failing")
+    status = one.run(playbook="status").status_nodes[0]
+    assert (status["version"], status["health"], status["drift"][-1]["id"]) == (
+        NEW,
+        "degraded",
+        FindingId("tasks-failing"),
+    )
 
 
 def with_query(fleet: Callable[..., Any], **variables: Any) -> Fleet2:
@@ -107,7 +105,7 @@ def test_continuous_queries_are_backfilled_also_in_an_automatic_rollback(fleet: 
         run = one.run(**target, fleet_hook_after_node=str(hook))
     assert run.statuses() == {NODE: "rolled_back"}, run.text
     assert wrong_windows(one, period) == {}
-    assert 'continuous query \\"sums\\"' in json.dumps(run.nodes[NODE]), run.text
+    assert '"sums"' in str(run.nodes[NODE]["scheduled_work"]), run.text
 
 
 def test_the_rollback_of_a_conversion_backfills_the_time_under_2x(fleet: Callable[..., Fleet]) -> None:

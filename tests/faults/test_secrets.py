@@ -116,7 +116,7 @@ def test_the_metastore_of_influxdb_0_11(fleet):
 def test_the_conversion_to_influxdb_2(fleet):
     nodes = start(fleet, V1)
     plant_in_influxdb(nodes, NODE, nodes.client())
-    accepted = [*nodes.variables["fleet_accept"], "subscriptions", "shared-secret"]
+    accepted = [*nodes.variables["fleet_accept"], "subscriptions"]
     require_no_secrets(nodes, [NODE], nodes.run(*VERBOSE, fleet_accept=accepted))
 
 

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
@@ -13,10 +14,12 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import TESTS, Fleet, Run, task
+from conftest import TESTS, Fleet
+from runs import Run
 from test_influxdb_enterprise import DATA, METAS, NEW, OLD, Cluster
 from test_influxdb_join import add_names, verified
 from test_influxdb_to_enterprise import ADMIN, Server
+from triggers import is_in, step
 
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.clients.influxdb_api import Influx
@@ -57,14 +60,7 @@ VARIABLES = {
     "influxdb_enterprise_ca_path": str(CA),
     "influxdb_rebalance_ssl": True,
 }
-SWAPS = [
-    task("influxdb_enterprise", name)
-    for name in (
-        "Change the version",
-        "Restore the old version",
-        "Restore the old version of a data node on the restored metadata",
-    )
-]
+SWAPS = [step("influxdb_enterprise.swap"), step("influxdb_enterprise.restore")]
 
 
 def trust(one: Fleet, node: str) -> None:
@@ -109,7 +105,7 @@ class Secured(Cluster):
                     "user": ROOT[0],
                     "password": ROOT[1],
                     "ca": CA,
-                    "hurries": lambda: self.is_at(*SWAPS),
+                    "hurries": lambda: is_in(self.latest, *SWAPS),
                 }
                 writers.append(
                     stack.enter_context(Writer(self.address(node), database=f"of_{node}", interval=0.2, **options))
@@ -132,7 +128,7 @@ def secured(fleet: Callable[..., Any], version: str, *options: str) -> Secured:
 
 def succeeded(run: Run) -> Run:
     assert run.code == 0, run.text[-6000:]
-    assert not [secret for secret in (ROOT[1], SECRET, INTERNAL) if secret in run.text]
+    assert not run.exposed(ROOT[1], SECRET, INTERNAL)
     return run
 
 
@@ -165,7 +161,7 @@ def test_a_failed_data_node_is_replaced(fleet: Callable[..., Any]) -> None:
         )
         succeeded(cluster.run(**example))
         again = succeeded(cluster.run(**example))
-    assert "changed: [" not in again.text
+    assert again.recap("changed") == {}
     cluster.sh("data1", "systemctl stop influxdb")
     assert cluster.client("data2").query(count) == before != []
 
@@ -187,14 +183,10 @@ def test_a_join_and_its_rollback(fleet: Callable[..., Any]) -> None:
     cluster.client("data1").query("CREATE USER reader WITH PASSWORD 'another person'")
 
     refused = server.move("--check", influxdb_to_enterprise_passwords={}).wait()
-    text = " ".join(refused.text.split())
     assert refused.code != 0
-    for words in (
-        "reader (gains READ on metrics)",
-        "[coordinator] https-enabled = true",
-        "influxdb_enterprise_internal_shared_secret",
-    ):
-        assert words in text, text[-6000:]
+    assert re.search(r"reader \([^)]*READ on metrics\)", refused.message("user-exists"))
+    assert "[coordinator] https-enabled = true" in refused.message("join-config")
+    assert "influxdb_enterprise_internal_shared_secret" in refused.message("join-config")
 
     cluster.client("data1").query("DROP USER reader")
     server.variables.update(

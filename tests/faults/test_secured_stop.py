@@ -5,13 +5,16 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
+from functools import partial
 
 import pytest
-from conftest import Fleet
+from conftest import Fleet, refused
+from runs import phrase
+from swaps import Freeze, SwapStep
 from test_cloudant_db import NEW, OK, OLD, Cluster
-from test_refusals import refused
-from test_resume import frozen_swap, kill_swap, wait_for_output, with_much_to_copy
+from test_resume import with_much_to_copy
 
 from dbfleet_lab.shell import wait_until
 
@@ -23,6 +26,8 @@ WATCHDOG = (
     "while sleep 0.3; do curl -s -m 30 http://127.0.0.1:{0}/ || {{ echo >> /root/fired; service {1} {2}; }}; done"
     " >/dev/null 2>&1 &"
 )
+WAITS = "journalctl --since @{} | grep -a 'node_hold.*state=idle' || true"
+"""Finds the call that waits for the package manager. A module logs its arguments on the node."""
 LEFT = "find /run/systemd/system /opt -name '*dbfleet-[hp]*' 2>/dev/null; dpkg-divert --list '*dbfleet*'"
 
 
@@ -36,12 +41,13 @@ def test_couchdb_with_moved_data_a_system_update_and_a_watchdog(fleet: Callable[
     one.sh("db1", WATCHDOG.format(5984, "couchdb", "restart"))
     for playbook, before, after in (("cloudant_db", OLD, NEW), ("rollback", NEW, OLD)):
         update = one.sh("db1", UPDATE)
+        since = one.sh("db1", "date +%s")
         run = one.start(playbook=playbook, fleet_hosts="cloudant_db")
-        wait_for_output(run, f"waiting for the package manager, which is locked by python3 (process {update},")
-        assert "package-locked" in run.text
+        run.wait_until("it waits for the package manager", partial(one.sh, "db1", WAITS.format(since)))
         assert (one.versions(), one.up()) == ([before], [OK])
         one.sh("db1", f"kill {update}")
         assert run.wait().code == 0, run.text
+        assert re.search(rf"python3\D+{update}\b", run.message("package-locked"))
         assert (one.versions(), one.up(), one.sh("db1", LEFT)) == ([after], [OK], "")
         assert one.sh("db1", "rm /root/fired && readlink /opt/couchdb/data") == "/srv/couchdb"
 
@@ -50,19 +56,19 @@ def test_couchdb_with_moved_data_a_system_update_and_a_watchdog(fleet: Callable[
 def test_only_a_live_swap_blocks_starts_and_dpkg(fleet: Callable[..., Fleet], image: str) -> None:
     one = fleet("--nodes", "1", "--image", image)
     with_much_to_copy(one)
-    frozen, run = frozen_swap(one, "copy_keep"), one.start()
-    frozen.wait()
+    freeze, run = Freeze(one, SwapStep("copy_keep")), one.start()
+    freeze.wait(run)
     run.kill()
     start = "service influxdb start >/dev/null 2>&1; sleep 1; pgrep -x influxd || true"
     assert not one.sh("influx1", start)
     assert "lock" in one.sh("influx1", "dpkg --configure -a 2>&1 || true")
 
-    kill_swap(one, frozen, "copy_keep")
+    freeze.kill()
     wait_until("the service starts", lambda: bool(one.sh("influx1", start)))
     assert one.sh("influx1", f"dpkg --configure -a && {LEFT}") == ""
     # The package was installed before the stop, so the new version started without a snapshot.
     again = one.run()
-    assert again.code != 0 and "has no snapshot" in again.report["verdict"], again.text
+    assert again.code != 0 and phrase("has no snapshot") in again.nodes["influx1"]["reason"], again.text
     accepted = one.run(fleet_accept=["verification-partial"])
     assert accepted.code == 0, accepted.text
     assert "DPKG" not in one.sh("influx1", "su influxdb -s /bin/sh -c 'cat /proc/$(pgrep -x influxd)/environ'")
@@ -72,6 +78,6 @@ def test_a_link_in_place_of_a_binary_and_a_diverted_configuration(fleet: Callabl
     one = fleet("--nodes", "1")
     one.sh("influx1", "mv /usr/bin/influx /opt/influx && ln -s /opt/influx /usr/bin/influx")
     one.sh("influx1", "dpkg-divert --local --no-rename --add /etc/influxdb/influxdb.conf")
-    refused(one, "path-replaced", "/usr/bin/influx was replaced")
+    assert "/usr/bin/influx " in refused(one, "path-replaced").message("path-replaced")
     run = one.run(fleet_accept=["path-replaced"])
-    assert run.code == 0 and "file-diverted" not in run.text, run.text
+    assert run.code == 0 and not run.findings("file-diverted"), run.text

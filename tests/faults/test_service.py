@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import pytest
 from conftest import packages
+from runs import FindingId, phrase
+from swaps import SwapStep, act_in_swap, swap
 
 from dbfleet_lab.packaging import vendor_packages
 
@@ -37,7 +39,7 @@ def test_authentication_stays_on_in_a_rollback_to_0_11(fleet):
     accept = ["metadata-since", "access-network"]
     admin = {"influxdb_admin_user": "admin", "influxdb_admin_password": "lab-admin-pw"}
 
-    assert "api-credentials" in roll_back(one, "--check").text
+    assert roll_back(one, "--check").findings("api-credentials")
     back = roll_back(one, fleet_accept=accept, **admin)
     assert back.code == 0, back.text
     assert one.version("influx1") == "0.11.1"
@@ -74,7 +76,7 @@ def test_an_environment_edit_that_waits_for_the_restart_is_predicted(fleet):
     ):
         one.sh("influx1", edit)
         run = one.run(fleet_accept=["restart-differs"], **ADMIN)
-        assert "access-anonymous" in run.report["verdict"], run.text
+        assert run.is_stopped_by("access-anonymous"), run.text
         assert (one.version("influx1"), one.sh("influx1", QUERY + "'q=SHOW DATABASES'")) == ("1.3.9", "401")
 
 
@@ -88,9 +90,8 @@ def test_a_failed_rollback_returns_to_the_version_that_served(fleet):
     )
     with one.writer("influx1") as writer:
         failed = roll_back(one)
-    assert failed.statuses() == {"influx1": "rollback_failed"} and "serves again" in failed.report["verdict"], (
-        failed.text
-    )
+    assert (failed.statuses(), swap(one)["outcome"]) == ({"influx1": "rollback_failed"}, "swapped"), failed.text
+    assert phrase("serves again") in failed.report["verdict"]
     assert (one.version("influx1"), writer.lost()) == ("1.4.3", [])
     verified = one.run()
     assert (verified.code, verified.nodes["influx1"]["data"]) == (0, "same"), verified.text
@@ -109,7 +110,7 @@ def test_a_rollback_follows_moved_directories_and_names_what_it_cannot_take(flee
 
     refused = roll_back(one, "--check")
     assert refused.code != 0
-    assert "config-rollback" in refused.text and "max-body-size" in refused.text
+    assert "max-body-size" in refused.message("config-rollback")
     back = roll_back(one, fleet_accept=["config-rollback"])
     assert back.code == 0, back.text
     assert back.nodes["influx1"]["fingerprint"]["after"]["values"] > 1000
@@ -144,13 +145,13 @@ def test_a_package_that_opens_a_port_is_rolled_back(fleet):
     )
     run = one.run()
     assert run.statuses() == {"influx1": "rolled_back"}, run.text
-    assert "TCP port 8088: 127.0.0.1 -> ::" in run.nodes["influx1"]["reason"]
-    assert "access-network" in run.nodes["influx1"]["reason"]
+    assert "8088: 127.0.0.1 -> ::" in run.nodes["influx1"]["reason"]
+    assert FindingId("access-network") in run.nodes["influx1"]["reason"]
 
     unverified = one.run(fleet_rollback="manual")
     again = one.run()
     assert unverified.code != 0 and again.code != 0
-    assert "access-network" in again.text
+    assert FindingId("access-network") in again.nodes["influx1"]["reason"]
     accepted = one.run(fleet_accept=["access-network", "service-changed"])
     assert accepted.code == 0, accepted.text
 
@@ -158,10 +159,7 @@ def test_a_package_that_opens_a_port_is_rolled_back(fleet):
 def test_a_swap_that_ended_with_the_host_is_finished_and_verified(fleet):
     one = fleet()
     run = one.start()
-    one.sh(
-        "influx1",
-        """until grep -qs '"step": "stay"' /var/lib/dbfleet/swap.json; do sleep 0.02; done; pkill -9 python""",
-    )
+    act_in_swap(one, run, SwapStep("stay"), "pkill -9 python")
     run.kill()
     one.sh("influx1", RESTART)
 
@@ -183,7 +181,7 @@ def test_what_only_the_newer_version_can_do(fleet):
     one.sh("influx1", "install -d -o influxdb /run/own")
     set_http(one, "unix-socket-enabled = true")
     one.sh("influx1", "mv /run/own /run/gone")
-    assert "/run/own/influxdb.sock cannot be created" in " ".join(one.run("--check", **target).text.split())
+    assert "/run/own/influxdb.sock" in one.run("--check", **target).message("restart-fails")
     one.sh("influx1", "mv /run/gone /run/own")
     run = one.run(**target)
     assert run.code == 0, run.text
@@ -195,7 +193,8 @@ def test_what_only_the_newer_version_can_do(fleet):
     ):
         one.sh("influx1", f"{QUERY}'q=CREATE {statement}'")
     refused = roll_back(one)
-    assert "undefined function count_hll" in refused.text and "future_write_limit: 1h0m0s" in refused.text, refused.text
+    messages = " ".join(finding["message"] for finding in refused.nodes["influx1"]["findings"])
+    assert "undefined function count_hll" in messages and "future_write_limit: 1h0m0s" in messages, refused.text
     assert one.version("influx1") == "1.12.4"
 
     # The start script of 1.8 cannot parse this address, and waits forever.
@@ -203,7 +202,7 @@ def test_what_only_the_newer_version_can_do(fleet):
     set_http(one, 'bind-address = "[::]:8086"')
     with one.writer("influx1") as writer:
         failed = roll_back(one)
-    assert "The new version serves again" in failed.text, failed.text
+    assert (failed.statuses(), swap(one)["outcome"]) == ({"influx1": "rollback_failed"}, "swapped"), failed.text
     assert (one.version("influx1"), one.sh("influx1", "systemctl is-active influxdb"), writer.lost()) == (
         "1.12.4",
         "active",

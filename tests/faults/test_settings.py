@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -11,6 +12,7 @@ from typing import Any
 import pytest
 import yaml
 from conftest import Fleet, installation, packages
+from runs import launch
 
 from dbfleet_lab.shell import PATIENCE
 
@@ -37,8 +39,8 @@ def test_run_settings_can_come_from_the_inventory(fleet: Callable[..., Fleet], t
     )
     there = installation(two.core)
     output = tmp_path / "output.txt"
-    assert there.start(there.command("influxdb", two.inventory, {}), output).wait(PATIENCE) == 0, output.read_text()
-    assert "2 nodes to be upgraded to 1.4.3 in 2 waves" in output.read_text()
+    run = launch(there, there.command("influxdb", two.inventory, {}), output, reports).wait()
+    assert (run.code, run.planned()) == (0, {"influx1": ("1.4.3", 1), "influx2": ("1.4.3", 2)}), run.text
     assert sorted(file.name for file in reports.iterdir()) == [
         "junit.xml", "plan.json", "report.html", "report.json", "report.md",
     ]  # fmt: skip
@@ -51,8 +53,7 @@ def test_conflicting_run_settings_are_refused(fleet: Callable[..., Fleet]) -> No
     set_variables(two, {"influx1": {"fleet_canary": 1}})
     run = two.run()
     assert run.code != 0
-    assert "fleet_canary is 1 for influx1; 0 for influx2" in run.text
-    assert "Nothing was changed" in run.text
+    assert re.search(r"fleet_canary\D+1\D+influx1\D+0\D+influx2", run.refusal)
 
 
 def test_target_version_per_host(fleet: Callable[..., Fleet], tmp_path: Path) -> None:

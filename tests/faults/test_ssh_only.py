@@ -16,6 +16,7 @@ import test_influxdb_legacy as legacy
 import test_new_cluster as new_cluster
 import yaml
 from conftest import installation
+from runs import phrase
 
 from dbfleet_lab.datasets.couch_fixture import ADMIN
 from dbfleet_lab.provisioning.haproxy import STATISTICS
@@ -56,7 +57,7 @@ def succeeded(run):
         # Ansible itself echoes its command line.
         assert [
             line[:300]
-            for line in (run.text + reports).splitlines()
+            for line in (run.console + reports).splitlines()
             if secret in line and not line.startswith("extra_vars")
         ] == []
     return run
@@ -157,7 +158,7 @@ def test_load_balancers(fleet):
             one.run("-vvv", playbook="cloudant_lb", fleet_target_version="2.6.13", fleet_hosts="lb1", **packages)
         )
     assert haproxy.version(one, "lb1") == "2.6.13"
-    assert "not measured" not in json.dumps(run.report)
+    assert any(phrase("was polled") in note for note in run.nodes["lb1"]["swap"]["notes"])
 
 
 def test_check_of_a_move_to_a_new_cluster(fleet):
@@ -209,7 +210,7 @@ def test_legacy_cluster(fleet):
     with only_ssh(two, 8086):
         limited = two.run("--limit", "influx1")
         assert limited.code != 0
-        assert "but this run includes 1 (influx1)" in " ".join(limited.text.split())
+        assert "influx1" in limited.message("cluster-members")
         run = succeeded(two.run())
     legacy.done(two, run, before)
     with only_ssh(two, 8086):

@@ -168,7 +168,7 @@ def test_the_output_is_the_reviewed_one(path, fleet, request, monkeypatch, tmp_p
     assert failure.code != 0 and failure.report["plan"]["verdict"] != "refused", failure.text
     assert success.code == 0, success.text
 
-    outputs = {"Refusal": refusal.text, "Failure": failure.text, "Success": success.text}
+    outputs = {"Refusal": refusal.console, "Failure": failure.console, "Success": success.console}
     printed = transcript.of_runs(outputs, [tmp_path, packages()])
     reviewed = Path(__file__).with_name("transcripts") / f"{path.__name__}.txt"
     if os.environ.get("RECORD"):

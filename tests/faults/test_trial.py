@@ -8,10 +8,12 @@ from __future__ import annotations
 
 import base64
 import os
+import re
 from pathlib import Path
 
-from conftest import BAD, PATIENCE
+from conftest import BAD
 from influxdb2_fleet import SETUP, Fleet2
+from runs import phrase
 from test_indexes import DATA, NODE, RESTART, package, post, query, write
 from test_rehearse import leftovers
 
@@ -34,14 +36,11 @@ def total(one):
     return query(one, "SELECT count(v) FROM cpu")["series"][0]["values"][0][1]
 
 
-def findings(run):
-    return {found["id"]: found for found in run.nodes[NODE]["findings"]}
-
-
-def stage_line(run):
-    line = next(line for line in run.text.splitlines() if "trial of" in line)
-    print(line)
-    return line
+def staging(run):
+    """Return the detail of the phase stage, which says what the trial has shown."""
+    [detail] = [phase["detail"] for phase in run.nodes[NODE]["timeline"] if phase["phase"] == "stage"]
+    print(detail)
+    return detail
 
 
 def test_a_healthy_node_under_load_passes_in_both_directions(fleet, tmp_path):
@@ -51,7 +50,7 @@ def test_a_healthy_node_under_load_passes_in_both_directions(fleet, tmp_path):
         runs = {"1.12.4": one.run(), "1.8.10": one.run(**ROLLBACK)}
     for version, run in runs.items():
         assert run.code == 0, run.text
-        assert f"trial of {version} in" in stage_line(run)
+        assert phrase("trial of ") + version in staging(run)
     assert (production.differences(client, model), leftovers(one)) == ([], "")
 
 
@@ -70,11 +69,11 @@ def test_points_in_memory_only_refuse_the_node_until_they_are_saved(fleet, tmp_p
     write(one, "prod", range(3000, 4000))
     process = one.sh(NODE, one.processes)
     one.sh(NODE, "rm /var/lib/influxdb/wal/app/autogen/*/_00001.wal")
-    assert "_00001.wal is missing" in one.run("--check").text
+    assert "_00001.wal" in one.run("--check").message("data-damaged")
     fill_a_segment(one, 1000)
     refused = one.run()
     assert refused.statuses() == {NODE: "refused"}, refused.text
-    assert "trial-loss" in refused.text and "3000 of 3000 values are missing" in refused.text, refused.text
+    assert "3000 of 3000" in refused.message("trial-loss"), refused.text
     assert (one.sh(NODE, one.processes), leftovers(one)) == (process, "")
     one.sh(NODE, FLUSH)
     saved = one.run()
@@ -91,25 +90,25 @@ def test_a_shard_with_a_field_in_two_types_survives_the_rollback(fleet, tmp_path
         NODE, f"{FLUSH}; cp -p {DATA}/other/*/*/*.tsm $(ls -d {DATA}/app/autogen/*)/000000009-000000001.tsm; {RESTART}"
     )
     run = one.run()
-    assert (run.code, findings(run)["field-conflict"]["severity"]) == (0, "warning"), run.text
+    assert (run.code, run.findings("field-conflict")[-1]["severity"]) == (0, "warning"), run.text
     post(one, "write?db=app&precision=s", "cpu,env=prod,host=h0 later=1 1")
     back = one.run(**ROLLBACK)
     assert back.code == 0, back.text
-    assert (one.version(NODE), total(one), "651 values" in stage_line(back)) == ("1.8.10", 500, True)
+    assert (one.version(NODE), total(one), "651 values" in staging(back)) == ("1.8.10", 500, True)
     assert query(one, "SELECT later FROM cpu")["series"]
 
 
 def test_a_killed_trial_does_not_block_the_next_run(fleet):
     one = fleet("--nodes", "1", "--image", "oldhost")
-    assert "is left out: influxdb_trial is never" in one.run("--check", influxdb_trial="never").text
+    assert "influxdb_trial" in one.run("--check", influxdb_trial="never").message("trial-skipped")
     broken = one.run(**BAD | {"influxdb_trial": "auto"})
-    assert (broken.statuses(), "trial-failed" in broken.text) == ({NODE: "refused"}, True), broken.text
+    assert (broken.statuses(), broken.is_stopped_by("trial-failed")) == ({NODE: "refused"}, True), broken.text
     killed = one.start()
-    one.sh(NODE, f"timeout {PATIENCE} sh -c 'until test -e /var/lib/dbfleet/trial/lease; do sleep 0.05; done'")
+    one.act_when(killed, NODE, "test -e /var/lib/dbfleet/trial/lease")
     killed.kill()
     run = one.run()
     assert run.code == 0, run.text
-    assert ("matches the live server" in stage_line(run), leftovers(one)) == (True, "")
+    assert (phrase("matches the live server") in staging(run), leftovers(one)) == (True, "")
 
 
 def limit_open_files(one, number):
@@ -129,9 +128,9 @@ def test_a_conversion_that_exceeds_the_limit_on_open_files_is_refused_until_it_i
     accepted = ["anonymous-clients", "clients-unchecked", "passwords-unchecked"]
     refused = one.run(fleet_accept=accepted)
     assert refused.statuses() == {NODE: "refused"}, refused.text
-    assert "open files is too low: 400 (LimitNOFILE in /etc/systemd" in " ".join(refused.text.split()), refused.text
+    assert re.search(r"400 \(LimitNOFILE .*/etc/systemd", refused.message("trial-limit")), refused.text
     assert (one.sh(NODE, one.processes), leftovers(one)) == (process, "")
     limit_open_files(one, 4000)
     converted = one.run(fleet_accept=accepted)
     assert converted.code == 0, converted.text
-    assert "the service's limits" in stage_line(converted)
+    assert phrase("the service's limits") in staging(converted)

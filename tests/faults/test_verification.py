@@ -6,12 +6,12 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 
 import pytest
-from conftest import task
-
-from dbfleet_lab.shell import wait_until
+from runs import phrase
+from triggers import SWAP, after, kill_at
 
 ROLLBACK = {"playbook": "rollback", "fleet_hosts": "influxdb"}
 FLUSH = "influxd backup -database db -since 2200-01-01T00:00:00Z $(mktemp -d) > /dev/null"
@@ -38,6 +38,14 @@ def with_corrections(fleet):
     return one, one.sh("influx1", "ls /var/lib/influxdb/data/db/autogen/*/*.tsm | tail -1")
 
 
+def compared(run):
+    """Require that all data was compared and is the same, and return the numbers of values and shards."""
+    node = run.nodes["influx1"]
+    assert (node["data"], node["fingerprint"]["level"]) == ("same", "points")
+    counts = node["fingerprint"]["after"]
+    return counts["values"], counts["shards"]
+
+
 def add_to_unit(fleet, line):
     directory = "/etc/systemd/system/influxdb.service.d"
     content = shlex.quote(f"[Service]\n{line}")
@@ -50,9 +58,8 @@ def test_a_damaged_file_is_a_blocker_before_any_change(fleet):
     before = one.effects("influx1")
     run = one.run()
     assert run.code != 0
-    assert [file in found["message"] for found in run.report["plan"]["findings"] if found["id"] == "data-damaged"] == [
-        True
-    ]
+    [damage] = run.findings("data-damaged")
+    assert file in damage["message"]
     assert one.effects("influx1") == before
 
 
@@ -62,13 +69,14 @@ def test_a_loss_stays_failed_until_the_snapshot_is_restored(fleet):
     add_to_unit(one, f'ExecStartPre=-/bin/sh -c "influxd version | grep -q v1.4 && rm {file}"')
     run = one.run()
     assert run.statuses() == {"influx1": "rollback_unverified"}, run.text
-    assert "200 values are changed" in run.report["verdict"]
+    assert run.nodes["influx1"]["data"] == "differs"
+    assert re.search(r"\b200 values \w+ changed", run.nodes["influx1"]["reason"])
     assert (one.version("influx1"), total(one)) == ("1.3.9", 200)
-    assert "data-missing" in one.run(fleet_verify_level="metadata").report["verdict"]
+    assert one.run(fleet_verify_level="metadata").is_stopped_by("data-missing")
     restored = one.run(influxdb_rollback_data="snapshot", **ROLLBACK)
     assert restored.code == 0, restored.text
     assert "data.dbfleet-newer-1" in " ".join(restored.nodes["influx1"]["swap"]["notes"])
-    assert "without the changes made since the upgrade" in restored.report["verdict"]
+    assert restored.nodes["influx1"]["fingerprint"]["method"] == phrase("restored snapshot")
     assert total(one) == 400
 
 
@@ -84,12 +92,10 @@ def test_a_rollback_needs_neither_the_new_version_nor_a_snapshot_of_the_upgrade(
 
 def test_recover_verifies_a_swap_that_ended_without_its_controller(fleet):
     one, _file = with_corrections(fleet)
-    run = one.start()
-    wait_until("the swap has ended", lambda: task("influxdb", "Fail unless the new version is running") in run.text)
-    run.kill()
+    kill_at(one.start(), after(SWAP))
     recovered = one.run(playbook="recover")
     assert recovered.code == 0, recovered.text
-    assert recovered.nodes["influx1"]["fingerprint"]["sentence"] == "all 200 values in 1 shard verified"
+    assert compared(recovered) == (200, 1)
 
 
 def test_a_data_directory_that_is_a_mount_point_is_copied(fleet):
@@ -99,5 +105,5 @@ def test_a_data_directory_that_is_a_mount_point_is_copied(fleet):
     one.sh("influx1", f"influx -database db -execute 'INSERT m v=1 1'; {FLUSH}")
     run = one.run()
     assert run.code == 0, run.text
-    assert "snapshot-copy" in run.text
-    assert run.nodes["influx1"]["fingerprint"]["sentence"] == "1 value in 1 shard verified"
+    assert run.findings("snapshot-copy")
+    assert compared(run) == (1, 1)

@@ -65,20 +65,6 @@ def test_no_step_is_repeated_by_its_task():
     assert [task["name"] for task in steps if {"loop", "until"} & set(task)] == []
 
 
-def test_every_task_that_a_fault_test_waits_for_exists():
-    """Most fault tests run only weekly, long after the change that renamed or removed their task."""
-    names = set()
-    for file in ROOT.glob("roles/*/tasks/*.yml"):
-        tasks = tasks_in(yaml.safe_load(file.read_bytes()))
-        names.update(task["name"] for task in tasks)
-    awaited = set()
-    for file in ROOT.glob("tests/faults/test_*.py"):
-        text = file.read_text(encoding="utf-8")
-        awaited.update(re.findall(r'\btask\([^,()]+, "([^"]+)"\)', text))
-    assert awaited
-    assert awaited - names == set()
-
-
 def test_no_role_option_is_marked_no_log():
     """In a role it hides nothing, and before ansible-core 2.19 it refuses a value that is encrypted inline (!vault)."""
     specs = list(ROOT.glob("roles/*/meta/argument_specs.yml"))

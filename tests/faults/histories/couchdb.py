@@ -121,7 +121,8 @@ class CouchDB(Product):
         if not newer:
             return
         if self.model.has_record == {True}:
-            assert "[admins]" in self.fleet.run(playbook="status", **self.variables()).text
+            [node] = self.fleet.run(playbook="status", **self.variables()).status_nodes
+            assert any("[admins]" in finding["message"] for finding in node["drift"]), node
         for file, user in (line.split(":") for line in newer):
             host.set_key(file, "admins", user, self.model.passwords[user][-1])
             host.sh(f"chown couchdb: {file}")

@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from conftest import Run
+from runs import Run
 
 from dbfleet_lab.shell import PATIENCE
 from histories.host import Host
@@ -32,8 +32,8 @@ class Interruption:
         with self.host.watch(self.moment) as watcher:
             run = start()
             _wait(run, lambda: bool(select.select([watcher.stdout], [], [], 0)[0]))
-            tasks = run.text.count("\nTASK [") + int(self.moment.partition("+")[2] or 0)
-            reached = _wait(run, lambda: run.text.count("\nTASK [") >= tasks)
+            tasks = _tasks_started(run) + int(self.moment.partition("+")[2] or 0)
+            reached = _wait(run, lambda: _tasks_started(run) >= tasks)
             if reached and self.how in ("kill", "outage"):
                 run.kill()
             if reached and self.how in ("crash", "outage"):
@@ -47,17 +47,21 @@ class Interruption:
 
         def is_stalled() -> bool:
             now = time.monotonic()
-            return now - began.setdefault(run.text.count("\nTASK ["), now) > STALLED
+            return now - began.setdefault(_tasks_started(run), now) > STALLED
 
         with package_lock(self.host):
             _wait(run, is_stalled)
             self.while_locked()
 
 
+def _tasks_started(run: Run) -> int:
+    return len(run.log.events("task"))
+
+
 def _wait(run: Run, condition: Callable[[], bool]) -> bool:
     """Return True when the condition holds, or False when the run ends first."""
     end = time.monotonic() + PATIENCE
-    while run.process.poll() is None:
+    while run.is_running:
         if condition():
             return True
         if time.monotonic() > end:

@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 import random
-import re
 import time
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
@@ -13,8 +12,9 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
-from conftest import Run
-from test_resume import wait_for_workers
+from conftest import wait_for_workers
+from runs import FindingId, Run
+from triggers import has_reached, step
 
 from dbfleet_lab.clients.couch_load import FAILED
 from histories import owner, status
@@ -129,7 +129,7 @@ class Player:
         if self.model.drift:
             if "rollback" in self.model.remedies():
                 run = start().wait()
-                assert run.code != 0 and "change-undone" in run.text, f"the cleanup was not refused: {run.output}"
+                assert FindingId("change-undone") in run.error_of("cleanup.remove"), run.text
         elif len(set(self.model.versions.values())) == 1:
             _succeeded(start().wait())
             del self.model.path[:-1]
@@ -209,7 +209,8 @@ class Player:
             self.model.has_record.add(True)
             wait_for_workers(self.fleet)
             change.maybe_verified = {name for name, version in self._versions().items() if version == change.target}
-            change.maybe_verified.update(re.findall(r"(?m)^(\S+) +verify +ok", run.text))  # it may still be booting
+            # A verified node may still be booting.
+            change.maybe_verified.update(name for name in self.model.versions if _has_passed_verification(run, name))
             if interruption.moment in SWAP_STEPS:
                 change.maybe_verified.discard(interruption.host.name)
                 change.unfinished = set() if interruption.how == "crash" else {interruption.host.name}
@@ -260,6 +261,10 @@ class Player:
                 return
             assert time.monotonic() < end, "\n".join(["the nodes differ from the model:", *found])
             time.sleep(1)
+
+
+def _has_passed_verification(run: Run, name: str) -> bool:
+    return has_reached(run, step("fleet.finish_phases", name))
 
 
 def _succeeded(run: Run) -> None:

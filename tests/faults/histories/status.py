@@ -4,20 +4,19 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Collection
 from typing import Any
 
-from conftest import Run
+from runs import FindingId, Run
 
 from histories.model import Model
 
 FINDINGS = {
     "consistent": [],
-    "replaced": ["package-mismatch"],
-    "downgraded": ["change-undone"],
-    "bypassed": ["change-bypassed"],
-    "stranded": ["data-stranded"],
+    "replaced": [FindingId("package-mismatch")],
+    "downgraded": [FindingId("change-undone")],
+    "bypassed": [FindingId("change-bypassed")],
+    "stranded": [FindingId("data-stranded")],
 }
 
 
@@ -42,9 +41,7 @@ def require_interruption(run: Run, model: Model, unfinished: Collection[str]) ->
 
 
 def _nodes(run: Run, model: Model) -> dict[str, dict[str, Any]]:
-    file = run.reports / "status.json"
-    assert file.exists(), run.text[-3000:]
-    nodes = {node["name"]: node for node in json.loads(file.read_text(encoding="utf-8"))["nodes"]}
+    nodes = {node["name"]: node for node in run.status_nodes}
     return {name: nodes[name] for name in model.versions}
 
 
