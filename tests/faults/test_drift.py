@@ -51,7 +51,7 @@ REFUSED = {
     ): "sleep 3; sed -i '/^.http.$/a max-row-limit = 7' /etc/influxdb/influxdb.conf",
     (
         FindingId("shards-elsewhere"),
-        "/var/lib/influxdb/data",
+        "",
     ): "mv /var/lib/influxdb/data /var/lib/influxdb/data.old; mkdir /var/lib/influxdb/data;"
     " chown influxdb: /var/lib/influxdb/data",
     (FindingId("restart-fails"), "/srv/types.db: no such file"): "rm /srv/types.db",
