@@ -1,11 +1,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run the fault tests. Arguments are passed to pytest; --resume leaves out what has passed with the same code."""
+"""Run the fault tests. Arguments are passed to pytest; --resume leaves out what has passed with the same inputs."""
 
 from __future__ import annotations
 
 import fcntl
 import hashlib
+import json
 import os
 import sys
 from collections.abc import Iterator
@@ -16,19 +17,32 @@ HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "tools"))
 
 import common  # noqa: E402  (the path above is needed first)
+import fault_inputs  # noqa: E402
 import venvs  # noqa: E402
 
-SETTINGS = ("CORE", "DBFLEET_LAB_PACKAGES", "DBFLEET_LAB_ENGINES", "DBFLEET_LAB_IMAGES", "SEEDS", "CHANGES", "HISTORY")
+SETTINGS = (
+    "CORE",
+    "DBFLEET_BINARIES",
+    "DBFLEET_LAB_PACKAGES",
+    "DBFLEET_LAB_ENGINES",
+    "DBFLEET_LAB_IMAGES",
+    "SEEDS",
+    "CHANGES",
+    "HISTORY",
+    "RECORD",
+)
 """The environment variables that change what a test proves."""
 
 
-def record() -> Path:
-    """Return the file with the outcomes for the checkout's content and the settings."""
-    digest = hashlib.sha256(repr([os.environ.get(name) for name in SETTINGS]).encode())
-    for name in sorted(common.tracked_files()):
-        file = common.REPOSITORY / name
-        digest.update(name.encode() + (file.read_bytes() if file.is_file() else b""))
-    return common.WORK / f"faults-{digest.hexdigest()[:12]}.jsonl"
+def resume_options() -> list[str]:
+    """Return the options of selection.py that name the outcomes for these settings, and the tests' current inputs."""
+    settings = repr([os.environ.get(name) for name in SETTINGS])
+    settings_digest = hashlib.sha256(settings.encode()).hexdigest()[:12]
+    record = common.CACHE / f"faults-{settings_digest}.jsonl"
+    inputs = common.WORK / "fault-inputs.json"
+    digests = fault_inputs.digests(common.REPOSITORY, common.tracked_files())
+    inputs.write_text(json.dumps(digests), encoding="utf-8")
+    return [f"--record={record}", f"--inputs={inputs}"]
 
 
 @contextmanager
@@ -45,8 +59,12 @@ def faults() -> bool:
     python = venvs.environment("faults") / "bin" / "python"
     with exclusive_run():
         folder = common.empty_directory("faults")
-        options = [f"--record={record()}" if word == "--resume" else word for word in sys.argv[1:]]
-        common.run(python, "-m", "pytest", "-p", "no:cacheprovider", f"--basetemp={folder}", *options, cwd=HERE)
+        options = sys.argv[1:]
+        if "--resume" in options:
+            options.remove("--resume")
+            options += resume_options()
+        command = [python, "-m", "pytest", "-p", "no:cacheprovider", "-p", "skips", f"--basetemp={folder}"]
+        common.run(*command, *options, cwd=HERE, env={"PYTHONPATH": str(common.PYTEST_PLUGINS)})
     return True
 
 

@@ -29,17 +29,12 @@ def pytest_addoption(parser):
     parser.addoption("--shard", type=shard, default="1/1", metavar="i/n", help="run the i-th of every n tests")
     parser.addoption("--slice", metavar="SEED", help=f"run the smoke tests, and {SLICE} others that this text chooses")
     parser.addoption("--record", type=Path, metavar="FILE", help="record the outcomes, and leave out what has passed")
+    parser.addoption("--inputs", type=Path, metavar="FILE", help="for --record: a digest for each test file, as JSON")
 
 
 def pytest_configure(config):
     if config.option.record and not hasattr(config, "workerinput"):
-        config.pluginmanager.register(Recorder(config.option.record))
-
-
-def outcomes(record):
-    """Return each test's latest outcome. A killed run may have left half a line."""
-    lines = record.read_text().splitlines() if record and record.exists() else []
-    return dict(json.loads(line) for line in lines if line.endswith('ed"]'))
+        config.pluginmanager.register(Record(config.option))
 
 
 @pytest.hookimpl(trylast=True)
@@ -49,8 +44,9 @@ def pytest_collection_modifyitems(config, items):
         others = [item for item in chosen if not item.get_closest_marker("smoke")]
         others.sort(key=lambda item: hashlib.sha256(f"{seed} {item.nodeid}".encode()).digest())
         chosen = [item for item in chosen if item not in others[SLICE:]]
-    earlier = outcomes(config.option.record)
-    chosen = [item for item in chosen if earlier.get(item.nodeid) != "passed"]
+    if config.option.record:
+        earlier = Record(config.option).outcomes()
+        chosen = [item for item in chosen if earlier.get(item.nodeid) != "passed"]
     config.hook.pytest_deselected(items=[item for item in items if item not in chosen])
     items[:] = chosen
 
@@ -60,23 +56,45 @@ def pytest_terminal_summary(terminalreporter, exitstatus, config):
         terminalreporter.write_line(f"{'FAILED. ' if exitstatus else ''}To repeat this slice: make smoke SLICE={seed}")
 
 
-class Recorder:
-    def __init__(self, file):
-        self.file = file
+class Record:
+    """A file with a line for each outcome. An outcome counts while the digest of its test's inputs is the same."""
+
+    def __init__(self, options):
+        self.file = options.record
+        self.digests = json.loads(options.inputs.read_text())
         self.problems = {}
+
+    def digest(self, test):
+        file = test.partition("::")[0]
+        return self.digests.get(file)
+
+    def outcomes(self):
+        """Return each test's latest outcome."""
+        if not self.file.exists():
+            return {}
+        latest = {}
+        for line in self.file.read_text().splitlines():
+            try:
+                test, digest, outcome = json.loads(line)
+            except ValueError:  # a killed run may have left half a line
+                continue
+            if digest == self.digest(test):
+                latest[test] = outcome
+        return latest
 
     def pytest_runtest_logreport(self, report):
         if not report.passed:
             self.problems[report.nodeid] = report.outcome
         if report.failed or report.when == "teardown":
+            outcome = self.problems.get(report.nodeid, "passed")
             with self.file.open("a") as stream:
-                stream.write("\n" + json.dumps([report.nodeid, self.problems.get(report.nodeid, "passed")]))
+                stream.write("\n" + json.dumps([report.nodeid, self.digest(report.nodeid), outcome]))
 
     def pytest_sessionfinish(self, session):
-        if session.exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and outcomes(self.file):
+        if session.exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and self.outcomes():
             session.exitstatus = pytest.ExitCode.OK
 
     def pytest_terminal_summary(self, terminalreporter):
-        counts = Counter(outcomes(self.file).values())
+        counts = Counter(self.outcomes().values())
         totals = ", ".join(f"{counts[name]} {name}" for name in ("passed", "failed", "skipped"))
         terminalreporter.write_line(f"All runs of this code: {totals}. To start again, remove {self.file}")

@@ -22,6 +22,8 @@ REPOSITORY = Path(__file__).resolve().parents[2]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "dbfleet-tools"
 # Two checkouts on one machine must not write to each other's work directories.
 WORK = CACHE / "work" / hashlib.sha256(str(REPOSITORY).encode()).hexdigest()[:8]
+# With this directory in PYTHONPATH, "pytest -p skips" counts and checks the skipped tests.
+PYTEST_PLUGINS = REPOSITORY / "tests" / "tools" / "pytest_plugins"
 
 
 class ToolError(Exception):

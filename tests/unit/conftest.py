@@ -7,6 +7,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import gc
 import sys
 
 import pytest
@@ -16,6 +17,17 @@ settings.register_profile(
     "repeatable", derandomize=True, database=None, deadline=None, suppress_health_check=[HealthCheck.too_slow]
 )
 settings.load_profile("repeatable")
+
+
+def pytest_configure(config):
+    # Not in pyproject.toml, which the pytest of Python 2.7 does not read.
+    config.addinivalue_line("markers", "slow: a unit test that takes seconds, which make check leaves out")
+
+
+def pytest_collection_finish():
+    """Keep the garbage collector from scanning the collected tests again and again."""
+    if hasattr(gc, "freeze"):
+        gc.freeze()
 
 
 @pytest.fixture(autouse=True)

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.slow
 SUITE = """
 import os, pytest
 
@@ -50,11 +51,15 @@ def test_each_test_is_in_one_shard(run):
     assert run("--shard=0/2", code=4, says="from 1 to n") == run("--shard=3/2", code=4) == []
 
 
-def test_a_shard_resumes_with_what_has_not_passed(run):
-    options = ("--shard=1/2", "--record=outcomes")
+def test_a_shard_resumes_with_what_has_not_passed(run, tmp_path):
+    options = ("--shard=1/2", "--record=outcomes", "--inputs=inputs")
+    (tmp_path / "inputs").write_text('{"test_suite.py": "a", "test_other.py": "a"}')
     assert run(*options, code=9, FAIL="2", TEARDOWN="4", KILL="6") == [0, 2, 4, 6]
     assert run(*options) == [2, 4, 6, 8]
+    (tmp_path / "inputs").write_text('{"test_suite.py": "a", "test_other.py": "b"}')
     assert run(*options, says="5 passed, 0 failed, 0 skipped") == []
+    (tmp_path / "inputs").write_text('{"test_suite.py": "b"}')
+    assert run(*options) == [0, 2, 4, 6, 8]
 
 
 def test_a_slice_has_the_smoke_tests_and_follows_its_seed(run):

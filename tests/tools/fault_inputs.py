@@ -1,0 +1,99 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Which files decide a fault test's outcome, so that "make faults" repeats a test only if one of them has changed.
+
+Every test depends on the collection's code, the lab and the fixtures. It also depends on the helpers, other test files
+and pages of the manual that it or conftest.py names, directly or through another: in an import, or as the end of a path.
+A name that is computed at run time is not seen.
+"""
+
+from __future__ import annotations
+
+import ast
+import hashlib
+from collections import defaultdict
+from functools import cache
+from pathlib import PurePosixPath
+
+SHARED = (
+    "docs/examples/",
+    "galaxy.yml",
+    "meta/",
+    "playbooks/",
+    "plugins/",
+    "requirements.txt",
+    "roles/",
+    "tests/fixtures/",
+    "tests/lab/",
+    "tests/requirements/",
+)
+HELPERS = ("tests/faults/", "tests/tools/")
+CONFTEST = "tests/faults/conftest.py"
+
+
+def digests(root, files):
+    """Return a digest of the inputs of each test file. `files` are the checkout's paths, relative to `root`."""
+    files = [file for file in files if (root / file).is_file()]
+    shared = [file for file in files if file.startswith(SHARED) and not file.endswith(".md")]
+    shared_digest = _digest(root, shared)
+    by_name = _by_name(files)
+    found = {}
+    for file in files:
+        path = PurePosixPath(file)
+        if path.match("tests/faults/test_*.py"):
+            found[path.name] = shared_digest + _digest(root, _reached(root, [file, CONFTEST], by_name))
+    return found
+
+
+def _by_name(files):
+    """Return the files that a name stands for: a page, a helper, or all files of a helper's directory."""
+    found = defaultdict(list)
+    for file in files:
+        path = PurePosixPath(file)
+        if file.startswith(HELPERS):
+            found[path.parts[2]].append(file)
+        elif path.suffix == ".md":
+            found[path.name].append(file)
+    return found
+
+
+def _reached(root, starts, by_name):
+    reached = set()
+    pending = list(starts)
+    while pending:
+        file = pending.pop()
+        if file in reached:
+            continue
+        reached.add(file)
+        if file.endswith(".py"):
+            for name in _names((root / file).read_bytes()):
+                pending += by_name[name]
+    return reached
+
+
+@cache
+def _names(source):
+    """Return the names of files and directories that Python code may refer to."""
+    modules = set()
+    names = set()
+    for node in ast.walk(ast.parse(source)):
+        if isinstance(node, ast.Import):
+            modules.update(alias.name for alias in node.names)
+        elif isinstance(node, ast.ImportFrom) and node.module:
+            modules.add(node.module)
+        elif isinstance(node, ast.Constant) and isinstance(node.value, str):
+            names.add(node.value.rpartition("/")[2])
+    for module in modules:
+        package = module.partition(".")[0]
+        names.update([package, f"{package}.py"])
+    return names
+
+
+def _digest(root, files):
+    digest = hashlib.sha256()
+    for file in sorted(files):
+        digest.update(file.encode())
+        digest.update((root / file).read_bytes())
+    return digest.hexdigest()[:12]
