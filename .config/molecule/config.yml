@@ -1,6 +1,7 @@
 ---
 # Settings for all scenarios: lab nodes, reached over SSH through the lab's inventory.
 # A scenario sets LAB_UP to the options of "lab up". Several fleets are separated by "and".
+# With LAB_PACKAGES, it builds the packages of only that product.
 prerun: false
 driver:
   name: default

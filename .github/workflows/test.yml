@@ -20,6 +20,7 @@ jobs:
         with:
           persist-credentials: false
       - run: sudo make test
+      - run: sudo make test-ci
 
   sanity:
     runs-on: ubuntu-24.04

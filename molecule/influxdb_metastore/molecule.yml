@@ -3,6 +3,7 @@
 ansible:
   env:
     LAB_UP: --nodes 1 --version 0.11.1 --data recorded --auth
+    LAB_PACKAGES: influxdb
 provisioner:
   inventory:
     group_vars:

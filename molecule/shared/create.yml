@@ -18,7 +18,7 @@
 
     - name: Locate the packages
       ansible.builtin.command:
-        argv: ["{{ lab }}", packages]
+        argv: "{{ [lab, 'packages'] + lookup('ansible.builtin.env', 'LAB_PACKAGES') | split }}"
       changed_when: false
       register: packages
 

@@ -22,7 +22,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer.call import Call
 from dbfleet_lab.loopback.influxdb_cluster import VARIABLE
 
-needs_cluster = pytest.mark.skipif(not os.environ.get(VARIABLE), reason=f"{VARIABLE} is not set")
+needs_cluster = pytest.mark.skipif(not os.environ.get(VARIABLE), reason=f"needs InfluxDB Cluster in {VARIABLE}")
 
 
 def in_foreground(action, _log):

@@ -69,7 +69,7 @@ class Reads:
 def vendor_binaries(version):
     directory = Path(os.environ.get(VARIABLE, ""), version).absolute()
     if not os.environ.get(VARIABLE) or not directory.is_dir():
-        pytest.skip(f"needs {VARIABLE}/{version}")
+        pytest.skip(f"needs {version} in {VARIABLE}")
     return directory
 
 

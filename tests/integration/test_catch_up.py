@@ -25,7 +25,8 @@ from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
 from dbfleet_lab.shell import wait_until
 
 pytestmark = pytest.mark.extra
-needs_flux = pytest.mark.skipif(not os.environ.get(VARIABLE), reason="the simulator runs no tasks")
+# The simulator runs no tasks.
+needs_flux = pytest.mark.skipif(not os.environ.get(VARIABLE), reason="needs real servers in DBFLEET_BINARIES")
 
 STEP = 2
 DELAY = 5

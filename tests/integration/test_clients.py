@@ -30,7 +30,9 @@ CONVERSION = Move("1.8.10", "2.9.1", "http://db:8086", "acme", {"db": "db/autoge
 NO_SAMPLES = b"\x00"
 """An empty remote write request, compressed with Snappy."""
 
-needs_real_servers = pytest.mark.skipif(not os.environ.get(influxd2.VARIABLE), reason="needs the vendor's binaries")
+needs_real_servers = pytest.mark.skipif(
+    not os.environ.get(influxd2.VARIABLE), reason="needs real servers in DBFLEET_BINARIES"
+)
 
 
 def call(server, state, period=3600, earlier=None, backup_dir=None):

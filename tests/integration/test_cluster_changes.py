@@ -21,7 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.in_proces
 from dbfleet_lab.loopback.influxdb_cluster import VARIABLE, LoopbackCluster, address
 from dbfleet_lab.shell import LabError, wait_until
 
-pytestmark = pytest.mark.skipif(not os.environ.get(VARIABLE), reason=f"{VARIABLE} is not set")
+pytestmark = pytest.mark.skipif(not os.environ.get(VARIABLE), reason=f"needs InfluxDB Cluster in {VARIABLE}")
 
 PAST = 1_700_000_000 * 10**9
 

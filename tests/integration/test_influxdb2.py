@@ -16,7 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import Account
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion import read_back, snapshots
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import bolt, integrity
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.meta_file import encode
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.protobuf import encode
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import control, shards_to_count
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import api2, settings, store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import job, tag_control
@@ -111,7 +111,8 @@ def test_an_upgrade_and_its_rollback_are_verified_and_keep_later_points_and_the_
     assert unannounced.startswith("Token")
 
 
-@pytest.mark.skipif(not os.environ.get(VARIABLE), reason="the simulator has no replications")
+# The simulator has no replications.
+@pytest.mark.skipif(not os.environ.get(VARIABLE), reason="needs real servers in DBFLEET_BINARIES")
 def test_a_restored_snapshot_sends_its_queued_writes_and_the_later_ones_are_kept(server2, change2, tmp_path):
     with Influxd2(tmp_path / "remote", OLD) as remote, closing(remote.client()) as client:
         org = fixture.set_up(client)
@@ -218,9 +219,8 @@ def test_a_shard_of_another_organization_that_the_server_has_not_opened_is_found
         assert [one for one in found if f"autogen/{shard.name}" in one and "has not opened" in one], found
 
 
-@pytest.mark.skipif(
-    not os.environ.get(VARIABLE), reason="the files of the simulator are open in a process of another name"
-)
+# The files of the simulator are open in a process of another name.
+@pytest.mark.skipif(not os.environ.get(VARIABLE), reason="needs real servers in DBFLEET_BINARIES")
 def test_the_check_finds_a_file_that_was_removed_while_the_server_runs(server2, change2):
     [tsm] = shards_of(server2, fixture.UNMAPPED)[0].glob("*.tsm")
     tsm.unlink()
@@ -354,7 +354,8 @@ def test_a_conversion_and_its_rollback_serve_every_value_despite_changed_duratio
     assert (record["differences"], record["skipped"], record["after"]["values"]) == ([], [], 62)
 
 
-@pytest.mark.skipif(not os.environ.get(VARIABLE), reason="the simulator has no storage metrics")
+# The simulator has no storage metrics.
+@pytest.mark.skipif(not os.environ.get(VARIABLE), reason="needs real servers in DBFLEET_BINARIES")
 @pytest.mark.parametrize("converts", [False, True])
 def test_a_trial_of_2x_counts_only_the_shard_whose_wal_lacks_a_write(server, server2, tmp_path, monkeypatch, converts):
     monkeypatch.setattr(shards_to_count, "ALWAYS_COUNTED", 0)

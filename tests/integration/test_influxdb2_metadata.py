@@ -21,7 +21,7 @@ from dbfleet_lab.loopback.influxd2 import VARIABLE, Influxd2
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
 from dbfleet_lab.shell import LabError
 
-pytestmark = pytest.mark.skipif(not os.environ.get(VARIABLE), reason="needs real servers")
+pytestmark = pytest.mark.skipif(not os.environ.get(VARIABLE), reason="needs real servers in DBFLEET_BINARIES")
 ROOT = ("root", "root-password")
 
 

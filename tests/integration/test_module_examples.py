@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import pytest
 import yaml
 from examples import EXAMPLES, run_examples, run_playbooks
 
@@ -14,6 +15,8 @@ from ansible_collections.dbfleet.upgrade.tests.unit.lab.influxdb_legacy.conftest
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.loopback.influxd import Influxd
 from dbfleet_lab.packaging import influx_packages
+
+pytestmark = pytest.mark.basic
 
 
 def tasks_of(example, directory, **arguments):

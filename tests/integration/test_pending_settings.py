@@ -45,7 +45,8 @@ def test_1x_names_the_settings_that_differ(start_server):
         assert words in (found := differs(*edit)) and "hush" not in found
 
 
-@pytest.mark.skipif(not os.environ.get(VARIABLE), reason="the simulator does not report its settings")
+# The simulator does not report its settings.
+@pytest.mark.skipif(not os.environ.get(VARIABLE), reason="needs real servers in DBFLEET_BINARIES")
 @pytest.mark.parametrize("version", ["2.7.12", "2.9.1"])
 def test_2x_names_the_settings_that_differ(tmp_path, version):
     config = {"storage-cache-max-memory-size": "512m", "http-idle-timeout": "90s", "query-memory-bytes": 10**8}

@@ -41,16 +41,12 @@ def set_up():
 
 
 def run_units():
-    """Run the unit tests in parallel, except the slow ones that start simulators."""
-    options = [
-        "-q",
-        "--import-mode=importlib",
-        "--numprocesses=auto",
-        "--dist=loadfile",
-        f"--ignore-glob={units.LAB_TESTS}",
-    ]
+    """Run the unit tests in parallel, except those that are marked slow or start simulators."""
+    selection = ["-m", "not slow", f"--ignore-glob={units.LAB_TESTS}"]
+    options = ["-q", "--durations=10", "--import-mode=importlib", "-p", "skips", *units.IN_PARALLEL, *selection]
     settings = {
         **units.scratch(),
+        "PYTHONPATH": str(common.PYTEST_PLUGINS),
         "PYTHONHASHSEED": "0",
         "PYTHONDONTWRITEBYTECODE": "",
         "PYTHONPYCACHEPREFIX": str(common.WORK / "bytecode"),

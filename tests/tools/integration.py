@@ -3,12 +3,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run tests/integration: the collection's code against a real influxd on loopback.
 
+An argument selects the tests by their marks, as "pytest -m" does.
 TESTS="tests/integration/test_x.py -k name" narrows the tests; DBFLEET_INFLUXD=/path/to/influxd replaces the lab's build.
 """
 
 from __future__ import annotations
 
 import os
+import sys
 
 import common
 import units
@@ -18,15 +20,17 @@ import venvs
 def integration() -> bool:
     """Run pytest in a copy of the tree, with the collection and the lab importable."""
     collection = common.copy_tree("integration")
-    roots = [common.collections_path(collection), collection / "tests" / "lab"]
+    roots = [common.collections_path(collection), collection / "tests" / "lab", common.PYTEST_PLUGINS]
     tools = venvs.environment("units", "3.11") / "bin"
     environment = {
         **common.ansible_settings(tools, roots[0]),
         **units.scratch(),
         "PYTHONPATH": os.pathsep.join(map(str, roots)),
     }
-    tests = common.chosen("TESTS", ["tests/integration", "-m", "not extra"])
-    common.run(tools / "python", "-m", "pytest", "-q", "--durations=10", *tests, cwd=collection, env=environment)
+    [marks] = sys.argv[1:] or ["not extra"]
+    tests = common.chosen("TESTS", ["tests/integration", "-m", marks])
+    options = ["-q", "--durations=10", "-p", "skips"]
+    common.run(tools / "python", "-m", "pytest", *options, *tests, cwd=collection, env=environment)
     return True
 
 

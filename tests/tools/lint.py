@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run every linter, each over a copy of the tree, so that none leaves a cache in the checkout.
 
+--quick leaves out ansible-lint and actionlint, and --slow runs only those.
 --format formats the Python code of the checkout instead: node code with Black, and the rest with ruff.
 """
 
@@ -34,7 +35,7 @@ def shell_scripts(collection: Path) -> list[str]:
 def check_types(mypy: Path, collection: Path) -> None:
     """Run mypy over the plugins. Tests and their tools need no annotations."""
     root = common.collections_path(collection)
-    options: list[str | Path] = ["--cache-dir", common.CACHE / "mypy", "--config-file", collection / "pyproject.toml"]
+    options: list[str | Path] = ["--cache-dir", common.WORK / "mypy", "--config-file", collection / "pyproject.toml"]
     common.run(mypy, *options, *(f"{PLUGINS}/{kind}" for kind in TYPED_PLUGINS), cwd=root, env={"MYPYPATH": str(root)})
 
 
@@ -59,20 +60,25 @@ def lint() -> bool:
         return True
     tree = common.copy_tree("lint")
     ansible = common.ansible_settings(tools, common.collections_path(tree))
-    return common.attempt_all(
-        {
-            "ruff check": partial(
-                common.run, tools / "ruff", "check", "--no-cache", "--output-format", "concise", ".", cwd=tree
-            ),
-            "ruff format": partial(common.run, tools / "ruff", "format", "--no-cache", "--check", ".", cwd=tree),
-            "black": partial(common.run, tools / "black", "--check", ".", cwd=tree),
-            "mypy": partial(check_types, tools / "mypy", tree),
-            "yamllint": partial(common.run, tools / "yamllint", "--strict", ".", cwd=tree),
-            "shellcheck": partial(check_shell, tools / "shellcheck", tree),
-            "actionlint": partial(check_workflows, tree),
-            "ansible-lint": partial(common.run, tools / "ansible-lint", "--nocolor", cwd=tree, env=ansible),
-        }
-    )
+    quick = {
+        "ruff check": partial(
+            common.run, tools / "ruff", "check", "--no-cache", "--output-format", "concise", ".", cwd=tree
+        ),
+        "ruff format": partial(common.run, tools / "ruff", "format", "--no-cache", "--check", ".", cwd=tree),
+        "black": partial(common.run, tools / "black", "--check", ".", cwd=tree),
+        "mypy": partial(check_types, tools / "mypy", tree),
+        "yamllint": partial(common.run, tools / "yamllint", "--strict", ".", cwd=tree),
+        "shellcheck": partial(check_shell, tools / "shellcheck", tree),
+    }
+    slow = {
+        "actionlint": partial(check_workflows, tree),
+        "ansible-lint": partial(common.run, tools / "ansible-lint", "--nocolor", cwd=tree, env=ansible),
+    }
+    if sys.argv[1:] == ["--quick"]:
+        return common.attempt_all(quick)
+    if sys.argv[1:] == ["--slow"]:
+        return common.attempt_all(slow)
+    return common.attempt_all(quick | slow)
 
 
 if __name__ == "__main__":

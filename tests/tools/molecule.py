@@ -40,7 +40,7 @@ def scenarios(tree: Path) -> list[str]:
         raise ToolError(
             f"unknown scenario: {', '.join(missing) or '(none selected)'}; available: {', '.join(found) or 'none'}"
         )
-    return wanted
+    return [name for name in found if name in wanted]
 
 
 def failed_task(output: str) -> list[str]:
@@ -75,6 +75,8 @@ def run_scenario(tools: Path, tree: Path, name: str, output: list[str]) -> None:
         # With a wildcard, Molecule also looks for a scenario named default, and logs its absence as critical.
         "MOLECULE_GLOB": f"molecule/{name}/molecule.yml",
         "MOLECULE_COMMAND_BORDERS": "false",
+        "PYTHONPATH": str(common.PYTEST_PLUGINS),
+        "PYTEST_PLUGINS": "skips",
         "DBFLEET_LAB": str(common.REPOSITORY / "tests" / "lab" / "lab"),
         "MOLECULE_EPHEMERAL_DIRECTORY": str(common.empty_directory(f"molecule-{name}")),
     }

@@ -5,8 +5,8 @@
 Usage: phases.py GROUP...
 
 Groups run one after the other. A group is lanes joined by "+", which run in parallel. A lane is phases joined by ",", and
-a phase is NAME or NAME:PREREQUISITE. A failure skips only the phases that depend on it, which count as failed. Errors
-are repeated below the table, because CI may show only the end of the log.
+a phase is NAME or NAME:PREREQUISITE. A failure skips only the phases that depend on it, which count as failed. The
+skipped tests and the errors are repeated below the table, because CI may show only the end of the log.
 """
 
 from __future__ import annotations
@@ -14,15 +14,17 @@ from __future__ import annotations
 import re
 import sys
 import time
-from collections import deque
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 
 import common
 
-FAILURE = re.compile(r"\b(FAILED(?! - RETRYING)|ERROR|fatal:|failed: \[)")
-"""Matches the error lines of pytest, Ansible and these tools."""
+FAILURE = re.compile(r"\b(FAILED(?! - RETRYING)|ERROR|fatal:|failed: \[)|^lab: (?!building)")
+"""Matches the error lines of pytest, Ansible, the lab and these tools."""
+SKIPPED = re.compile(r"\bSkipped (\d+): (.+)")
+"""Matches the lines of pytest_plugins/skips.py."""
 REPEATED = 5
 """How many of a phase's last error lines are repeated."""
 WIDTH = 600
@@ -39,12 +41,13 @@ class Phase:
 
 @dataclass(frozen=True)
 class Row:
-    """A phase's result, duration and last error lines."""
+    """A phase's result, duration, last error lines and skipped tests by reason."""
 
     name: str
     result: str
     seconds: float
     failures: tuple[str, ...] = ()
+    skips: Counter[str] = field(default_factory=Counter)
 
 
 Lane = list[Phase]
@@ -79,64 +82,84 @@ def phases_of(group: Group) -> list[Phase]:
     return [phase for lane in group for phase in lane]
 
 
+class Progress:
+    """Tells after each phase what is left, and what its failure prevents."""
+
+    def __init__(self, groups: list[Group]) -> None:
+        self.left = [phase for group in groups for phase in phases_of(group)]
+        self.started = time.monotonic()
+
+    def finish(self, phase: Phase, result: str) -> None:
+        self.left.remove(phase)
+        minutes, seconds = divmod(int(time.monotonic() - self.started), 60)
+        left = ", ".join(other.name for other in self.left) or "nothing"
+        common.say(f"=== {minutes}:{seconds:02} {phase.name} {result}. Left: {left}\n")
+        dependents = [other.name for other in self.left if other.prerequisite == phase.name]
+        if dependents and result != "passed":
+            common.say(f"=== Cannot run: {', '.join(dependents)}. The other phases continue.\n")
+
+
 def run_phases(groups: list[Group]) -> list[Row]:
     """Run all phases and return a row for each."""
     rows: list[Row] = []
+    progress = Progress(groups)
     for group in groups:
         passed = {row.name for row in rows if row.result == "passed"}
-        run = partial(run_lane, passed=passed, mark=len(group) > 1)
+        run = partial(run_lane, passed=passed, mark=len(group) > 1, progress=progress)
         with ThreadPoolExecutor(max_workers=len(group)) as pool:
             for lane_rows in pool.map(run, group):
                 rows += lane_rows
     return rows
 
 
-def run_lane(lane: Lane, passed: set[str], mark: bool) -> list[Row]:
+def run_lane(lane: Lane, passed: set[str], mark: bool, progress: Progress) -> list[Row]:
     """Run phases in order. passed: the names of those that have passed in earlier groups."""
     rows = []
     for phase in lane:
         if phase.prerequisite and phase.prerequisite not in passed:
-            rows.append(Row(phase.name, f"failed: not run, {phase.prerequisite} did not pass", 0.0))
+            row = Row(phase.name, f"failed: not run, {phase.prerequisite} did not pass", 0.0)
         else:
-            rows.append(run_phase(phase.name, mark))
+            row = run_phase(phase.name, mark)
+        progress.finish(phase, row.result)
+        rows.append(row)
     return rows
 
 
 def run_phase(name: str, mark: bool) -> Row:
     """Run one target. With `mark`, prefix each output line with its name."""
     started = time.monotonic()
-    failures: deque[str] = deque(maxlen=REPEATED)
-    passed = common.attempt(name, lambda: make(name, f"{name:<8} | " if mark else "", failures))
+    output: list[str] = []
+    passed = common.attempt(name, lambda: make(name, f"{name:<8} | " if mark else "", output))
     seconds = time.monotonic() - started
-    return Row(name, "passed", seconds) if passed else Row(name, "failed", seconds, tuple(failures))
+    skips: Counter[str] = Counter()
+    for count, reason in SKIPPED.findall("\n".join(output)):
+        skips[reason] += int(count)
+    if passed:
+        return Row(name, "passed", seconds, skips=skips)
+    failures = [line[:WIDTH] for line in output if FAILURE.search(line)]
+    return Row(name, "failed", seconds, tuple(failures[-REPEATED:]), skips)
 
 
-def make(target: str, mark: str, failures: deque[str]) -> None:
-    """Run make, stream its output and collect the error lines."""
+def make(target: str, mark: str, output: list[str]) -> None:
+    """Run make, show its lines as they arrive, and add them to `output`."""
     for line in common.lines("make", "--no-print-directory", target, cwd=common.REPOSITORY):
         common.say(mark + line)
-        plain = common.without_colors(line).rstrip()
-        if FAILURE.search(plain):
-            failures.append(plain[:WIDTH])
+        output.append(common.without_colors(line).rstrip())
 
 
 def summary(rows: list[Row], seconds: float) -> str:
-    """Return the table of timings, the errors, and a last line with the counts."""
-    lines = [f"{row.name:<19}{row.seconds:>9.1f}  {row.result}" for row in rows]
-    failures = [f"{row.name}: {line}" for row in rows for line in row.failures]
+    """Return the table of timings, the skipped tests, the errors, and a last line with the counts."""
+    lines = ["", f"{'phase':<19}{'seconds':>9}  result"]
+    lines += [f"{row.name:<19}{row.seconds:>9.1f}  {row.result}" for row in rows]
+    lines += [f"{'total':<19}{seconds:>9.1f}", ""]
+    skips = sum((row.skips for row in rows), Counter())
+    lines.append(f"Skipped tests: {skips.total()}")
+    lines += [f"{count:>6}  {reason}" for reason, count in skips.most_common()]
+    lines.append("")
+    lines += [f"{row.name}: {line}" for row in rows for line in row.failures]
     passed = sum(row.result == "passed" for row in rows)
-    head = f"{'phase':<19}{'seconds':>9}  result"
-    return "\n".join(
-        [
-            "",
-            head,
-            *lines,
-            f"{'total':<19}{seconds:>9.1f}",
-            "",
-            *failures,
-            f"{passed} passed, {len(rows) - passed} failed",
-        ]
-    )
+    lines.append(f"{passed} passed, {len(rows) - passed} failed")
+    return "\n".join(lines)
 
 
 def all_phases() -> bool:

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run the unit tests on the oldest and the newest Python, or with --extra the rest of the matrix.
+"""Run the unit tests on the newest Python, with --oldest on the oldest, or with --extra on the rest of the matrix.
 
 PYTHONS="2.7 3.11" chooses the Pythons, TESTS="tests/unit/plugins/modules/test_x.py" the tests. With either,
 nothing is left out, except that old Pythons only run the tests of node code.
@@ -23,6 +23,7 @@ ALL_TESTS = ["tests/unit"]
 LAB_TESTS = "tests/unit/lab"
 EXHAUSTIVE = "every_effect or any_point"
 """Selects the tests that kill a change at each of its steps."""
+IN_PARALLEL = ["--numprocesses=auto", "--maxprocesses=8", "--dist=worksteal"]
 SCRATCH_BYTES = 2 << 30
 """Bytes needed for temporary files, including those that pytest keeps from earlier runs."""
 
@@ -70,19 +71,34 @@ def scratch() -> dict[str, str]:
     return {"TMPDIR": str(memory)} if roomy else {}
 
 
-def run_tests(version: str, collection: Path, node_path: Path, options: list[str]) -> str:
-    """Run the tests that this Python supports and return pytest's output."""
-    controller = runs_controller_code(version)
-    roots = [common.collections_path(collection)] if controller else [common.collections_path(collection), node_path]
+def run_tests(version: str, collection: Path, options: list[str]) -> None:
+    """Run the tests that this Python supports."""
+    roots = [common.collections_path(collection), common.PYTEST_PLUGINS]
     tests = common.chosen("TESTS", ALL_TESTS)
-    if not controller:
+    if not runs_controller_code(version):
+        roots.append(node_ansible(common.empty_directory("node")))
         tests = node_tests(tests, collection)
         if not tests:
-            return "no tests of node code are selected"
+            raise common.ToolError(f"Python {version} runs only tests of node code, and none is selected")
     python = venvs.environment("units", version) / "bin" / "python"
-    environment = {"PYTHONPATH": os.pathsep.join(map(str, roots)), "PYTHONDONTWRITEBYTECODE": "", **scratch()}
-    command: list[str | Path] = [python, "-m", "pytest", "-q", "--durations=10", "-p", "no:cacheprovider", *tests]
-    return common.output(*command, *options, cwd=collection, env=environment)
+    environment = {
+        **scratch(),
+        "PYTHONPATH": os.pathsep.join(map(str, roots)),
+        "PYTHONDONTWRITEBYTECODE": "",
+        "PYTHONHASHSEED": "0",  # all workers must collect the tests in the same order
+    }
+    command: list[str | Path] = [
+        python,
+        "-m",
+        "pytest",
+        "-q",
+        "--durations=10",
+        "-p",
+        "no:cacheprovider",
+        "-p",
+        "skips",
+    ]
+    common.run(*command, *tests, *options, cwd=collection, env=environment)
 
 
 def limit_open_files() -> None:
@@ -91,13 +107,15 @@ def limit_open_files() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(soft, 2048), hard))
 
 
-def matrix(extra: bool) -> dict[str, list[str]]:
+def matrix(arguments: list[str]) -> dict[str, list[str]]:
     """Return pytest's options for each Python that runs."""
     oldest, node, controller, newest = venvs.acceptable_pythons("units")
-    if extra:
+    if arguments == ["--extra"]:
         found = {node: [], controller: [f"--ignore={path}" for path in NODE_TESTS], oldest: ["-k", EXHAUSTIVE]}
+    elif arguments == ["--oldest"]:
+        found = {oldest: ["-k", f"not ({EXHAUSTIVE})"]}
     else:
-        found = {newest: [f"--ignore={LAB_TESTS}"], oldest: ["-k", f"not ({EXHAUSTIVE})"]}
+        found = {newest: [f"--ignore={LAB_TESTS}", *IN_PARALLEL]}
     if os.environ.get("PYTHONS") or os.environ.get("TESTS"):
         return {version: [] for version in common.chosen("PYTHONS", list(found))}
     return found
@@ -108,10 +126,10 @@ def units() -> bool:
     limit_open_files()
     collection = common.copy_tree("units")
     make_packages(collection)
-    node_path = node_ansible(common.empty_directory("node"))
-    chosen = matrix(sys.argv[1:] == ["--extra"])
-    runs = {version: partial(run_tests, version, collection, node_path, options) for version, options in chosen.items()}
-    return common.attempt_in_parallel({f"unit tests on Python {version}": run for version, run in runs.items()})
+    runs = {}
+    for version, options in matrix(sys.argv[1:]).items():
+        runs[f"unit tests on Python {version}"] = partial(run_tests, version, collection, options)
+    return common.attempt_all(runs)
 
 
 if __name__ == "__main__":

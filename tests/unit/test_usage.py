@@ -82,11 +82,13 @@ def test_the_users_own_tasks_can_be_selected():
         ("couchdb_to_new_cluster", "--limit=node", "No host is selected"),
     ],
 )
+@pytest.mark.slow
 def test_doing_nothing_fails(run, playbook, option, message):
     code, text = run(f"dbfleet.upgrade.{playbook}", option)
     assert code and message in text, text
 
 
+@pytest.mark.slow
 def test_a_site_playbook_selects_imports_by_tag(run):
     plays = [{"import_playbook": f"dbfleet.upgrade.{name}"} for name in ("influxdb", "rehearse", "cleanup", "report")]
     code, text = run([*plays, {"import_playbook": "dbfleet.upgrade.status", "tags": "db"}], "--tags=db")
@@ -94,6 +96,7 @@ def test_a_site_playbook_selects_imports_by_tag(run):
     assert "TASK [" not in text.partition("PLAY [Report the status")[0]
 
 
+@pytest.mark.slow
 def test_a_false_condition_on_an_import_skips_only_that_playbook(run):
     names = ("influxdb", "couchdb", "rollback", "status", "rehearse", "cleanup", "report", "influxdb_rebalance")
     plays = [{"import_playbook": f"dbfleet.upgrade.{name}", "when": "false"} for name in names]
@@ -102,17 +105,20 @@ def test_a_false_condition_on_an_import_skips_only_that_playbook(run):
     assert code == 0 and "the later play ran" in text, text
 
 
+@pytest.mark.slow
 def test_a_condition_that_only_the_nodes_meet_is_explained(run):
     code, text = run([{"import_playbook": "dbfleet.upgrade.influxdb", "when": "'influxdb' in group_names"}])
     assert code and "is true for this host, but false for localhost" in text, text
 
 
+@pytest.mark.slow
 def test_a_switch_that_only_the_nodes_have_is_named(run):
     plays = [{"hosts": "node", "gather_facts": False, "tasks": [{"set_fact": {"upgrade_db": True}}]}]
     code, text = run([*plays, {"import_playbook": "dbfleet.upgrade.influxdb", "when": "upgrade_db | bool"}])
     assert code and "'upgrade_db' is undefined" in text and "defined for all hosts and localhost" in text, text
 
 
+@pytest.mark.slow
 def test_a_skipped_host_does_not_keep_the_settings_of_an_earlier_run(run):
     status = {"import_playbook": "dbfleet.upgrade.status"}
     upgrade = {"import_playbook": "dbfleet.upgrade.influxdb", "when": "inventory_hostname == 'localhost'"}
@@ -156,6 +162,7 @@ def begins_with_a_step(path):
     return "dbfleet.upgrade.fleet_step" in task and "when" not in task
 
 
+@pytest.mark.slow
 def test_no_condition_rescue_or_no_log_hides_the_usage_error(run):
     calls = [one for one in entry_points() if not begins_with_a_step(ROOT / "roles/{}/tasks/{}.yml".format(*one))]
     calls += [("fleet", "start"), ("influxdb2", "main")]

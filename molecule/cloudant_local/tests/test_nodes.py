@@ -21,7 +21,7 @@ STATE = "/var/lib/dbfleet"
 def couch(host: Host, name: str) -> Couch:
     """A client on the controller for a database node."""
     if not name.startswith("db"):
-        pytest.skip("a load balancer")
+        pytest.skip("only for database nodes")
     return Couch(host.ansible.get_variables()["ansible_host"], ADMIN)
 
 
@@ -29,7 +29,7 @@ def couch(host: Host, name: str) -> Couch:
 def balancer(host: Host, name: str) -> Host:
     """A load balancer."""
     if not name.startswith("lb"):
-        pytest.skip("a database node")
+        pytest.skip("only for load balancers")
     return host
 
 

@@ -22,7 +22,7 @@ def test_service_runs_the_new_version(host: Host, name: str) -> None:
 
 def test_every_data_node_keeps_its_data(host: Host, name: str) -> None:
     if name not in DATA:
-        pytest.skip("a meta node holds no data")
+        pytest.skip("only for data nodes")
     before = noted(f"holdings-{name}.json")
     now = holdings(Influx(host.ansible.get_variables()["ansible_host"]))
     assert sum(count for held in before["points"].values() for count, _digest in held.values()) == 3000

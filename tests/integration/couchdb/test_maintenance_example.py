@@ -6,7 +6,10 @@
 
 from __future__ import annotations
 
+import pytest
 from examples import EXAMPLES, run_examples, run_playbooks
+
+pytestmark = pytest.mark.basic
 
 
 def test_the_node_enters_and_leaves_maintenance_mode(nodes, tmp_path):

@@ -46,6 +46,10 @@ def main(argv: Sequence[str]) -> int:
     return 0
 
 
+def _probe(_options: argparse.Namespace) -> None:
+    host.probe()
+
+
 def _setup(_options: argparse.Namespace) -> None:
     host.setup()
 
@@ -170,6 +174,7 @@ def _parser() -> argparse.ArgumentParser:
         sub.set_defaults(command=function)
         return sub
 
+    command("probe", _probe, "fail if this host cannot run containers")
     command("setup", _setup, "install missing host packages (needs apt, and root or sudo)")
     command("build", _build, "build missing packages and images")
     package_set = command("packages", _packages, "print the package directory")

@@ -16,6 +16,7 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.slow
 TESTS = Path(__file__).parents[2]
 PACKAGE = (TESTS / "fixtures/packages/influxdb_1.4.3_amd64.deb").read_bytes()
 
@@ -57,13 +58,14 @@ class Vendor(BaseHTTPRequestHandler):
 
 @pytest.fixture
 def download(tmp_path):
-    request = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=vendor -addext subjectAltName=IP:127.0.0.1 -keyout key -out ca"
+    key = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
+    request = f"openssl req -x509 {key} -subj /CN=vendor -addext subjectAltName=IP:127.0.0.1 -keyout key -out ca"
     subprocess.run(request.split(), cwd=tmp_path, capture_output=True, check=True)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(tmp_path / "ca", tmp_path / "key")
     server = HTTPServer(("127.0.0.1", 0), Vendor)
     server.socket = context.wrap_socket(server.socket, server_side=True)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
+    threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
 
     def run(kinds, versions="1.4.3", trusted=True, suffix="deb"):
         lines = [f"https://127.0.0.1:{server.server_port}/{kind}_{{0}}.{suffix} {versions}" for kind in kinds]

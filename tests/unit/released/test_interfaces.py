@@ -9,6 +9,8 @@ from __future__ import annotations
 from importlib import import_module
 from pathlib import Path
 
+import pytest
+
 from ansible_collections.dbfleet.upgrade.tests.tools import finding_ids, interfaces
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -24,6 +26,7 @@ def test_no_released_name_is_lost():
     assert not lost, "\n".join(lost)
 
 
+@pytest.mark.slow
 def test_no_released_finding_id_is_lost():
     """If its condition can no longer occur, explain that in meta/findings/retired.yml."""
     source = finding_ids.Source(ROOT)

@@ -22,7 +22,8 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._swap i
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.modules import test_influxdb_legacy_fingerprint as legacy
 
 RELEASED = Path(__file__).parents[2] / "fixtures" / "released"
-AS_ROOT = pytest.mark.skipif(os.getuid() != 0, reason="the recorded digest of the backup includes its owner, root")
+# The recorded digest of the backup includes its owner, root.
+AS_ROOT = pytest.mark.skipif(os.getuid() != 0, reason="needs root")
 pytestmark = pytest.mark.parametrize(
     "release", sorted(file.parent for file in RELEASED.glob("*/interface.txt")), ids=lambda path: path.name
 )

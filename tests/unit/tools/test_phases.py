@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 import threading
 from importlib import import_module
 from pathlib import Path
@@ -41,3 +42,36 @@ def test_a_lane_does_not_wait_for_another_and_a_failure_skips_only_its_dependent
 def test_a_prerequisite_must_be_in_an_earlier_group(phases):
     with pytest.raises(phases.common.ToolError, match="comes before it"):
         phases.parse(["lab+smoke:lab"])
+
+
+def test_what_cannot_run_is_named_before_the_next_phase_and_explained_at_the_end(phases, monkeypatch, capsys):
+    def lines(*command, cwd):
+        if command[-1] == "probe":
+            yield "lab: the lab needs root\n"
+            raise phases.common.ToolError("exit code 1")
+
+    monkeypatch.setattr(phases.common, "lines", lines)
+    rows = phases.run_phases(phases.parse(["probe", "units,molecule:probe"]))
+    output = capsys.readouterr().out
+    assert output.index("Cannot run: molecule.") < output.index("--- units") < output.index("passed. Left: molecule")
+    assert phases.summary(rows, 0).endswith("probe: lab: the lab needs root\n1 passed, 2 failed")
+
+
+def test_the_skips_of_all_phases_are_grouped_by_reason(phases, monkeypatch):
+    output = {
+        "units": ["Skipped 1: needs gpg\n", "Skipped 2: needs root\n"],
+        "molecule": ["one | Skipped 3: needs root\n"],
+    }
+    monkeypatch.setattr(phases.common, "lines", lambda *command, cwd: output[command[-1]])
+    rows = phases.run_phases(phases.parse(["units+molecule"]))
+    assert "Skipped tests: 6\n     5  needs root\n     1  needs gpg\n" in phases.summary(rows, 0)
+
+
+def test_all_tests_are_those_of_the_tiers(phases):
+    def phases_of(target):
+        printed = phases.common.output("make", "--dry-run", target, "PHASES=", cwd=phases.common.REPOSITORY)
+        [groups] = re.findall(r"phases\.py (.*)", printed)
+        return {phase.name for group in phases.parse(groups.split()) for phase in phases.phases_of(group)}
+
+    tiers = phases_of("test") | phases_of("test-ci") | phases_of("test-extra")
+    assert phases_of("test-all") == tiers - {"sanity", "smoke"}

@@ -1,11 +1,12 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Installs the lab's requirements on the host."""
+"""Checks and installs the lab's requirements on the host."""
 
 from __future__ import annotations
 
 import os
+import platform
 import shutil
 from dataclasses import dataclass
 from pathlib import Path
@@ -50,9 +51,32 @@ def setup() -> None:
     if not missing:
         print("setup: nothing is missing")
         return
+    if not _program("apt-get"):
+        raise LabError(f"the lab needs Debian or Ubuntu, to install {' '.join(missing)}")
+    _require_root(f"to install {' '.join(missing)}")
     print(f"setup: installing {' '.join(missing)}", flush=True)
     _apt("update")
     _apt("install", "--yes", "--no-install-recommends", *missing, *_podman_network(missing))
+
+
+def probe() -> None:
+    """Fail if this host cannot run the lab's containers. Install and build nothing."""
+    if (platform.system(), platform.machine()) != ("Linux", "x86_64"):
+        raise LabError(f"the lab needs Linux on x86_64, and this is {platform.system()} on {platform.machine()}")
+    _require_root("to start containers")
+    done = run(as_root(["unshare", "--mount", "--net", "--pid", "--fork", "true"]), check=False)
+    if done.returncode != 0:
+        raise LabError(
+            f"root cannot create the namespaces of a container here ({done.stderr.strip()}). "
+            "Use a host or a virtual machine, not an unprivileged container"
+        )
+
+
+def _require_root(purpose: str) -> None:
+    if os.geteuid() == 0:
+        return
+    if not _program("sudo") or run(as_root(["true"]), check=False).returncode != 0:
+        raise LabError(f'the lab needs root or sudo {purpose}. "make check" needs neither')
 
 
 def debian_mirror() -> str | None:
@@ -90,9 +114,7 @@ def _apt(*arguments: str) -> None:
     try:
         run(as_root(["apt-get", "-q", *arguments], {"DEBIAN_FRONTEND": "noninteractive"}), timeout=1800)
     except LabError as error:
-        raise LabError(
-            f"apt-get could not {arguments[0]} (the lab needs Debian or Ubuntu, and root or sudo): {error}"
-        ) from error
+        raise LabError(f"apt-get could not {arguments[0]}: {error}") from error
 
 
 def _program(name: str) -> bool:

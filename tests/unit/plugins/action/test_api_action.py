@@ -68,6 +68,7 @@ def test_a_name_from_another_collection_is_left_to_ansible(monkeypatch):
     assert action.run(None, {}) == {"ran": "normally"}
 
 
+@pytest.mark.slow
 def test_a_playbook_imports_the_modules_before_it_forks_and_applies_their_defaults(tmp_path):
     paths = []
 

@@ -55,6 +55,7 @@ def run(directory, tasks, *options, alteration=""):
     return " ".join((done.stdout + done.stderr).split())
 
 
+@pytest.mark.slow
 def test_verbose_output_shows_the_calls_and_the_traceback(tmp_path):
     said = run(tmp_path, [{**STEP, "ignore_errors": True}, {**STEP, "no_log": True}], "-vvv")
     call = r"<localhost> STEP \S*script.py:7 broken: dbfleet.upgrade.node_note "
@@ -64,6 +65,7 @@ def test_verbose_output_shows_the_calls_and_the_traceback(tmp_path):
     assert "hunter2" not in said and "not been tested" not in said
 
 
+@pytest.mark.slow
 def test_an_untested_ansible_runs_with_one_warning(tmp_path):
     alteration = f"import {compatibility.__name__} as it; it.NEWEST_TESTED = (2, 15)"
     said = run(tmp_path, [STEP], alteration=alteration)
@@ -72,6 +74,7 @@ def test_an_untested_ansible_runs_with_one_warning(tmp_path):
 
 
 @pytest.mark.parametrize("name", ["connection.ssh.Connection._build_command", "loader.action_loader"])
+@pytest.mark.slow
 def test_a_missing_name_stops_the_run_before_any_change(tmp_path, name):
     said = run(tmp_path, [STEP], alteration=f"del ansible.plugins.{name}")
     assert name.rpartition(".")[2] in said and "pip install 'ansible-core==2." in said

@@ -17,6 +17,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import screen
 
+pytestmark = pytest.mark.slow
 COLLECTIONS = Path(screen.__file__).parents[6]
 INVENTORY = "all: {hosts: {influx1: {ansible_host: 127.0.0.1, ansible_port: 1}}}"
 PLAYBOOK = """

@@ -37,6 +37,7 @@ def told(ask, product, release, *arguments, **user):
 
 
 @pytest.mark.parametrize("release", releases("influxdb"))
+@pytest.mark.slow
 def test_influxdb(release):
     """Every release counts the same, but for a point before 1970, which 0.10 cannot count."""
     found = told(influxdb.ask, "influxdb", release)
@@ -104,6 +105,7 @@ def test_influxdb_legacy():
 
 
 @pytest.mark.parametrize("release", releases("couchdb"))
+@pytest.mark.slow
 def test_couchdb(release):
     """Three nodes, of which the second is taken out of service and back."""
     replay = Replay(Recording.read(path_of("couchdb", release)))

@@ -73,7 +73,7 @@ class Handler(BaseHTTPRequestHandler):
 def serve(answers):
     server = HTTPServer(("127.0.0.1", 0), Handler)
     server.answers, server.asked = answers, []
-    server.thread = threading.Thread(target=server.serve_forever)
+    server.thread = threading.Thread(target=server.serve_forever, args=(0.01,))
     server.thread.start()
     return server
 

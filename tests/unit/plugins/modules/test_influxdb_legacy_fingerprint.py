@@ -216,6 +216,7 @@ def test_a_migration_that_went_well_is_equal(old, migrated):
 
 
 @pytest.mark.parametrize(("short", "complete"), [("30d", True), ("7d", False)])
+@pytest.mark.slow
 def test_spaces_with_shards_of_two_lengths_are_counted_apart(start, short, complete):
     """Of a question for both, 0.8 leaves out whole shards."""
     server = start("0.7.3")

@@ -811,6 +811,7 @@ def assert_would_come_back_in_maintenance(machine):
 
 
 @pytest.mark.parametrize("kind", ["db", "lb"])
+@pytest.mark.slow
 def test_resumes_to_the_same_result_after_a_kill_at_any_step(tmp_path, kind):
     plain, wanted = end_state(kind, tmp_path / "plain")
     assert plain.effects > 40

@@ -33,7 +33,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._runtim
     mount,
 )
 
-needs_root = pytest.mark.skipif(os.geteuid(), reason="changes owners")
+needs_root = pytest.mark.skipif(os.geteuid(), reason="needs root")
 
 
 @pytest.fixture

@@ -248,7 +248,7 @@ def test_other_systems_are_refused_by_name(monkeypatch, group, user, words):
         discovery.find(None, ["influxd"], "/none")
 
 
-@pytest.mark.skipif(os.geteuid(), reason="changes owners")
+@pytest.mark.skipif(os.geteuid(), reason="needs root")
 def test_owners_return_also_after_a_repeated_change(tmpdir):
     data, outside = tmpdir.mkdir("mount").mkdir("data"), tmpdir.ensure("outside")
     data.join("link").mksymlinkto(outside)

@@ -206,7 +206,7 @@ def test_an_image_without_a_supported_server_is_refused(container, result, messa
         products.version_of(container.engine, image("other", "", Env=[]), "influxd")
 
 
-@pytest.mark.skipif(os.geteuid(), reason="changes owners")
+@pytest.mark.skipif(os.geteuid(), reason="needs root")
 @pytest.mark.parametrize(
     "mode,new,is_lost",
     [

@@ -223,7 +223,7 @@ def test_the_content_of_an_image_is_the_same_in_every_store():
         assert revisions.content_digest(classic) != revisions.content_digest(other)
 
 
-@pytest.mark.skipif(os.geteuid(), reason="needs files of root's and of another user's")
+@pytest.mark.skipif(os.geteuid(), reason="needs root")
 def test_roots_logins_are_found_from_any_session(monkeypatch, tmpdir):
     monkeypatch.setattr(logins, "ROOT_RUNTIME_DIR", str(tmpdir / "0"))
     session, docker = tmpdir.ensure("0/containers/auth.json"), tmpdir.ensure("root/.docker/config.json")

@@ -53,6 +53,7 @@ def start(tmpdir):
     [(OPENS, True), (GROWS, True), (SPINS, False), (WRITES, False), (REOPENS, False)],
     ids=["opens", "grows", "spins", "writes", "reopens"],
 )
+@pytest.mark.slow
 def test_only_finite_work_is_progress(start, script, expected):
     since = time.time() - 1
     process = start(script)

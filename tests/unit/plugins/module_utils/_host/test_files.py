@@ -175,7 +175,7 @@ class TestCopyAndMirror(object):
         assert size_of(str(folder)) >= len("metadata") + len("snapshot")
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root can change owners")
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 @pytest.mark.parametrize(("below", "owner_of_content"), [(True, 54321), (False, 0)])
 def test_restore_owner(folder, below, owner_of_content):
     os.chown(str(folder / "meta.db"), 54322, 54322)

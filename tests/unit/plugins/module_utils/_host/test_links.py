@@ -16,7 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
 
 SERVICE = 12345
-pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root, to own files as two users")
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 
 
 @pytest.fixture

@@ -219,7 +219,7 @@ def test_a_unit_that_was_not_reloaded(proc, line, expected):
     assert proc.differs({"NeedDaemonReload": "yes", "FragmentPath": "/proc/unit", "PrivateTmp": "yes"}) == expected
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="needs another user than the file's owner")
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 @pytest.mark.parametrize(
     "mode,user,is_denied", [(0o744, "nobody", True), (0o755, "nobody", False), (0o744, "root", False)]
 )

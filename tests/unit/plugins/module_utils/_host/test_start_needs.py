@@ -19,7 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import accou
 from ansible_collections.dbfleet.upgrade.plugins.modules.node_start_info import ARGUMENTS
 
 NEEDS = dict({name: spec.get("default") for name, spec in ARGUMENTS.items()}, service="db", user="nobody")
-needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs another user than the file's owner")
+needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 
 
 @pytest.fixture

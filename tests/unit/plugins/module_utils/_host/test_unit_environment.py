@@ -64,6 +64,7 @@ def test_drop_ins_outlast_the_packaged_unit_and_its_file(tmpdir):
 
 
 @pytest.mark.parametrize("read", [unit_files.script_variables, lambda paths: unit_files.file_variables(paths, 252)])
+@pytest.mark.slow
 def test_an_environment_file_may_have_4_mib(tmpdir, read):
     path = tmpdir.join("influxdb")
     path.write("GOGC=10\n".ljust(4 << 20, "#"))

@@ -150,7 +150,7 @@ dpkg: error processing package influxdb-client (--remove):
     assert found["needed"] == "dashboards depends on influxdb-client; dependency problems - not removing"
 
 
-@pytest.mark.skipif(run_command(["dpkg", "--version"]).rc != 0, reason="asks the real dpkg")
+@pytest.mark.skipif(run_command(["dpkg", "--version"]).rc != 0, reason="needs dpkg")
 def test_the_real_dpkg():
     relations = {"Depends": "dpkg (>= 1.0), no-such-package-at-all"}
     asked = package(

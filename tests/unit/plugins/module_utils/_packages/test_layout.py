@@ -115,6 +115,7 @@ def host(request, tmp_path, vendor):
 @pytest.mark.parametrize(
     "change,path", [(Host.move, LINK), (Host.move, DATA), (Host.move, "/opt/db/lib"), (Host.unlink, LINK)]
 )
+@pytest.mark.slow
 def test_a_changed_path_survives_upgrades_and_a_rebuilt_package(host, change, path):
     assert host.manager.changed_paths("db") == []
     change(host, path)

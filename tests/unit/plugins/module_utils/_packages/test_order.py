@@ -26,6 +26,7 @@ MORE = {"dpkg": ["1.0", "1.0~bookworm"], "rpm": ["1.0-3.el9_3", "1.0-3.el9_5.1",
 
 
 @pytest.mark.parametrize("manager", sorted(ASK))
+@pytest.mark.slow
 def test_the_order_is_that_of_the_package_manager(manager):
     if not ASK[manager]("2-1", "1-1"):
         pytest.skip("needs " + manager)

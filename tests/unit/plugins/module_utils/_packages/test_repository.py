@@ -92,6 +92,7 @@ def test_a_package_that_is_offered_is_read_and_not_kept(tmp_path, extra, conffil
         (CONTROL.replace("1.4.3", "1.4.2"), MADISON, "is influxdb 1.4.2-1 for amd64"),
     ],
 )
+@pytest.mark.slow
 def test_a_package_that_is_not_the_wanted_one_is_refused(tmp_path, control, madison, expected):
     apt = Apt(build(tmp_path, control), madison)
     with pytest.raises(FleetError) as caught:

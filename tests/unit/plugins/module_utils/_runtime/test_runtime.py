@@ -119,7 +119,7 @@ def test_a_packaged_file_is_read_within_the_size_limit(tmpdir):
     assert not tmpdir.listdir()
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="changes owners")
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 @pytest.mark.parametrize("mode,owner", [(0o644, 0), (0o600, 1500)])
 def test_a_clone_becomes_readable_without_a_change_to_the_live_file(tmpdir, mode, owner):
     live, linked = tmpdir / "live.tsm", tmpdir.mkdir("clone").mkdir("1") / "1.tsm"

@@ -28,10 +28,12 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.mana
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.rebuild import Rpms
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.conffiles import ConffileGuard
 
-pytestmark = pytest.mark.skipif(
-    os.geteuid() != 0 or any(run_command([tool, "--version"]).rc for tool in ("dpkg", "rpmbuild")),
-    reason="needs root, dpkg and rpmbuild",
-)
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(os.geteuid() != 0, reason="needs root"),
+    pytest.mark.skipif(run_command(["dpkg", "--version"]).rc != 0, reason="needs dpkg"),
+    pytest.mark.skipif(run_command(["rpmbuild", "--version"]).rc != 0, reason="needs rpmbuild"),
+]
 
 NAMES = ["db"]
 FILES = {

@@ -945,6 +945,7 @@ class TestServiceState(object):
         swap(host, state="restored")
         assert host.get("etc/influxdb.service") == "-config /etc/influxdb/prod.conf"
 
+    @pytest.mark.slow
     def test_an_edited_unit_survives_an_upgrade_after_an_interrupted_rollback(self, tmp_path, monkeypatch):
         for at in itertools.count(1):
             os.mkdir(str(tmp_path / str(at)))
@@ -1076,6 +1077,7 @@ class TestLeftByNew(object):
         assert swap(host, **options)["outcome"] == "restored"
         assert os.path.exists(host.path(self.LEFT))
 
+    @pytest.mark.slow
     def test_new_files_are_moved_after_any_interruption(self, tmp_path, monkeypatch):
         for at in itertools.count(1):
             os.mkdir(str(tmp_path / str(at)))
@@ -1467,6 +1469,7 @@ class TestDisplaced(object):
         assert host.others == {"influxdb-client": "1.3.9-1"}
 
     @pytest.mark.parametrize("state", ["swapped", "restored"])
+    @pytest.mark.slow
     def test_at_every_effect(self, tmp_path, host, state):
         """The run that takes it up again finds only what is still there."""
         at = 0
@@ -1602,6 +1605,7 @@ class TestKilled(object):
 
     @pytest.mark.parametrize("behaviour,changes", [row[1:] for row in SCENARIOS], ids=[row[0] for row in SCENARIOS])
     @pytest.mark.parametrize("state", ["swapped", "restored"])
+    @pytest.mark.slow
     def test_killed_at_every_effect(self, tmp_path, host, behaviour, changes, state):
         at = 0
         while True:
@@ -1629,6 +1633,7 @@ class TestKilled(object):
         assert swap(host, state="restored")["outcome"] == "restored"
         assert_old(host)
 
+    @pytest.mark.slow
     def test_at_every_effect_of_a_swap_that_cannot_succeed(self, tmp_path, host):
         at = 0
         while True:
@@ -1653,6 +1658,7 @@ class TestKilled(object):
         assert host.acknowledged[-2] in host.get("meta/meta.db")
 
     @pytest.mark.parametrize("converts", [False, True])
+    @pytest.mark.slow
     def test_at_every_effect_of_the_rollback(self, tmp_path, host, converts):
         at = 0
         while True:
@@ -1667,6 +1673,7 @@ class TestKilled(object):
             assert_old(host)
         assert at > 20
 
+    @pytest.mark.slow
     def test_at_every_effect_of_a_rollback_from_incompatible_data(self, tmp_path, host):
         options = {"stop_first": True, "put_back": "always", "keep": None}
         at = 0
@@ -1685,6 +1692,7 @@ class TestKilled(object):
             assert "converted" not in host.get("meta/meta.db"), where
         assert at > 20
 
+    @pytest.mark.slow
     def test_upgrade_after_a_rollback_killed_at_every_effect(self, tmp_path, host):
         """The new release must not start on half of what was being put back."""
         options = {"stop_first": True, "put_back": "always"}
@@ -1702,6 +1710,7 @@ class TestKilled(object):
         assert at > 20
 
     @pytest.mark.parametrize("first", range(5, 50, 9))
+    @pytest.mark.slow
     def test_twice(self, tmp_path, host, first):
         at = 0
         while True:

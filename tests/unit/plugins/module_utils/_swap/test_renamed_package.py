@@ -151,6 +151,7 @@ def test_a_version_that_does_not_start_is_replaced_by_the_old_package(hosts):
     host.assert_old()
 
 
+@pytest.mark.slow
 def test_a_killed_upgrade_is_resumed(hosts):
     for host in killed(hosts, "swapped"):
         assert host.swap() in ("swapped", "unchanged")
@@ -158,6 +159,7 @@ def test_a_killed_upgrade_is_resumed(hosts):
         host.server.assert_converted()
 
 
+@pytest.mark.slow
 def test_a_killed_upgrade_is_rolled_back(hosts):
     for host in killed(hosts, "swapped"):
         assert host.swap("restored") in ("restored", "unchanged")
@@ -165,6 +167,7 @@ def test_a_killed_upgrade_is_rolled_back(hosts):
         assert contents(host.server.v1) == host.server.original
 
 
+@pytest.mark.slow
 def test_a_killed_rollback_is_resumed_with_the_later_writes(hosts):
     for host in killed(hosts, "restored", upgrade_and_write):
         assert host.swap("restored") in ("restored", "unchanged")
@@ -172,6 +175,7 @@ def test_a_killed_rollback_is_resumed_with_the_later_writes(hosts):
         assert host.server.v1.join("data/süd/autogen/10", LATER_TSM).exists()
 
 
+@pytest.mark.slow
 def test_a_killed_rollback_is_upgraded_again_with_the_later_writes(hosts):
     for host in killed(hosts, "restored", upgrade_and_write):
         assert host.swap() in ("swapped", "unchanged")

@@ -69,6 +69,7 @@ def test_without_the_new_package_the_error_says_so(host):
 
 
 @pytest.mark.parametrize(("state", "check"), [("restored", swaps.assert_old), ("swapped", swaps.assert_new)])
+@pytest.mark.slow
 def test_a_kill_at_any_point_is_finished_in_either_direction(tmpdir, monkeypatch, state, check):
     for at in itertools.count(1, 3):
         with monkeypatch.context() as patch:

@@ -8,6 +8,8 @@ import ast
 import re
 from pathlib import Path
 
+import pytest
+
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import compatibility
 
 PACKAGE = Path(compatibility.__file__).parent
@@ -28,6 +30,7 @@ def foreign_names(files):
     return {node.attr for node in attributes if re.match("_[a-zA-Z]", node.attr)} - own
 
 
+@pytest.mark.slow
 def test_only_one_package_uses_private_names():
     files = [
         file

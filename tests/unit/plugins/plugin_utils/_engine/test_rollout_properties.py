@@ -164,6 +164,7 @@ def interleave(new_run, choices, runners):
 
 
 @pytest.mark.parametrize(("seed", "size"), [*((seed, 2 + seed % 40) for seed in range(80)), (80, 200), (81, 1000)])
+@pytest.mark.slow
 def test_a_rollout_keeps_its_rules_and_finishes(seed, size):
     choices = random.Random(seed)
     servers = {f"n{number}": Server(f"c{choices.randrange(size)}") for number in range(size)}

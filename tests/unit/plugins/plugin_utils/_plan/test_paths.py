@@ -104,6 +104,7 @@ def check_refusal(found: Refusal) -> None:
 
 
 @pytest.mark.parametrize("role", NAMES)
+@pytest.mark.slow
 def test_every_version_pair_resolves(role: str) -> None:
     for product, start, target in PAIRS:
         found = resolve(product, start, target, role)

@@ -58,6 +58,7 @@ def test_a_rare_variant_comes_first_and_many_share_a_line():
 
 
 @pytest.mark.parametrize(("wave_size", "held", "waves_run"), [(1, 0, 1000), (10, 990, 1)])
+@pytest.mark.slow
 def test_a_thousand_nodes(wave_size, held, waves_run):
     statuses = {3: "rolled_back", 7: "relapsed", **dict.fromkeys(range(1000 - held, 1000), "held")}
     report = build(**fleet(1000, wave_size, statuses))

@@ -30,6 +30,7 @@ def description(path):
 @pytest.mark.parametrize("name", sorted(PACKAGES))
 @examples
 @given(data=st.data())
+@pytest.mark.slow
 def test_a_damaged_package_is_rejected_or_reads_the_same(name, data):
     found = parsed(description, data.draw(damaged(PACKAGES[name])), FleetError)
     assert found is None or found == parsed(description, PACKAGES[name])

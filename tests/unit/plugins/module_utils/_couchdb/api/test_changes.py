@@ -93,7 +93,7 @@ class Feeds(BaseHTTPRequestHandler):
 def server():
     found = HTTPServer(("127.0.0.1", 0), Feeds)
     found.asked = []
-    thread = threading.Thread(target=found.serve_forever)
+    thread = threading.Thread(target=found.serve_forever, args=(0.01,))
     thread.start()
     yield found
     found.shutdown()

@@ -561,7 +561,7 @@ class CookieHandler(BaseHTTPRequestHandler):
 def cookie_server():
     server = HTTPServer(("127.0.0.1", 0), CookieHandler)
     server.valid, server.logins = "c1", 0
-    thread = threading.Thread(target=server.serve_forever)
+    thread = threading.Thread(target=server.serve_forever, args=(0.01,))
     thread.start()
     yield server
     server.shutdown()

@@ -65,7 +65,7 @@ class Handler(BaseHTTPRequestHandler):
 def server():
     server = HTTPServer(("127.0.0.1", 0), Handler)
     server.title, server.insists, server.elsewhere, server.seen = "up", False, None, []
-    thread = threading.Thread(target=server.serve_forever)
+    thread = threading.Thread(target=server.serve_forever, args=(0.01,))
     thread.start()
     yield server
     server.shutdown()

@@ -98,6 +98,7 @@ def node(tmp_path):
         b"",
     ],
 )
+@pytest.mark.slow
 def test_the_flag_counts_in_every_version_and_leaves_no_trace(node, text):
     node.write(LAST, text)
     os.chmod(os.path.join(node.etc, LAST), 0o640)

@@ -84,6 +84,7 @@ def test_a_placeholder_keeps_2_x_from_starting_empty(server):
     assert server.conversion().is_unfinished() and not server.conversion().has_data()
 
 
+@pytest.mark.slow
 def test_a_killed_conversion_is_completed_or_discarded(tmpdir):
     for number, server in enumerate(each_kill(tmpdir, Server, Server.convert)):
         if contents(server.v2 / "engine"):
@@ -125,6 +126,7 @@ def assert_carried_back(server):
     )
 
 
+@pytest.mark.slow
 def test_a_killed_rollback_is_completed_by_the_next(tmpdir):
     for server in each_kill(tmpdir, lambda root: Server(root).convert().write_under_v2(), Server.undo):
         if os.path.exists(server.new["bolt"]):

@@ -45,6 +45,7 @@ def large(count=3000, value=b"v"):
 
 @settings(max_examples=40)
 @given(st.dictionaries(KEYS, buckets(VALUES | buckets(VALUES | buckets(VALUES))), max_size=3), st.integers(1, 2**63))
+@pytest.mark.slow
 def test_nested_buckets_with_long_values_are_read_as_they_were_encoded(items, transaction):
     root, found = bolt.read(io.BytesIO(bolt.encode(bucket_of(items), transaction)))
     assert (with_sequences(root), found) == (with_sequences(bucket_of(items)), transaction)

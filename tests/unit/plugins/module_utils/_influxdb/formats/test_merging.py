@@ -114,6 +114,7 @@ def model_of(files, log):
 
 @examples
 @given(COLUMNS, COLUMNS)
+@pytest.mark.slow
 def test_windows_yield_every_point_once_and_in_order(left, right):
     found = [], []
     for start, end, sides in column.windows(parts_of(*left), parts_of(*right)):
@@ -126,6 +127,7 @@ def test_windows_yield_every_point_once_and_in_order(left, right):
 
 @examples
 @given(COLUMNS.filter(any), TIMES)
+@pytest.mark.slow
 def test_single_points_match_the_model(one, time):
     model = model_of(*one)
     assert column.first_point(parts_of(*one)) == (model[0] if model else None)

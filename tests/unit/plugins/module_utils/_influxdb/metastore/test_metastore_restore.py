@@ -180,7 +180,7 @@ def test_check_mode_predicts_and_writes_nothing(site):
     assert picture(os.path.dirname(os.path.dirname(site["meta_dir"]))) == before
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="gives files to others")
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 def test_the_whole_directory_is_given_to_the_service(site):
     os.chmod(site["meta_dir"], 0o700)
     os.symlink("/etc/passwd", os.path.join(site["meta_dir"], "link"))

@@ -171,6 +171,7 @@ def test_the_old_version_on_the_new_metastore_is_not_rolled_back(host):
 
 @pytest.mark.parametrize("state", ["swapped", "restored"])
 @pytest.mark.parametrize("behaviour", [swaps.GOOD, swaps.CRASHES])
+@pytest.mark.slow
 def test_killed_at_every_effect(tmp_path, monkeypatch, host, behaviour, state):
     at = 0
     while True:
@@ -189,6 +190,7 @@ def test_killed_at_every_effect(tmp_path, monkeypatch, host, behaviour, state):
     assert at > 30
 
 
+@pytest.mark.slow
 def test_upgrade_after_an_interrupted_rollback(tmp_path, monkeypatch):
     """At no effect is the half of the metadata that was put back taken for what the node held."""
     at = 0

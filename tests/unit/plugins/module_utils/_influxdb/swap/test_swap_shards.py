@@ -135,6 +135,7 @@ def test_a_stale_backup_of_the_metastore_is_found_before_the_long_work(tmp_path,
 
 @pytest.mark.parametrize("state", ["swapped", "restored"])
 @pytest.mark.parametrize("behaviour", [swaps.GOOD, swaps.CRASHES])
+@pytest.mark.slow
 def test_killed_at_every_effect(tmp_path, monkeypatch, behaviour, state):
     at, inside = 0, 0
     while True:

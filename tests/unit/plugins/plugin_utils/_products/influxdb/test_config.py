@@ -570,6 +570,7 @@ PAIRS = [(source, target) for source in VERSIONS for target in TARGETS if releas
 
 @pytest.mark.parametrize(("source", "target"), PAIRS)
 @pytest.mark.parametrize("sample", ["packaged", "printed"])
+@pytest.mark.slow
 def test_every_changed_value_is_carried_moved_or_reported(source: str, target: str, sample: str) -> None:
     old = all_changed(defaults(source))
     packaged = PACKAGED if sample == "packaged" else defaults(target)
@@ -595,6 +596,7 @@ def test_every_changed_value_is_carried_moved_or_reported(source: str, target: s
 @pytest.mark.parametrize(("source", "target"), PAIRS)
 @pytest.mark.parametrize("sample", ["packaged", "printed"])
 @pytest.mark.parametrize("whose", ["defaults", "changed"])
+@pytest.mark.slow
 def test_merging_again_changes_nothing(source: str, target: str, sample: str, whose: str) -> None:
     old = defaults(source) if whose == "defaults" else tomlkit.dumps(all_changed(defaults(source)))
     packaged = PACKAGED if sample == "packaged" else defaults(target)
@@ -643,6 +645,7 @@ def listening(chance: random.Random) -> str:
 
 
 @pytest.mark.parametrize(("source", "target"), PAIRS)
+@pytest.mark.slow
 def test_nothing_is_reached_that_was_not_before(source: str, target: str) -> None:
     chance = random.Random(f"{source} {target}")
     wide_open = defaults(target).replace("enabled = false", "enabled = true").replace('"127.0.0.1:8088"', '":8088"')
