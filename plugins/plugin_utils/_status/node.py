@@ -6,7 +6,7 @@
 
 A node that could not be detected still gets a status, with the health "unreachable" or "unknown". A restart counts as
 safe only if the server runs, its state is sound, and no finding is worse than a warning. If the only such findings are
-checks that could not run, the answer is unknown.
+checks that could not run, or the installed version is not known, the answer is unknown.
 
 A rollback is offered only if a change is recorded, its path is not one-way, the role reports no obstacle, and the old
 package is staged. The backup itself is not read.
@@ -33,7 +33,7 @@ from .._records.container import Container
 from .._records.node import Change, Leftover, NodeState, NodeSummary, Recovery, StateInfo, StateSpace
 from .._records.run import HostSettings
 from .._steps.errors import reason
-from .._versions import same
+from .._versions import parse, same
 from .drift import drift
 
 CONVERSION = "An influxdb2 package as fleet_package converts 1.7 or later to InfluxDB 2. The route leaves that out"
@@ -128,7 +128,7 @@ def node_status(facts: Facts, state: StateInfo, failure: Facts) -> Status:
         route=[_route_entry(hop, facts) for hop in hops],
         route_detail=route_detail,
         route_note=route_note,
-        state=node_state.get("name", ""),
+        state=_state_name(node_state),
         installed_version=node_state.get("installed", ""),
         running_version=node_state.get("running", ""),
         survives_restart=_survives_restart(findings, node_state),
@@ -214,11 +214,25 @@ def _findings(facts: Facts, node: Facts, node_state: NodeState, failure: Facts) 
     return [finding for finding in findings if finding["id"] != NOT_CHECKED]
 
 
+def _is_installed_version_known(node_state: NodeState) -> bool:
+    return parse(node_state.get("installed", "")) is not None
+
+
+def _state_name(node_state: NodeState) -> str:
+    """Return the name of the state, or "" if it is consistent only because there was no version to compare."""
+    name = node_state.get("name", "")
+    if name == "consistent" and not _is_installed_version_known(node_state):
+        return ""
+    return name
+
+
 def _survives_restart(findings: list[Finding], node_state: NodeState) -> bool | None:
     """Return whether the next restart is safe, or None if that is unknown."""
     risks = [finding for finding in findings if finding["severity"] != "warning"]
     if any(not is_gap(risk) for risk in risks):
         return False
+    if not _is_installed_version_known(node_state):  # the next start may run another version, or none
+        return None
     if not risks and node_state.get("running") and node_state["is_sound"]:
         return True
     return None

@@ -169,6 +169,13 @@ def test_status(node, survives, failures, text):
     assert objections(accepted) == [one for one in failures.split() if one == found["health"]]
 
 
+@pytest.mark.parametrize("installed", [None, "1.8-custom"])
+def test_status_without_the_installed_version_neither_vouches_nor_objects(installed):
+    fleet, _modules = detected(upgraded(installed, NEW), "status")
+    found = node_status(fleet.variables, {"staged": []}, {})
+    assert (found["state"], found["survives_restart"], objections(found)) == ("", None, [])
+
+
 @pytest.mark.parametrize(
     ("installed", "phase", "role"),
     [("influxdb", "applied", "influxdb2"), ("", "applied", "influxdb2"), ("influxdb", "undone", "influxdb")],

@@ -131,7 +131,7 @@ def test_a_check_without_evidence_is_shown_and_is_no_pass(monkeypatch, findings,
         "fleet_role": "influxdb",
         "fleet_node": {"product": "influxdb", "version": "1.8.10"},
         "fleet_kept": {},
-        "fleet_state": {"name": "consistent", "running": "1.8.10", "is_sound": True},
+        "fleet_state": {"name": "consistent", "installed": "1.8.10", "running": "1.8.10", "is_sound": True},
         "fleet_findings": findings,
         "influxdb_node": NODE,
     }
