@@ -6,6 +6,9 @@
 
 Ansible sends a module as a zip archive of source files. Python 3 compiles each of them once only to learn its file name
 (zipimporter.get_filename), and again to run it. Compiling is most of what a short module call costs a node.
+
+A call costs the node 0.25 s, plus 0.3 s per MB that it imports. Once per run, a module costs the controller 0.2 s, plus
+0.4 s per MB that any import statement reaches. So do not import a large file for one name.
 """
 
 from __future__ import absolute_import, division, print_function

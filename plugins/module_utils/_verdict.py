@@ -4,7 +4,7 @@
 
 """The rule that decides whether a data comparison permits "done" and destructive steps, on every upgrade path.
 
-Its input is the record of a comparison; Verification in plugin_utils/_records.py describes the keys. objection()
+Its input is the record of a comparison; Verification in plugin_utils/_records/change.py describes the keys. objection()
 permits a record that has counts from before and after, no differences and no gaps. There are two waivers:
 
     gaps          verification-partial in fleet_accept, or partial_accepted in the record

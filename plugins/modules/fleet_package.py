@@ -24,7 +24,7 @@ extends_documentation_fragment:
 options:
   package:
     description:
-      - The location of the package. Exactly one of C(file), C(url) and C(repository) is required.
+      - The location of the package. Exactly one of C(file), C(url), C(repository) and C(image) is required.
       - A path or URL as a string is short for C(file) or C(url).
     type: dict
     required: true

@@ -45,7 +45,8 @@ options:
       - C(unfinished) and C(last) are the interrupted and the last finished change, for a recovery or rollback. Each has C(id), C(source)
         and C(target). A change with C(one_way=true) is finished instead of undone.
       - C(path) (string) selects a path by id if the role has several for the same versions.
-      - C(moved) (boolean) is true if the node's data was already migrated. C(hooks) maps hook names to task files.
+      - C(moved) (boolean) is true if the node's data was already migrated. C(hooks) maps hook names to task files,
+        and C(hook_sha256) to the SHA-256 of those files.
       - C(excluded) (string) is a reason to leave the node unchanged, without stopping the run.
       - C(reachable) (boolean, required), and C(reason) (string) why it is not.
     type: list

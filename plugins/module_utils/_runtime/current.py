@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Selects the runtime of a module's server."""
+"""Selects the runtime of a module's server: the host, or the container that a step passes in DBFLEET_CONTAINER.
+
+In both cases, options and results have the host's paths, so that hard links work.
+"""
 
 from __future__ import absolute_import, division, print_function
 

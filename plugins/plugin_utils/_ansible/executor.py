@@ -123,6 +123,7 @@ class Executor:
         )
         if not task.delegate_to:
             # Without pipelining, a directory for each module would cost three more round trips.
+            # Pipelining is the user's choice: sudo may require a terminal, or log its input with a module's secrets.
             handler._make_tmp_path = self._action._make_tmp_path
         try:
             with hiding_file_content(handler, task.action):

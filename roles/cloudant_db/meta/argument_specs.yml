@@ -140,7 +140,7 @@ argument_specs:
     options: *options
   upgrade:
     author: dbfleet contributors
-    short_description: Upgrade the node in maintenance mode, and return it to service once it has caught up
+    short_description: Upgrade the node, and keep a cluster member in maintenance mode until it has caught up
     description: Rolls back if the new CouchDB does not start. After other failures a cluster member stays in maintenance mode. Sets C(fleet_swap).
     options: *options
   verify:

@@ -71,6 +71,7 @@ class Reindex(object):
         """Make one database's indexes readable. Return what was done, or "" if nothing was needed."""
         shards = _shards(database)
         tsi1_shards = [shard for shard in shards if os.path.isdir(os.path.join(shard, INDEX))]
+        # 1.8 can crash on a series file that a later version has compacted.
         has_compacted_series = COMPACTS_SERIES_FILES.applies_to(self.new) and is_compacted(database)
         has_newer_format = bool(tsi1_shards) and tsi_format_changes(self.old, self.new)
 

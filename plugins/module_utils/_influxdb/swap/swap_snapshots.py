@@ -8,6 +8,8 @@ Most of a snapshot is prepared while the server still runs; only the rest is dow
 refuses new damage in TSM files, and files that were deleted under the server, unless the data check has listed them.
 A snapshot that fails is discarded. That stops an upgrade, but a rollback only notes it and goes on.
 
+The snapshot precedes every edit of the server's files. A conversion or restore that comes first keeps the originals.
+
 Each snapshot removes the verdict of the last verification, which does not hold for the next start. A rollback first
 saves the upgrade's verdict under another name. Snapshots are not flushed to disk before seal().
 """

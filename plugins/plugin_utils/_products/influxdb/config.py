@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Prepares a user's influxd configuration for a newer version. docs/influxdb_config.md has the rules.
+"""Prepares a user's influxd configuration for a newer version.
 
 It first chooses the values that the new version needs to behave like the old one: the user's settings under their new
 names, and values that keep new ports closed, new limits off and usage reporting off. It then edits them into the user's

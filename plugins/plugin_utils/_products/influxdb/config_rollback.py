@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Carries the settings that were made since an upgrade back to the old version. docs/influxdb_config.md has the rules.
+"""Carries the settings that were made since an upgrade back to the old version.
 
 It compares the current file with the one that the upgrade saved, and applies the differences to the saved file under
 the keys of the old version. An environment variable that only the running version reads is a blocker. So is such a

@@ -4,8 +4,8 @@
 
 """Rough estimates for the plan.
 
-The rates are those of docs/performance.md, so another machine may differ several times. size and progress are those
-parts of a result of influxdb_data_check.
+The rates are from the machine of docs/performance.md, where an estimate should be within a factor of two.
+Another machine may differ several times. size and progress are those parts of a result of influxdb_data_check.
 """
 
 from __future__ import annotations

@@ -8,6 +8,8 @@ All meta nodes are upgraded before any data node, but an inventory host has one 
 Each node therefore needs its own entry, with fleet_instance and a state directory whose name ends in that value. An
 entry without these is refused, and so are two nodes that belong to one package. The other node on the host is called
 the sibling. If it has no entry and would stay on another version, that is a finding too.
+
+One entry is enough if each run selects a node with -e fleet_instance, and fleet_state_dir ends in that variable.
 """
 
 from __future__ import annotations
