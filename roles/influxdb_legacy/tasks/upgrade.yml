@@ -45,6 +45,10 @@
   vars:
     fleet_step: changed
 
+- name: Disable automatic rollback within 0.8, which already serves clients
+  dbfleet.upgrade.fleet_step: {step: influxdb_legacy.disable_rollback}
+  when: not influxdb_legacy_procedure.migrates
+
 # The new version listens on a temporary port until the shard spaces exist.
 - name: Create the shard spaces and admit clients
   when: influxdb_legacy_procedure.migrates

@@ -12,7 +12,3 @@
 
 - name: Remove or measure the old shards
   dbfleet.upgrade.fleet_step: {step: influxdb_legacy.clean_up}
-
-- name: Enable the automatic rollback again if every member has finished
-  dbfleet.upgrade.fleet_step: {step: influxdb_legacy.enable_rollback}
-  when: fleet_plan_node.state == 'upgrade'

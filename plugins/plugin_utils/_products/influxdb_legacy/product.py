@@ -93,7 +93,6 @@ PRODUCT = Product(
         verify.compare_service,
         verify.record_verified,
         verify.clean_up,
-        verify.enable_rollback,
         rollback.prepare_rollback,
         rollback.restore,
         rollback.record_restored,

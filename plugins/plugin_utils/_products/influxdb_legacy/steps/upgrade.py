@@ -172,12 +172,16 @@ def verify_spaces(db: InfluxLegacy) -> None:
 
 
 def disable_rollback(db: InfluxLegacy) -> None:
-    """Disable the automatic rollback, because after this step the new version acknowledges writes."""
-    require_together(db.fleet, "shard spaces")
-    db.fleet.safe_state = (
-        f"The node stays on {db.fleet.plan_node['to']} and accepts writes. The 0.7 data is still in the old shards, so nothing is"
-        " lost. Fix the cause and run again to resume, or run dbfleet.upgrade.rollback, which discards the writes since the upgrade."
+    """Disable the automatic rollback, which would discard the writes that the new version acknowledges."""
+    sentences = [f"The node stays on {db.fleet.plan_node['to']} and accepts writes."]
+    if db.migrates:
+        require_together(db.fleet, "shard spaces")
+    if db.migrates and not db.cleanup:
+        sentences.append("The 0.7 data is still in the old shards, so nothing is lost.")
+    sentences.append(
+        "Fix the cause and run again to resume, or run dbfleet.upgrade.rollback, which discards the writes since the upgrade."
     )
+    db.fleet.safe_state = " ".join(sentences)
 
 
 def admit_clients(db: InfluxLegacy) -> None:

@@ -14,7 +14,7 @@ from __future__ import annotations
 from .....module_utils._errors import FleetError
 from .....module_utils._text import byte_size
 from .....module_utils._verdict import objection
-from ...._node.gates import behind, fail_on, require_together
+from ...._node.gates import fail_on, require_together
 from ...._records.change import Verification
 from ..scope import InfluxLegacy
 from ..verification import comparison, has_verified_migration, not_all_migrated, valid_records
@@ -61,8 +61,6 @@ def record_verified(db: InfluxLegacy) -> None:
     """Store the verification record, and remove the upgrade marker."""
     fleet = db.fleet
     require_together(fleet, "service compared")
-    # Until enable_rollback, a failure must not roll back, which would discard acknowledged writes.
-    fleet.safe_state = fleet.safe_state or f"The node stays on {fleet.plan_node['to']}, and its data is verified."
     db.host.write_json(f"{fleet.backup_dir}/proved.json", fleet.fingerprint)
     fleet.record_open("influxdb_legacy", {})
 
@@ -86,13 +84,6 @@ def clean_up(db: InfluxLegacy) -> None:
     if db.node["server"]["storage"]["old_shards"]:
         details.append(_remove_or_measure(db))
     fleet.phase_detail = ", ".join(details)
-    fleet.steps += ["cleaned up"]
-
-
-def enable_rollback(db: InfluxLegacy) -> None:
-    """Enable the automatic rollback if every member has finished: a failed after_node hook rolls back all or none."""
-    if not behind(db.members, db.host.hostvars, "cleaned up"):
-        db.fleet.safe_state = ""
 
 
 def _remove_or_measure(db: InfluxLegacy) -> str:

@@ -281,29 +281,27 @@ def test_the_free_space_is_read_despite_a_login_message():
     assert [one["id"] for one in db.fleet.findings] == ["migration-unchecked"]
 
 
-@pytest.mark.parametrize("migrated", [True, False])
 @pytest.mark.parametrize("fails", [True, False])
-def test_a_failed_removal_of_the_old_shards_does_not_roll_back(fails, migrated):
+def test_no_failure_rolls_back_once_clients_are_admitted(fails):
     results = {"find": {"files": [{"path": "x"}]}, "influxdb_migrated_shards": {"failed": fails, "msg": "Refused"}}
     results["slurp"] = {**slurped(json.dumps(SAME)), "source": f"/backup/{NOTE['id']}/proved.json"}
     node = later(state={"exists": True})
     db, _modules = member(
         results, influxdb_legacy_node=node, influxdb_legacy_cleanup=True, fleet_steps=["shard spaces"]
     )
-    if migrated:
-        upgrade.disable_rollback(db)
+    upgrade.disable_rollback(db)
     verify.compare_service(db)
     verify.record_verified(db)
     with pytest.raises(FleetError, match="Refused") if fails else nullcontext():
         verify.clean_up(db)
-    verify.enable_rollback(db)
-    assert bool(db.fleet.safe_state) is fails
+    assert "stays on 0.8.3" in db.fleet.safe_state
+    assert "old shards" not in db.fleet.safe_state, "this run removes them"
 
 
-def test_no_member_can_roll_back_alone_after_another_failed_to_remove_its_shards():
-    db, _modules = member(members="ab", fleet_steps=["cleaned up"], fleet_standing="It stays.")
-    verify.enable_rollback(db)
-    assert db.fleet.safe_state == "It stays."
+def test_an_upgrade_within_0_8_disables_the_rollback_without_shard_spaces():
+    db, _modules = member(change={"id": "influxdb_legacy_later-0.8.3-0.8.8", "source": "0.8.3", "target": "0.8.8"})
+    upgrade.disable_rollback(db)
+    assert "stays on 0.8.8" in db.fleet.safe_state
 
 
 def test_detection_leaves_the_readiness_probe_for_the_engine(monkeypatch):
