@@ -11,6 +11,7 @@ __metaclass__ = type
 import os
 import re
 
+from ..._evidence import not_checked
 from ..._service import rule
 from ..._service.observer import digest
 from ..._version_rules.influxdb import REPORTS_SETTINGS
@@ -47,7 +48,10 @@ class MemberObserver(InfluxdbObserver):
     def _predict_build(self, program):
         # type: (str) -> Dict[str, Any]
         """Return a blocker if only the installed binary is a FIPS build."""
-        if not _has_fips_setting(self.params["program"]) or _has_fips_setting(program):
+        installed = self.params["program"]
+        if not os.path.isfile(installed):  # a rollback must work without it
+            return {"findings": [not_checked("whether a FIPS build stays one", installed + " is missing")]}
+        if not _has_fips_setting(installed) or _has_fips_setting(program):
             return {}
         loss = rule.Difference("features", FIPS, rule.RUNS, STANDARD_BUILD)
         remedy = "give the FIPS package, or add features-lost to fleet_accept"
@@ -56,8 +60,6 @@ class MemberObserver(InfluxdbObserver):
 
 def _has_fips_setting(path):
     # type: (str) -> bool
-    if not os.path.isfile(path):  # a rollback must work without the installed binary
-        return False
     with open(path, "rb") as binary:
         return any(FIPS_SETTING.match(line) for line in binary)
 

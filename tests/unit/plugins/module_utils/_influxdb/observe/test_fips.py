@@ -56,3 +56,10 @@ def test_the_binaries_show_the_loss_before_the_change(tmpdir, old, new, is_lost)
     observer.params = {"program": str(tmpdir.join("old"))}
     result = rule.forecast({}, observer._predict_build(str(tmpdir.join("new"))))
     assert [finding["id"] for finding in result["findings"]] == ["features-lost"] * is_lost
+
+
+def test_a_missing_binary_is_no_evidence_of_a_standard_build(tmpdir):
+    observer = DataNodeObserver.__new__(DataNodeObserver)
+    observer.params = {"program": str(tmpdir.join("old"))}
+    result = rule.forecast({}, observer._predict_build(str(tmpdir.ensure("new"))))
+    assert [finding["id"] for finding in result["findings"]] == ["not-checked"]
