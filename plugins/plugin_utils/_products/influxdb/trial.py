@@ -59,13 +59,14 @@ LIMIT_REMEDY = (
     "raise the limit where it is set, or for a unit in a drop-in (systemctl edit), and run again."
     " To continue without a trial, add trial-limit to fleet_accept"
 )
+BACKUP_COMMAND = "influxd backup -portable DIR (before 1.5: influxd backup -database NAME DIR; 2.x: influx backup DIR)"
 LOSS_REMEDY = (
-    "do not restart the server. Run influxd backup -portable DIR (2.x: influx backup), which also writes the points in its memory to disk,"
+    f"do not restart the server. Run {BACKUP_COMMAND}, which also writes the points in its memory to disk,"
     " and run again. If the loss remains, copy that data out by query, and repair the index or files of these shards."
     " To continue without it, add trial-loss to fleet_accept"
 )
 SURPLUS_REMEDY = (
-    "if these values were deleted, repeat the DELETE, run influxd backup -portable DIR (2.x: influx backup), and run again."
+    f"if these values were deleted, repeat the DELETE, run {BACKUP_COMMAND}, and run again."
     " If they remain, or if you want them back, add trial-surplus to fleet_accept, and delete what you do not want after the change"
 )
 

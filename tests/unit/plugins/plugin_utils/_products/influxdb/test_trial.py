@@ -175,3 +175,8 @@ def test_a_node_that_an_error_refuses_misses_no_trial():
     fleet = SimpleNamespace(direction="upgrade", findings=[error])
     note_missing_trial(SimpleNamespace(fleet=fleet, tries=False))
     assert fleet.findings == [error]
+
+
+def test_the_remedy_of_a_loss_also_works_without_portable_backups():
+    found = trial.trial_outcome(LOSS, "1.12.4", [], "auto")["findings"][0]
+    assert "influxd backup -database NAME DIR" in found["remedy"]
