@@ -178,17 +178,18 @@ def _items_in_backup(backup):
     # type: (str) -> List[Item]
     """Split a backup directory into the backup proper, its snapshots, and the data that rollbacks moved aside."""
     snapshots = os.path.join(backup, "snapshots")
-    swaps = _children_named(backup, _SWAP_NAME)
+    # InfluxDB 2's replaced metadata files have the tokens and notebooks that its rollback could not keep.
+    holders = _children_named(backup, _SWAP_NAME) + _children_named(backup, "metadata$")
     newer_data = []  # type: List[str]
-    for swap in swaps:
-        newer_data += _children_named(swap, r"aside-\d+$")
+    for holder in holders:
+        newer_data += _children_named(holder, r"(aside|influxd\.\w+\.newer)-\d+$")
 
-    excluded = [snapshots, os.path.join(backup, CLEANED)] + swaps + newer_data
+    excluded = [snapshots, os.path.join(backup, CLEANED)] + holders + newer_data
     if re.match(r"influxdb_legacy-[^~]+$", os.path.basename(backup)):
         # Migration state: it permits the removal of the 0.7 shards and the next upgrade.
         excluded.append(os.path.join(backup, "proved.json"))
     parts = []  # type: List[str]
-    for directory in [backup] + swaps:
+    for directory in [backup] + holders:
         parts += [path for path in children(directory) if path not in excluded]
 
     items = [Item(BACKUP, backup, parts), Item(SNAPSHOT, snapshots, children(snapshots))]

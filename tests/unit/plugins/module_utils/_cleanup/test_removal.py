@@ -25,6 +25,7 @@ SAME = {"level": "points", "before": {"values": 1}, "after": {"values": 1}, "dif
 LIVE = "data/db/rp/1/1.tsm"
 DISPOSABLE = [
     BACKUP + "~run-1/files/influxdb.conf",
+    BACKUP + "/metadata/influxd.bolt",
     BACKUP + "/snapshots/1/meta/meta.db",
     "state/backup/influxdb_enterprise_1_2-1.2.2-1.2.5~run-1/files/x",
     "state/stage/influxdb.deb",
@@ -36,6 +37,7 @@ DISPOSABLE = [
 ]
 NEWER = [
     BACKUP + "/swap.1/aside-1/0/meta.db",
+    BACKUP + "/metadata/influxd.bolt.newer-1",
     "data.dbfleet-newer-1/db/rp/2/1.tsm",
     "data.dbfleet-aside-1/00001/CURRENT",
     "data.dbfleet-aside/db/rp/9/1.tsm",
