@@ -5,6 +5,8 @@ breaking_changes:
   - A run stops once at least two nodes have failed and they outnumber those that have succeeded. ``fleet_max_failures`` sets another budget.
   - An upgraded node that crashes or stops responding gets the status ``relapsed``. It stops the rollout, also in later runs.
   - A saved plan accepts only the blockers that it showed. If an older plan accepted a blocker about several retention policies, save it again.
+  - A saved plan is refused after an edit of a hook's file. Plans of earlier releases compare only the file names.
+  - influxdb_legacy - once the new version serves clients, a failed hook or verification no longer causes a rollback, which discarded their writes.
   - With ``fleet_deadline``, nodes are staged wave by wave, and a run that has no time for any node fails.
   - influxdb, influxdb2 - only missing values of plain downsampling are backfilled. Other skipped work is listed in the report.
   - cloudant_db - a single CouchDB no longer enters maintenance mode, where it refused valid logins. It is verified while it serves, and stopped if it
@@ -15,6 +17,7 @@ minor_changes:
   - "``fleet_rollback_run`` undoes one run."
   - "``fleet_accept`` takes ``ID@HOST``, and ``fleet_package`` takes a package for each architecture."
   - Reports have an ``outcome``, and are written before each wave. Above 20 nodes, the readable reports group similar nodes.
+  - "``report.md`` lists the service's changes and the run's outcome."
   - Plans list the side effects of rollbacks and backfills. General differences between two versions are now release notes instead of warnings.
   - The new findings ``replication-expires``, ``peruser-stalls`` and ``ready-probe`` can stop a run.
   - InfluxDB - a run also stops for a logged query that the new version cannot parse, a tag that 2.x refuses, an API that requires client
@@ -33,3 +36,5 @@ bugfixes:
   - Unknown settings of InfluxDB 1.13 are kept.
   - A private CA without ``keyUsage`` works on Python 3.13 and later.
   - Fix several false warnings about clients.
+  - cleanup - the metadata files that a rollback within InfluxDB 2 replaced are removed only with ``cleanup_remove_newer_data``.
+  - status - a node whose installed version is unknown is no longer called consistent, or safe to restart.
