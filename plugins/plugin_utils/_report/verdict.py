@@ -197,6 +197,8 @@ def _done_clause(done: Nodes, nodes: Nodes, is_rollback: bool) -> str:
         return _migrated_clause(done)
     # Recovery finishes a one-way change.
     is_undone = is_rollback and not any(node["one_way"] for node in done)
+    if _with_status(nodes, "nothing") and not is_undone:  # "1 of 3 nodes runs" would leave out those of earlier runs
+        return f"{_names(done)} now {_RUNS.of(done)} {_target(done)}{_verification(done)}"
     verb = _Phrase("is back on", "are back on") if is_undone else _RUNS
     return f"{_fraction(done, nodes)} {verb.of(done)} {_target(done)}{_verification(done)}"
 

@@ -188,18 +188,18 @@ def nothing(name: str = "a", **more: Any) -> dict[str, Any]:
         (
             [row("a"), row("b", "nothing")],
             [done("a"), nothing("b")],
-            "1 of 2 nodes runs InfluxDB 1.4.3 and passed data verification; b already ran it and responds.",
+            "a now runs InfluxDB 1.4.3 and passed data verification; b already ran it and responds.",
         ),
         (
             [row("a"), row("b", "nothing"), row("c", "nothing")],
             [done("a"), nothing("b"), nothing("c", fingerprint=SAME)],
-            "1 of 3 nodes runs InfluxDB 1.4.3 and passed data verification;"
+            "a now runs InfluxDB 1.4.3 and passed data verification;"
             " b and c already ran it: c passed data verification; b responds.",
         ),
         (
             [row("a"), row("b", "nothing", to="1.8.10")],
             [done("a"), nothing("b")],
-            "1 of 2 nodes runs InfluxDB 1.4.3 and passed data verification; b already ran InfluxDB 1.8.10 and responds.",
+            "a now runs InfluxDB 1.4.3 and passed data verification; b already ran InfluxDB 1.8.10 and responds.",
         ),
         ([row("a", "nothing")], [nothing()], "a already ran InfluxDB 1.4.3 and responds; nothing was changed."),
         (
