@@ -129,7 +129,7 @@ class Rollout:
                 reason = left_out_with(refused_member[cluster])
                 decisions[name] = {"status": "refused", "phase": "gate", "reason": reason}
             elif is_late:
-                decisions[name] = not_started("later", "fleet_deadline was reached")
+                decisions[name] = not_started("later", "its wave could not begin before fleet_deadline")
             else:
                 awaited = [other for other in self.after[name] if self.cluster_of[other] not in refused_member]
                 decisions[name] = _awaiting([*awaited, *substitutes], states)

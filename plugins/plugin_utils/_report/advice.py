@@ -336,7 +336,9 @@ def _refused(node: NodeReport, context: _Context) -> list[str]:
 
 def _later(node: NodeReport, context: _Context) -> list[str]:
     if status.missed_deadline(node):
-        return [f"Not started before fleet_deadline. Run {SAME_PLAYBOOK} with a new deadline."]
+        return [
+            f"Postponed by fleet_deadline. Run {SAME_PLAYBOOK} to continue. If the deadline is a date, set a new one."
+        ]
     if node["phase"] == "gate":
         return [f"Postponed. Run {SAME_PLAYBOOK} to continue."]
     return [f"Postponed by fleet_pause_after. Run {SAME_PLAYBOOK} to continue."]

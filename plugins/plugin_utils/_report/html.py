@@ -159,7 +159,7 @@ def _banner_of_success(report: Report) -> Banner:
     if counts.get("waiting"):
         return Banner(word="Action required", tone="wait", icon="wait")
     if any(missed_deadline(node) for node in report["nodes"]):
-        return Banner(word="Deadline reached", tone="wait", icon="wait")
+        return Banner(word="Paused for the deadline", tone="wait", icon="wait")
     if counts.get("later"):
         return Banner(word="Paused", tone="good", icon="ok")
     return Banner(word="Succeeded", tone="good", icon="ok")

@@ -29,7 +29,7 @@ def test_a_failed_hook_is_named_and_its_error_printed_once():
 def test_a_deadline_is_not_a_pause():
     report = build({}, PLAN, [{"name": "a", "outcome": held({}, {}, late=True)}])
     assert report["verdict"].endswith("1 node is postponed by fleet_deadline.")
-    assert "Deadline reached" in page(report) and "with a new deadline" in page(report)
+    assert "Paused for the deadline" in page(report) and "If the deadline is a date" in page(report)
 
 
 def test_a_node_that_made_way_for_a_canary_has_missed_no_deadline():
