@@ -36,7 +36,7 @@ from .._steps.errors import reason
 from .._versions import parse, same
 from .drift import drift
 
-CONVERSION = "An influxdb2 package as fleet_package converts 1.7 or later to InfluxDB 2. The route leaves that out"
+CONVERSION = "The route stays within 1.x. To convert 1.7 or later to InfluxDB 2, see docs/influxdb2.md"
 
 # The states in which a running server is degraded, unless its role finds it down.
 _DEGRADED_STATES = ("diverged", "downgraded", "stranded", "replaced")
