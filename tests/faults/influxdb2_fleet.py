@@ -38,7 +38,7 @@ ACCEPTED = ["continuous-queries", "passwords-short"]
 
 needs_real_servers = pytest.mark.skipif(
     not {V1, OLD, NEW} <= {*vendor_packages.versions("influxdb"), *vendor_packages.versions("influxdb2")},
-    reason=f"needs the real packages of {V1}, {OLD} and {NEW}",
+    reason=f"needs the real packages of {V1}, {OLD} and {NEW} in DBFLEET_LAB_PACKAGES",
 )
 
 

@@ -27,7 +27,7 @@ from dbfleet_lab.datasets import production
 from dbfleet_lab.datasets.influxdb_fixture import ADMIN
 from dbfleet_lab.shell import wait_until
 
-pytestmark = pytest.mark.skipif("DBFLEET_BINARIES" not in os.environ, reason="needs real binaries")
+pytestmark = pytest.mark.skipif("DBFLEET_BINARIES" not in os.environ, reason="needs real servers in DBFLEET_BINARIES")
 
 OLD, NEW = "1.8.10-c1.1.2", "1.8.11-c1.2.0"
 HOSTS = ("influx1", "influx2", "influx3")

@@ -23,7 +23,8 @@ REQUEST = f"curl -s -u {ADMIN[0]}:former http://127.0.0.1:5984/_session"
 
 def needs(*versions: str) -> pytest.MarkDecorator:
     return pytest.mark.skipif(
-        not {*versions} <= {*vendor_packages.versions("couchdb")}, reason="needs Apache's packages"
+        not {*versions} <= {*vendor_packages.versions("couchdb")},
+        reason="needs Apache's packages in DBFLEET_LAB_PACKAGES",
     )
 
 

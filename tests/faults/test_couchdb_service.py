@@ -36,10 +36,12 @@ from dbfleet_lab.shell import LabError, wait_until
 FIRST, MIDDLE, LAST = "3.3.1", "3.4.3", "3.5.2"
 ETC = "/opt/couchdb/etc"
 needs_vendor = pytest.mark.skipif(
-    not {FIRST, MIDDLE, LAST} <= set(vendor_packages.versions("couchdb")), reason="needs Apache's packages"
+    not {FIRST, MIDDLE, LAST} <= set(vendor_packages.versions("couchdb")),
+    reason="needs Apache's packages in DBFLEET_LAB_PACKAGES",
 )
 needs_first_and_last = pytest.mark.skipif(
-    not {FIRST, LAST} <= set(vendor_packages.versions("couchdb")), reason="needs Apache's packages"
+    not {FIRST, LAST} <= set(vendor_packages.versions("couchdb")),
+    reason="needs Apache's packages in DBFLEET_LAB_PACKAGES",
 )
 
 

@@ -81,7 +81,10 @@ def test_a_variable_for_2x_is_named_before_the_conversion(fleet):
 
 
 @pytest.mark.vendor
-@pytest.mark.skipif("1.12.4" not in vendor_packages.versions("influxdb"), reason="needs the real package of 1.12.4")
+@pytest.mark.skipif(
+    "1.12.4" not in vendor_packages.versions("influxdb"),
+    reason="needs the real package of 1.12.4 in DBFLEET_LAB_PACKAGES",
+)
 def test_a_shared_tls_key_stays_shared(fleet):
     one = fleet("--version", V1, "--data", "none", "--https")
     key, new = f"{TLS_FOLDER}/server.key", target("1.12.4", "influxdb_1.12.4_amd64.deb")

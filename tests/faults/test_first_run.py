@@ -46,7 +46,9 @@ def test_a_healthy_server_prints_little(fleet, monkeypatch, source, target, most
         assert {finding["severity"] for finding in run.nodes[NODE]["findings"]} == {"info"}, run.text
 
 
-@pytest.mark.skipif(LAST not in vendor_packages.versions("couchdb"), reason=f"needs Apache's package of {LAST}")
+@pytest.mark.skipif(
+    LAST not in vendor_packages.versions("couchdb"), reason=f"needs Apache's package of {LAST} in DBFLEET_LAB_PACKAGES"
+)
 def test_a_healthy_couchdb_prints_little(fleet, monkeypatch):
     options = ("--product", "couchdb", "--version", FIRST, "--nodes", "1", "--balancers", "0", "--data", "none")
     one = fleet(*options, kind=Cluster, cloudant_db_ready_timeout=60)

@@ -65,7 +65,7 @@ def versions(setup: str) -> Sequence[str]:
     """Return the longest chain of versions. The format of tsi1 is stable from 1.5 on."""
     chain = [one for one in SETUPS[setup][0].chain() if setup != "tsi1" or int(one.split(".")[1]) >= 5]
     if len(chain) < 2:
-        pytest.skip("needs two of the vendor's packages from 1.5 on")
+        pytest.skip("needs two of the vendor's packages from 1.5 on in DBFLEET_LAB_PACKAGES")
     return chain
 
 
@@ -127,5 +127,5 @@ def test_a_given_history(fleet: Start, setup: str) -> None:
 def test_there_and_back_with_vendor_packages(fleet: Start, setup: str) -> None:
     chain, history = VENDOR[setup]
     if not set(chain) <= set(vendor_packages.versions(SETUPS[setup][0].name)):
-        pytest.skip(f"needs the vendor's packages of {', '.join(chain)}")
+        pytest.skip(f"needs the vendor's packages of {', '.join(chain)} in DBFLEET_LAB_PACKAGES")
     play(fleet, setup, history, chain)

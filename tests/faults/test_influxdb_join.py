@@ -123,7 +123,7 @@ def enlarged_cluster(server: Server) -> Cluster:
     return replace(server.cluster, inventory=path, count=100, variables=server.variables)
 
 
-@pytest.mark.skipif("DBFLEET_BINARIES" not in os.environ, reason="needs real binaries")
+@pytest.mark.skipif("DBFLEET_BINARIES" not in os.environ, reason="needs real servers in DBFLEET_BINARIES")
 @pytest.mark.parametrize("install", INSTALLS)
 def test_an_archive_replaces_each_kind_of_install_and_rolls_back(fleet, tmp_path, install) -> None:
     server = real_server(fleet, *INSTALLS[install])

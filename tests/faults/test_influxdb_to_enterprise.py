@@ -189,7 +189,7 @@ ENABLE_AUTH = "echo INFLUXDB_HTTP_AUTH_ENABLED=true >> /etc/default/influxdb; sy
 def real_server(fleet: Callable[..., Any], *options: str) -> Server:
     """Start real servers with authentication. The password of the cluster's administrator is also the name of a database."""
     if not os.environ.get("DBFLEET_LAB_PACKAGES"):
-        pytest.skip("needs real packages of InfluxDB Cluster")
+        pytest.skip("needs real packages of InfluxDB Cluster in DBFLEET_LAB_PACKAGES")
     root = ("root", production.TELEMETRY)
     login = {"influxdb_enterprise_admin_user": root[0], "influxdb_enterprise_admin_password": root[1]}
     server = fleet(*options, "--prefix", "old", "--data", "none", kind=Server, **login)

@@ -46,7 +46,7 @@ def package_of(product: str, version: str) -> str:
     for package in vendor_packages.packages():
         if (package.product, package.version) == (product, version):
             return str(package.file)
-    return pytest.skip(f"needs the real package of {version}")
+    return pytest.skip(f"needs the real package of {version} in DBFLEET_LAB_PACKAGES")
 
 
 def loopback_servers(product: str, version: str, folder: Path) -> list[InfluxServer]:

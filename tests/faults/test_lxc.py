@@ -21,7 +21,9 @@ PACKAGES = {one.version: one.file for one in vendor_packages.packages() if one.p
 
 pytestmark = [
     pytest.mark.vendor,
-    pytest.mark.skipif(not {V1, NEW} <= set(PACKAGES), reason=f"needs the real packages of {V1} and {NEW}"),
+    pytest.mark.skipif(
+        not {V1, NEW} <= set(PACKAGES), reason=f"needs the real packages of {V1} and {NEW} in DBFLEET_LAB_PACKAGES"
+    ),
 ]
 
 CERTIFICATES = """

@@ -53,7 +53,8 @@ def test_influxdb2(fleet, old, headings):
 
 
 @pytest.mark.skipif(
-    not {COUCHDB_OLD, COUCHDB_NEW} <= set(vendor_packages.versions("couchdb")), reason="needs Apache's packages"
+    not {COUCHDB_OLD, COUCHDB_NEW} <= set(vendor_packages.versions("couchdb")),
+    reason="needs Apache's packages in DBFLEET_LAB_PACKAGES",
 )
 def test_couchdb(fleet):
     options = ("--product", "couchdb", "--version", COUCHDB_OLD, "--nodes", "1", "--balancers", "0")

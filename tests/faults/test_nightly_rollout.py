@@ -27,7 +27,8 @@ from dbfleet_lab.packaging import vendor_packages
 
 OLD, NEW = "1.8.10", "1.12.4"
 needs_influxdb = pytest.mark.skipif(
-    not {OLD, NEW} <= set(vendor_packages.versions("influxdb")), reason="needs InfluxData's packages"
+    not {OLD, NEW} <= set(vendor_packages.versions("influxdb")),
+    reason="needs InfluxData's packages in DBFLEET_LAB_PACKAGES",
 )
 pytestmark = [pytest.mark.vendor, needs_influxdb, needs(LAST)]
 SETTINGS, JOBS = re.findall(r"(?s)```yaml\n(.*?)```", PAGE.partition("## A nightly rollout")[2])[:2]

@@ -240,7 +240,10 @@ def test_a_server_in_a_container_is_named(fleet):
     assert f"dbfleet-{one.name}-{NODE}" in names.split()
 
 
-@pytest.mark.skipif(not {"3.3.1", "3.5.2"} <= {*vendor_packages.versions("couchdb")}, reason="needs the real packages")
+@pytest.mark.skipif(
+    not {"3.3.1", "3.5.2"} <= {*vendor_packages.versions("couchdb")},
+    reason="needs the real packages in DBFLEET_LAB_PACKAGES",
+)
 def test_an_older_couchdb_that_hides_documents_must_be_replaced(fleet):
     one = fleet("--product", "couchdb", "--version", "3.3.1", "--balancers", "0", "--data", "none", kind=Cluster)
     host, couch = Host("db1", f"dbfleet-{one.name}-db1", one.address("db1")), one.couch("db1")

@@ -150,7 +150,7 @@ def problems(run):
     return " ".join(found)
 
 
-@pytest.mark.skipif(LATEST_V1 not in PACKAGES, reason=f"needs the real package of {LATEST_V1}")
+@pytest.mark.skipif(LATEST_V1 not in PACKAGES, reason=f"needs the real package of {LATEST_V1} in DBFLEET_LAB_PACKAGES")
 def test_every_client_keeps_working_within_1_x_and_back(node):
     run = node.run(fleet_target_version=LATEST_V1, fleet_package={"file": str(PACKAGES[LATEST_V1])})
     assert problems(run) == ""

@@ -29,7 +29,7 @@ pytestmark = [
     pytest.mark.vendor,
     pytest.mark.skipif(
         not {OLD, NEW} <= set(vendor_packages.versions("influxdb_legacy")),
-        reason=f"needs real packages of {OLD} and {NEW}",
+        reason=f"needs real packages of {OLD} and {NEW} in DBFLEET_LAB_PACKAGES",
     ),
 ]
 
@@ -90,7 +90,8 @@ def test_every_acknowledged_write_arrives(fleet: Callable[..., Any], nodes: int)
 
 
 @pytest.mark.skipif(
-    LATER not in vendor_packages.versions("influxdb_legacy"), reason=f"needs the real package of {LATER}"
+    LATER not in vendor_packages.versions("influxdb_legacy"),
+    reason=f"needs the real package of {LATER} in DBFLEET_LAB_PACKAGES",
 )
 def test_every_write_that_0_8_acknowledged_arrives(fleet: Callable[..., Any]) -> None:
     one = start(fleet)
@@ -203,7 +204,7 @@ def test_the_vendors_procedure_for_0_7(fleet: Callable[..., Any]) -> None:
 
 @pytest.mark.skipif(
     not {"0.11.1", "1.4.3"} <= set(vendor_packages.versions("influxdb")),
-    reason="needs real packages of 0.11.1 and 1.4.3",
+    reason="needs real packages of 0.11.1 and 1.4.3 in DBFLEET_LAB_PACKAGES",
 )
 def test_the_vendors_procedure_for_0_11(fleet: Callable[..., Any]) -> None:
     one = fleet("--version", "0.11.1", "--nodes", "1")

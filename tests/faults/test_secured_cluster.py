@@ -31,7 +31,8 @@ from dbfleet_lab.provisioning.influxdb import TLS_FOLDER
 pytestmark = [
     pytest.mark.vendor,
     pytest.mark.skipif(
-        "1.2.0" not in vendor_packages.versions("influxdb-data"), reason="needs real packages of InfluxDB Cluster"
+        "1.2.0" not in vendor_packages.versions("influxdb-data"),
+        reason="needs real packages of InfluxDB Cluster in DBFLEET_LAB_PACKAGES",
     ),
 ]
 

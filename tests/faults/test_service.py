@@ -169,7 +169,8 @@ def test_a_swap_that_ended_with_the_host_is_finished_and_verified(fleet):
 
 
 @pytest.mark.skipif(
-    not {"1.8.10", "1.12.4"} <= set(vendor_packages.versions("influxdb")), reason="needs the vendor's packages"
+    not {"1.8.10", "1.12.4"} <= set(vendor_packages.versions("influxdb")),
+    reason="needs the vendor's packages in DBFLEET_LAB_PACKAGES",
 )
 def test_what_only_the_newer_version_can_do(fleet):
     one = fleet("--version", "1.8.10")
