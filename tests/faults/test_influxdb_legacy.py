@@ -314,6 +314,20 @@ def test_a_later_release_is_a_second_run(small: Callable[..., Legacy]) -> None:
     assert still(before, one)
 
 
+def test_a_failed_hook_keeps_the_writes_that_the_new_version_acknowledged(small: Callable[..., Legacy]) -> None:
+    one = small()
+    hook = one.folder / "hook.yml"
+    hook.write_text("- ansible.builtin.fail:\n")
+    with LegacyWriter(one.influx(), "written") as writer:
+        for version in (NEW, LATER):
+            package = str(packages() / f"influxdb_{version}_amd64.deb")
+            run = one.run(fleet_target_version=version, fleet_package=package, fleet_hook_after_node=str(hook))
+            outcome = run.nodes["influx1"]["outcome"]
+            assert (outcome["status"], outcome["phase"]) == ("failed", "after_node"), run.text
+            assert one.versions() == [version]
+    assert writer.lost() == []
+
+
 def test_an_old_host(legacy: Callable[..., Legacy]) -> None:
     """Python 2.7, init scripts, ansible-core 2.16; then the rollback."""
     one = legacy("--nodes", "1", "--image", "oldhost")

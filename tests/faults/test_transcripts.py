@@ -72,6 +72,7 @@ def influxdb_legacy(fleet, _request):
     legacy.fill(one.influx())
     yield one.run(influxdb_legacy_admin_password="not-the-password")
     yield one.run(**failing_hook(one))
+    assert legacy.rollback(one).code == 0
     yield one.run()
 
 
