@@ -52,12 +52,19 @@ HANDOFF = '[hinted-handoff]\ndir = "/srv/db/hh"\nretry-max-interval = "1s"'
 META = '[meta]\ndir = "/srv/db/meta"\n#auth-enabled = true\ninternal-shared-secret = "lab"'
 
 
+def real_binaries(version: str) -> Path:
+    directory = Path(os.environ["DBFLEET_BINARIES"], version)
+    if not directory.is_dir():
+        pytest.skip(f"needs {version} in DBFLEET_BINARIES")
+    return directory
+
+
 def pack(directory, name, version, inside="usr/bin"):
     """Pack binaries as the vendors do: below usr/bin, or at the top for a static build."""
     path = directory / f"{name}_{version}_linux_amd64.tar.gz"
     if not path.exists():
         with tarfile.open(path, "w:gz", compresslevel=1) as archive:
-            archive.add(Path(os.environ["DBFLEET_BINARIES"], version), f"./{name}-{version}-1/{inside}")
+            archive.add(real_binaries(version), f"./{name}-{version}-1/{inside}")
     return path
 
 

@@ -20,6 +20,7 @@ from dbfleet_lab.clients.influxdb_load import Writer
 from dbfleet_lab.clients.production_clients import Clients
 from dbfleet_lab.datasets import production
 from dbfleet_lab.datasets.production_model import Model
+from dbfleet_lab.packaging import vendor_packages
 from dbfleet_lab.shell import LabError
 
 ADMIN = ("admin", "lab-admin-pw")
@@ -188,7 +189,7 @@ ENABLE_AUTH = "echo INFLUXDB_HTTP_AUTH_ENABLED=true >> /etc/default/influxdb; sy
 
 def real_server(fleet: Callable[..., Any], *options: str) -> Server:
     """Start real servers with authentication. The password of the cluster's administrator is also the name of a database."""
-    if not os.environ.get("DBFLEET_LAB_PACKAGES"):
+    if "1.2.0" not in vendor_packages.versions("influxdb-data"):
         pytest.skip("needs real packages of InfluxDB Cluster in DBFLEET_LAB_PACKAGES")
     root = ("root", production.TELEMETRY)
     login = {"influxdb_enterprise_admin_user": root[0], "influxdb_enterprise_admin_password": root[1]}

@@ -45,6 +45,7 @@ def test_the_environment_selects_the_runtime(monkeypatch):
     assert current.runtime().layout.host_path("/etc") == "/run/v/etc"
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")  # the view has a copy of /etc/passwd with its owner
 def test_the_view_follows_the_container_and_never_writes_into_a_mount(tmpdir):
     etc, root, mounted = tmpdir.mkdir("etc"), str(tmpdir / "view"), tmpdir.mkdir("mounted")
     tmpdir.join("tls.pem").write("certificate")
