@@ -231,6 +231,10 @@ link-unsafe:
   meaning: A symbolic link of the service's user leads to another user's files. Package scripts can follow it as root; the collection does not.
   action: >-
     Remove the link, or give it to root with `chown -h`. If you keep the link, InfluxDB's package gives its target to the service's user.
+lock-held:
+  severity: error
+  meaning: Another run holds the lock of the node.
+  action: Wait for that run to end. If it was killed, wait until the lock expires, or set `fleet_break_lock=true`.
 logins-lost:
   severity: blocker
   meaning: The version that is to run cannot read the stored password hashes of some users, or a restored snapshot lacks their current passwords.
