@@ -151,7 +151,7 @@ def test_a_package_that_opens_a_port_is_rolled_back(fleet):
     unverified = one.run(fleet_rollback="manual")
     again = one.run()
     assert unverified.code != 0 and again.code != 0
-    assert FindingId("access-network") in again.nodes["influx1"]["reason"]
+    assert again.is_stopped_by("access-network"), again.text
     accepted = one.run(fleet_accept=["access-network", "service-changed"])
     assert accepted.code == 0, accepted.text
 
