@@ -13,7 +13,7 @@ from typing import Any, ClassVar
 
 import pytest
 from conftest import Fleet, packages, refused, wait_for_workers
-from runs import FindingId, Run
+from runs import FindingId, Run, phrase
 from swaps import Freeze, SwapStep, swap
 from triggers import Moment, after, has_reached, kill_at, step, wait_for
 
@@ -207,6 +207,7 @@ def test_a_server_that_is_killed_during_the_migration(legacy: Callable[..., Lega
     run.wait()
     assert run.statuses() == {"influx1": "failed"}, run.text
     assert run.error_of("influxdb_legacy.migrate")
+    assert phrase("nothing is lost") in run.nodes["influx1"]["outcome"]["reason"]
     assert "dbfleet.upgrade.rollback" in run.nodes["influx1"]["outcome"]["reason"]
     done(one, one.run(), before)
 

@@ -178,7 +178,7 @@ def test_status_says_which_version_reads_the_data(fleet, source, installed):
     for version in installed:
         install(one, version)
         restart(one, "migration" if version == source else "")
-    assert "/var/lib/influxdb" in status(one, "stranded")["drift"][0]["message"]
+    assert phrase("intact in") + " /var/lib/influxdb" in status(one, "stranded")["drift"][0]["message"]
     writer = [source, *installed][-2]
     install(one, writer)
     restart(one)

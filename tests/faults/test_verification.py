@@ -77,6 +77,7 @@ def test_a_loss_stays_failed_until_the_snapshot_is_restored(fleet):
     assert restored.code == 0, restored.text
     assert "data.dbfleet-newer-1" in " ".join(restored.nodes["influx1"]["swap"]["notes"])
     assert restored.nodes["influx1"]["fingerprint"]["method"] == phrase("restored snapshot")
+    assert phrase("without the changes made since the upgrade") in restored.report["verdict"]
     assert total(one) == 400
 
 
