@@ -48,6 +48,7 @@ def test_couchdb_with_moved_data_a_system_update_and_a_watchdog(fleet: Callable[
         one.sh("db1", f"kill {update}")
         assert run.wait().code == 0, run.text
         assert re.search(rf"python3\D+{update}\b", run.message("package-locked"))
+        assert phrase("waiting for the package manager") in run.console
         assert (one.versions(), one.up(), one.sh("db1", LEFT)) == ([after], [OK], "")
         assert one.sh("db1", "rm /root/fired && readlink /opt/couchdb/data") == "/srv/couchdb"
 

@@ -38,6 +38,7 @@ CONSOLE_IS_THE_SUBJECT = {
     # Progress and warnings, which no report has.
     "test_failures.py::test_a_slow_start_times_out_only_without_progress",
     "test_inputs.py::test_strings_zstd_and_a_newer_minor_version",
+    "test_secured_stop.py::test_couchdb_with_moved_data_a_system_update_and_a_watchdog",
     # Ansible's own lines.
     "test_hosts.py::test_a_newer_core",
     "test_hosts.py::test_an_inventory_that_lists_localhost_without_an_interpreter",
