@@ -184,7 +184,8 @@ class Run:
     def findings(self, id_: str, node: str = "") -> list[Json]:
         """Return the findings with an id, of one node or of all."""
         nodes = [self.nodes[node]] if node else self.report["nodes"]
-        return [finding for one in nodes for finding in one["findings"] if finding["id"] == id_]
+        findings = [finding for one in nodes for finding in one["findings"]]
+        return [finding for finding in findings if finding["id"] == id_]
 
     def is_stopped_by(self, id_: str, node: str = "") -> bool:
         """Return whether the run has failed, with this error or with this blocker not accepted."""
@@ -210,7 +211,8 @@ class Run:
 
     def drift(self, id_: str) -> list[Json]:
         """Return the findings with an id in status.json."""
-        return [finding for node in self.status_nodes for finding in node["drift"] if finding["id"] == id_]
+        findings = [finding for node in self.status_nodes for finding in node["drift"]]
+        return [finding for finding in findings if finding["id"] == id_]
 
     def fact(self, name: str) -> Json:
         """Return the last value that a step has given one of the callback's FACTS."""

@@ -65,7 +65,8 @@ def definitions():
 
 
 def nodes(kind):
-    return [node for _file, _name, tree in definitions() for node in tree if isinstance(node, kind)]
+    all_nodes = [node for _file, _name, tree in definitions() for node in tree]
+    return [node for node in all_nodes if isinstance(node, kind)]
 
 
 def strings(candidates):

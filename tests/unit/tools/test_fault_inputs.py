@@ -51,4 +51,5 @@ def test_a_change_repeats_the_tests_that_use_the_file(changed, repeated, tmp_pat
     before = fault_inputs.digests(tmp_path, files)
     (tmp_path / changed).write_text(files[changed] + "\n# changed")
     after = fault_inputs.digests(tmp_path, files)
-    assert {name for name in after if after[name] != before[name]} == {f"test_{letter}.py" for letter in repeated}
+    different = {name for name in after if after[name] != before[name]}
+    assert different == {f"test_{letter}.py" for letter in repeated}
