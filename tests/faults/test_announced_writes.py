@@ -21,10 +21,10 @@ import test_new_cluster as new_cluster
 from announced_writes import Audit, require_intact_bolt_files
 from conftest import BAD
 from influxdb2_fleet import NODE
-from test_cloudant_local import local  # noqa: F401 (a fixture)
-from test_influxdb_to_enterprise import server  # noqa: F401 (a fixture)
+from test_cloudant_local import local  # noqa: F401  # pylint: disable=unused-import
+from test_influxdb_to_enterprise import server  # noqa: F401  # pylint: disable=unused-import
 from test_metastore import RECORDED, settle
-from test_new_cluster import move  # noqa: F401 (a fixture)
+from test_new_cluster import move  # noqa: F401  # pylint: disable=unused-import
 
 from dbfleet_lab.packaging import vendor_packages
 

@@ -22,10 +22,10 @@ import test_influxdb_legacy as legacy
 import test_new_cluster as new_cluster
 import transcript
 from conftest import BAD, packages
-from test_cloudant_local import local  # noqa: F401 (a fixture)
-from test_influxdb_to_enterprise import ADMIN, server  # noqa: F401 (server is a fixture)
+from test_cloudant_local import local  # noqa: F401  # pylint: disable=unused-import
+from test_influxdb_to_enterprise import ADMIN, server  # noqa: F401  # pylint: disable=unused-import
 from test_metastore import RECORDED, settle
-from test_new_cluster import move  # noqa: F401 (a fixture)
+from test_new_cluster import move  # noqa: F401  # pylint: disable=unused-import
 
 from dbfleet_lab.clients.influxdb_api import Influx
 

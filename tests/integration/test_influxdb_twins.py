@@ -57,7 +57,7 @@ def play(servers, seed, tmp_path, *version):
 
 def test_continuous_queries(start_server, seed, tmp_path):
     config = {"retention": {"check-interval": "1s"}, "continuous_queries": {"run-interval": "100ms"}}
-    play([start_server(config) for _ in range(3)], seed, tmp_path)
+    play([start_server(config) for _twin in range(3)], seed, tmp_path)
 
 
 @needs_flux

@@ -78,7 +78,7 @@ class PlanStep(TypedDict):
 Versions = TypedDict("Versions", {"from": str, "to": str}, total=False)
 
 
-class PlanEntry(Versions, total=False):
+class PlanEntry(Versions, total=False):  # pylint: disable=inherit-non-class
     """A node in a plan, and fleet_plan_node."""
 
     name: str

@@ -175,7 +175,7 @@ Evidence = TypedDict(
 """What a node reported."""
 
 
-class NodeReport(Evidence):
+class NodeReport(Evidence):  # pylint: disable=inherit-non-class
     """A node's evidence, with its part of the plan and its status."""
 
     revisions: list[str]

@@ -91,7 +91,7 @@ def _row(waves: Sequence[Wave], axis: timeline.Axis, top: float) -> Markup:
 def _bar(wave: Wave, axis: timeline.Axis, top: float) -> Markup:
     start, end = timeline.time_span(timeline.wave_phases(wave), axis)
     left = axis.x(start)
-    bar = _BAR.format(
+    svg = _BAR.format(
         tone=fmt.tone(_worst_status(wave)),
         x=left,
         y=axis.geometry.bar_top(top),
@@ -99,4 +99,4 @@ def _bar(wave: Wave, axis: timeline.Axis, top: float) -> Markup:
         h=timeline.BAR_HEIGHT,
         title=f"wave {wave[0]['wave']}: {plural(len(wave), 'node')} in {fmt.seconds(end - start)}",
     )
-    return Markup(bar)
+    return Markup(svg)

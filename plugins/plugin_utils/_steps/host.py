@@ -113,10 +113,12 @@ class Host:
         return host
 
     @overload
-    def attempt(self, module: Module[R], /, **arguments: Any) -> R: ...
+    def attempt(self, module: Module[R], /, **arguments: Any) -> R:
+        pass
 
     @overload
-    def attempt(self, module: str, /, **arguments: Any) -> Result: ...
+    def attempt(self, module: str, /, **arguments: Any) -> Result:
+        pass
 
     def attempt(self, module: Module[R] | str, /, **arguments: Any) -> Facts:
         """Run a module and return its result, also if it failed."""
@@ -141,10 +143,12 @@ class Host:
             self.set(**facts)
 
     @overload
-    def call(self, module: Module[R], /, **arguments: Any) -> R: ...
+    def call(self, module: Module[R], /, **arguments: Any) -> R:
+        pass
 
     @overload
-    def call(self, module: str, /, **arguments: Any) -> Result: ...
+    def call(self, module: str, /, **arguments: Any) -> Result:
+        pass
 
     def call(self, module: Module[R] | str, /, **arguments: Any) -> Facts:
         """Run a module and return its result. Raises ModuleError if it failed."""

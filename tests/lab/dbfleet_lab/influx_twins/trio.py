@@ -25,7 +25,7 @@ RUNS = re.compile(r"runs? for (\S+Z)(?: to (\S+Z))?")
 
 def seeds() -> range:
     """Return $SEEDS, which is one seed or a range such as 2-5."""
-    first, _, last = os.environ.get("SEEDS", "1").partition("-")
+    first, _dash, last = os.environ.get("SEEDS", "1").partition("-")
     return range(int(first), int(last or first) + 1)
 
 

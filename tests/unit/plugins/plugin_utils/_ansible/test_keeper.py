@@ -81,6 +81,6 @@ def test_the_release_learns_whether_the_last_renewal_failed(directory, attempts,
     for attempt in attempts:
         renewals = keeper.Renewals(attempt)
         renewals.start(next(directory.iterdir()))
-        [pid] = renewals._started_by_pid
+        [pid] = list(renewals._started_by_pid)
         os.waitpid(pid, 0)
     assert keeper.forget("a", "renew") == error

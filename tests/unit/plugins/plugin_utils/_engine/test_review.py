@@ -42,7 +42,7 @@ def bound(saved, accept):
         "fleet_start": {"job": "other"},
         "fleet_asked_hosts": ["a"],
     }
-    fleet, _ = scripted(
+    fleet, _modules = scripted(
         Fleet, run=run, fleet_path="auto", fleet_accept=accept, fleet_artifact_0={}, fleet_artifact_1=saved
     )
     fleet.request = review.accept_settings(fleet)
@@ -55,7 +55,7 @@ def bound(saved, accept):
     "value", ["x@a, y@b.example:22,z", '["x@a", "y@b.example:22", "z"]', ["x@a", "y@b.example:22", "z"]]
 )
 def test_an_entry_applies_to_its_host(value):
-    fleet, _ = scripted(Fleet, others={"b.example:22": {}}, fleet_accept=value)
+    fleet, _modules = scripted(Fleet, others={"b.example:22": {}}, fleet_accept=value)
     review.check_accept(fleet)
     assert fleet.accept == Cleanup(fleet.host).options["accept"] == ["x", "z"]
     assert "y" not in accepted_ids(value)
@@ -73,7 +73,7 @@ def test_a_slice_of_awx_does_not_know_the_other_hosts():
 
 def test_a_host_variable_is_not_widened_to_the_fleet():
     others = {"b": {"fleet_wish": {"accept_entries": ["x", "y"]}}}
-    fleet, _ = scripted(
+    fleet, _modules = scripted(
         Fleet, run={"fleet_asked_hosts": ["a", "b"]}, others=others, fleet_wish={"accept_entries": ["x"]}
     )
     assert review.given_entries(fleet) == ["x", "y@b"]
