@@ -11,7 +11,7 @@ export PYTHONDONTWRITEBYTECODE := 1
 # The integration tests mostly wait, so they never run alone.
 TEST_PHASES := lab-probe lab-setup lint-quick,units+integration-basic:lab-setup,molecule-basic:lab-probe
 CI_PHASES := lab+lint-slow,docs-lint+sanity,package units-oldest,molecule-rest:lab+integration-rest:lab,smoke:lab
-EXTRA_PHASES := units-extra+sanity-extra,integration-extra:lab+sample:lab
+EXTRA_PHASES := units-extra+integration-extra:lab,sanity-extra+sample:lab
 # Without sanity and smoke, which are parts of sanity-extra and sample.
 ALL_PHASES := $(TEST_PHASES) lab+lint-slow+docs-lint,package molecule-rest:lab+integration-rest:lab,units-oldest $(EXTRA_PHASES)
 BASIC_SCENARIO := influxdb_metastore
