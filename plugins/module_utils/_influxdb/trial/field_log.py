@@ -25,7 +25,7 @@ from ..formats import column, encoding, keys
 from ..formats import shard as shards
 from ..formats.errors import parsing
 from ..formats.meta_file import content_of
-from ..formats.protobuf import encode_bytes, fields, last_values, values_of
+from ..formats.protobuf import encode, encode_bytes, fields, last_values, values_of
 from ..storage.field_index import CHANGE_TYPE, FIELD, INDEX, LOG, MAGIC, MEASUREMENTS, NAME, TYPE, log_entries
 
 try:
@@ -121,7 +121,7 @@ def _add_unlogged_fields(measurements, dirs, path):
                 if (measurement, field) in known:
                     continue
                 for value_type in column.value_types(parts):
-                    encoded_type = bytes(bytearray([TYPE << 3, type_numbers[value_type]]))
+                    encoded_type = encode(TYPE, type_numbers[value_type])
                     measurements.setdefault(measurement, []).append(encode_bytes(NAME, field) + encoded_type)
                     known.add((measurement, field))
     except (FleetError, EnvironmentError):  # the trial then reports the other fields as lost

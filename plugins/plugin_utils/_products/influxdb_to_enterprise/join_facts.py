@@ -16,6 +16,7 @@ from typing import Any
 from ....module_utils._influxdb.join.record import JOINED
 from ....module_utils._text import plural
 from ..._node.changes import package_facts
+from ..._node.packages import swap_package
 from ..._records import Facts
 from ..._records.node import Change, NodeSummary, Recovery
 from ..._records.packages import PackageInfo, StagedPackage
@@ -75,7 +76,7 @@ def join_plan(
     node: InfluxNode, config: Facts, move: Migration, staged: Sequence[StagedPackage], timeout: int
 ) -> dict[str, Any]:
     """Return most of the option plan of influxdb_join. staged: the results of node_package, the new package first."""
-    new_package, *old_packages = [_package_file(result) for result in staged]
+    new_package, *old_packages = [swap_package(result) for result in staged]
     return {
         **config["directories"],
         "service": node["service"]["name"],
@@ -97,10 +98,6 @@ def join_plan(
             "directories": config["directories"],
         },
     }
-
-
-def _package_file(staged: StagedPackage) -> dict[str, Any]:
-    return {key: staged[key] for key in ("path", "name", "version", "sha256")}
 
 
 def base_url(http: Facts) -> str:
