@@ -78,7 +78,7 @@ class Record:
                 test, digest, outcome = json.loads(line)
             except ValueError:  # a killed run may have left half a line
                 continue
-            if digest == self.digest(test):
+            if digest and digest == self.digest(test):
                 latest[test] = outcome
         return latest
 

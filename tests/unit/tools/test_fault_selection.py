@@ -62,6 +62,12 @@ def test_a_shard_resumes_with_what_has_not_passed(run, tmp_path):
     assert run(*options) == [0, 2, 4, 6, 8]
 
 
+def test_a_test_with_unknown_inputs_runs_every_time(run, tmp_path):
+    options = ("--shard=1/9", "--record=outcomes", "--inputs=inputs")
+    (tmp_path / "inputs").write_text("{}")
+    assert run(*options) == run(*options) == [0]
+
+
 def test_a_slice_has_the_smoke_tests_and_follows_its_seed(run):
     first = run("--slice=a", says="make smoke SLICE=a")
     assert len(first) == 3 and first[0] == 0
