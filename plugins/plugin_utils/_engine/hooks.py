@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from contextlib import suppress
 from pathlib import Path
 
 from ...module_utils._errors import FleetError
@@ -61,8 +60,11 @@ def hook_digests(facts: Facts) -> dict[str, str]:
         files["preflight"] = facts["fleet_preflight_tasks"]
     digests = {}
     for name, file in files.items():
-        with suppress(OSError):  # such a hook fails when it is due
+        try:
             digests[name] = digest_of(file)
+        except OSError:
+            # A plan without a digest, as earlier releases saved it, approves any content.
+            digests[name] = "unreadable"
     return digests
 
 

@@ -165,6 +165,13 @@ def test_a_hook_that_is_edited_after_the_approval_refuses_the_run(tmp_path, hook
     assert f"The {hook} hook of a was edited (hook.yml)" in result["reason"]
 
 
+def test_a_plan_does_not_approve_a_hook_that_it_could_not_read(tmp_path):
+    file = tmp_path / "hook.yml"
+    saved = save(node_with_hook("always", file))
+    file.write_text("- ansible.builtin.reboot:\n")
+    assert action.run(node_with_hook("always", file), artifact=saved)["verdict"] == "refused"
+
+
 def test_a_plan_of_an_earlier_release_binds_only_the_names_of_its_hooks(tmp_path):
     file = tmp_path / "hook.yml"
     file.write_text("- ansible.builtin.ping:\n")
