@@ -106,13 +106,19 @@ def service(node: NodeReport) -> str:
     record = node["service"]
     if not record or not record["compared"]:
         return "not compared"
-    counts = Counter(change["status"] or "" for change in record["changes"] if not _is_client_traffic(change))
+    counts = Counter(_status(change) for change in record["changes"] if not _is_client_traffic(change))
     if counts[UNEXPECTED]:
         return "differs"
     parts = [plural(count, _CHANGES[status].noun) for status, count in sorted(counts.items())]
     if record["not_compared"]:
         parts.append("partly compared")
     return ", ".join(parts) or "same"
+
+
+def _status(change: ServiceChangeReport) -> str:
+    """Return a change's status. One that this release does not know excuses nothing."""
+    status = change["status"] or ""
+    return status if status in _CHANGES else UNEXPECTED
 
 
 def _is_client_traffic(change: ServiceChangeReport) -> bool:
@@ -129,7 +135,7 @@ def service_details(node: NodeReport) -> list[Section]:
         if kinds:
             sections.append(Section("Comparison", [service(node), f"compared: {kinds}"]))
         for status, words in _CHANGES.items():
-            changes = [change["text"] or "?" for change in record["changes"] if change["status"] == status]
+            changes = [change["text"] or "?" for change in record["changes"] if _status(change) == status]
             sections.append(Section(words.heading, changes))
         sections.append(Section("Not compared", record["not_compared"]))
     return [section for section in sections if section.lines]

@@ -62,6 +62,14 @@ def test_a_change_does_not_hide_that_the_service_was_partly_compared():
     assert comparisons.service(report["nodes"][0]) == "1 announced change, partly compared"
 
 
+@pytest.mark.parametrize("status", [None, "postponed"])
+def test_a_change_of_an_unknown_status_is_a_difference(status):
+    changes = [{"kind": "settings", "text": "a: 1 -> 2", "status": status}]
+    [node, _other] = report_with(fleet_service={**SERVICE, "changes": changes})["nodes"]
+    assert comparisons.service(node) == "differs"
+    assert changes[0]["text"] in str(comparisons.service_details(node))
+
+
 def test_data_that_a_client_changed_is_no_change_of_the_service():
     changes = [{"kind": "answers", "text": "x: 3 points -> 1 missing", "status": "edited"}]
     [node, _other] = report_with(fleet_service={**SERVICE, "changes": changes})["nodes"]
