@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 import fcntl
-import hashlib
 import json
 import os
 import sys
@@ -20,24 +19,10 @@ import common  # noqa: E402  (the path above is needed first)
 import fault_inputs  # noqa: E402
 import venvs  # noqa: E402
 
-SETTINGS = (
-    "CORE",
-    "DBFLEET_BINARIES",
-    "DBFLEET_LAB_PACKAGES",
-    "DBFLEET_LAB_ENGINES",
-    "DBFLEET_LAB_IMAGES",
-    "SEEDS",
-    "CHANGES",
-    "HISTORY",
-    "RECORD",
-)
-"""The environment variables that change what a test proves."""
-
 
 def resume_options() -> list[str]:
     """Return the options of selection.py that name the outcomes for these settings, and the tests' current inputs."""
-    settings = repr([os.environ.get(name) for name in SETTINGS])
-    settings_digest = hashlib.sha256(settings.encode()).hexdigest()[:12]
+    settings_digest = fault_inputs.settings_digest(os.environ)
     record = common.CACHE / f"faults-{settings_digest}.jsonl"
     inputs = common.WORK / "fault-inputs.json"
     digests = fault_inputs.digests(common.REPOSITORY, common.tracked_files())

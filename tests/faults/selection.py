@@ -16,6 +16,8 @@ from pathlib import Path
 import pytest
 
 SLICE = 2
+SELECTED = pytest.StashKey[int]()
+"""How many tests the options select, including those that have passed."""
 
 
 def shard(text):
@@ -44,6 +46,9 @@ def pytest_collection_modifyitems(config, items):
         others = [item for item in chosen if not item.get_closest_marker("smoke")]
         others.sort(key=lambda item: hashlib.sha256(f"{seed} {item.nodeid}".encode()).digest())
         chosen = [item for item in chosen if item not in others[SLICE:]]
+    config.stash[SELECTED] = len(chosen)
+    if hasattr(config, "workeroutput"):  # with xdist, only the workers collect
+        config.workeroutput["selected"] = len(chosen)
     if config.option.record:
         earlier = Record(config.option).outcomes()
         chosen = [item for item in chosen if earlier.get(item.nodeid) != "passed"]
@@ -90,8 +95,13 @@ class Record:
             with self.file.open("a") as stream:
                 stream.write("\n" + json.dumps([report.nodeid, self.digest(report.nodeid), outcome]))
 
+    @pytest.hookimpl(optionalhook=True)
+    def pytest_testnodedown(self, node, error):
+        if not error:
+            node.config.stash[SELECTED] = node.workeroutput.get("selected", 0)
+
     def pytest_sessionfinish(self, session):
-        if session.exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and self.outcomes():
+        if session.exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and session.config.stash.get(SELECTED, 0):
             session.exitstatus = pytest.ExitCode.OK
 
     def pytest_terminal_summary(self, terminalreporter):

@@ -15,7 +15,7 @@ import ast
 import hashlib
 from collections import defaultdict
 from functools import cache
-from pathlib import PurePosixPath
+from pathlib import Path, PurePosixPath
 
 SHARED = (
     "docs/examples/",
@@ -31,6 +31,19 @@ SHARED = (
 )
 HELPERS = ("tests/faults/", "tests/tools/")
 CONFTEST = "tests/faults/conftest.py"
+SETTINGS = ("CORE", "DBFLEET_LAB_ENGINES", "SEEDS", "CHANGES", "HISTORY", "RECORD")
+SERVER_DIRECTORIES = ("DBFLEET_BINARIES", "DBFLEET_LAB_PACKAGES", "DBFLEET_LAB_IMAGES")
+
+
+def settings_digest(environment):
+    """Return a digest of the variables that change what a test proves, and of the servers that they provide."""
+    settings = {name: environment.get(name) for name in SETTINGS}
+    for name in SERVER_DIRECTORIES:
+        if environment.get(name):
+            directory = Path(environment[name])
+            files = [str(path.relative_to(directory)) for path in directory.rglob("*") if path.is_file()]
+            settings[name] = _digest(directory, files)
+    return hashlib.sha256(repr(settings).encode()).hexdigest()[:12]
 
 
 def digests(root, files):

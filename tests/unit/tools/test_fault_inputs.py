@@ -53,3 +53,14 @@ def test_a_change_repeats_the_tests_that_use_the_file(changed, repeated, tmp_pat
     after = fault_inputs.digests(tmp_path, files)
     different = {name for name in after if after[name] != before[name]}
     assert different == {f"test_{letter}.py" for letter in repeated}
+
+
+def test_another_package_in_the_same_directory_starts_a_new_record(tmp_path, monkeypatch):
+    monkeypatch.syspath_prepend(str(Path(__file__).parents[2] / "tools"))
+    digest = import_module("fault_inputs").settings_digest
+    environment = {"DBFLEET_LAB_PACKAGES": str(tmp_path)}
+    (tmp_path / "influxdb.deb").write_text("a")
+    first = digest(environment)
+    assert digest({**environment, "TERM": "dumb"}) == first != digest({**environment, "CORE": "2.22"})
+    (tmp_path / "influxdb.deb").write_text("b")
+    assert digest(environment) != first

@@ -62,6 +62,15 @@ def test_a_shard_resumes_with_what_has_not_passed(run, tmp_path):
     assert run(*options) == [0, 2, 4, 6, 8]
 
 
+@pytest.mark.parametrize("workers", [(), ("-p", "xdist", "--numprocesses=1")])
+def test_nothing_left_to_run_passes_but_an_empty_selection_fails(run, tmp_path, workers):
+    options = ("--record=outcomes", "--inputs=inputs")
+    (tmp_path / "inputs").write_text('{"test_suite.py": "a"}')
+    run(*options)
+    run(*options, *workers, says="9 passed")
+    run(*options, *workers, "-k", "misspelled", code=pytest.ExitCode.NO_TESTS_COLLECTED)
+
+
 def test_a_test_with_unknown_inputs_runs_every_time(run, tmp_path):
     options = ("--shard=1/9", "--record=outcomes", "--inputs=inputs")
     (tmp_path / "inputs").write_text("{}")
