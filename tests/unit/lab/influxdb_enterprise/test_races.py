@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import sys
+import threading
 from pathlib import Path
 
 import pytest
@@ -66,6 +67,23 @@ def test_the_queue_size_omits_a_request_that_was_sent_meanwhile(tmp_path, monkey
     (tmp_path / "2").write_text("queued")
     monkeypatch.setattr(Queue, "files", [tmp_path / "1", tmp_path / "2"])
     assert queue.bytes == len("queued")
+
+
+def test_a_data_node_finishes_a_write_before_it_stops(settings, monkeypatch):
+    """Otherwise only its own replica would have the write, and the comparison would fail the upgrade."""
+    data = Data(settings, VERSION)
+    data.meta_servers = ["meta1"]
+    stop = threading.Thread(target=data.finish_changes)
+
+    def stop_meanwhile(_request):
+        stop.start()
+        stop.join(0.1)
+        assert stop.is_alive()
+
+    monkeypatch.setattr(data, "replicate", stop_meanwhile)
+    data.handle(Request("POST", "/write"))
+    stop.join()
+    assert data.handle(Request("POST", "/write")).status == 503
 
 
 def test_a_cluster_without_a_quorum_is_not_ready(monkeypatch):

@@ -18,6 +18,7 @@ import subprocess
 import sys
 import tarfile
 import tempfile
+import threading
 import time
 from collections import Counter
 from contextlib import suppress
@@ -138,6 +139,9 @@ class Data:
         self.failed = 0
         self.answers = 0
         self.watches: list[Counter[str]] = []
+        self.is_stopping = False
+        self.in_flight = 0
+        self.activity = threading.Condition()
 
     def start_server(self) -> subprocess.Popen[bytes]:
         """Start the server, and return when it serves."""
@@ -203,7 +207,7 @@ class Data:
             for seen in self.watches:
                 seen[request.client] += 1
         if request.page == "/write" or CHANGES.match(question):
-            return self.replicate(request)
+            return self.change(request)
         return self.query(request, question)
 
     @staticmethod
@@ -250,6 +254,25 @@ class Data:
             return send_request(f"127.0.0.1:{SERVER_PORT}", request, timeout=60)
         except REQUEST_ERRORS as error:
             return Response.of({"error": str(error)}, 503)
+
+    def change(self, request: Request) -> Response:
+        """Replicate a request, unless the node is stopping."""
+        with self.activity:
+            if self.is_stopping:
+                return Response.of({"error": "the node is stopping"}, 503)
+            self.in_flight += 1
+        try:
+            return self.replicate(request)
+        finally:
+            with self.activity:
+                self.in_flight -= 1
+                self.activity.notify()
+
+    def finish_changes(self) -> None:
+        """Let the changes in flight reach every replica or its queue. A real node also gives them ten seconds."""
+        with self.activity:
+            self.is_stopping = True
+            self.activity.wait_for(lambda: not self.in_flight, timeout=10)
 
     def replicate(self, request: Request) -> Response:
         """Apply a request on all data nodes, queueing it for those that are down.
@@ -343,5 +366,6 @@ def main(version: str) -> None:
     serve(("", port(data.http)), data.handle, version)
     repeat(data.poll, 0.5)
     wait_for_signal()
+    data.finish_changes()
     server.terminate()
     server.wait()
