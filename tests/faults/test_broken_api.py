@@ -136,7 +136,7 @@ PATHS = {
     "influxdb1": (of_influxdb, {"ready": "hangs", "verified": "refuses"}),
     "influxdb2": (partial(of_influxdb2, influxdb2_fleet.OLD), {"verified": "forbids"}),
     "conversion": (partial(of_influxdb2, influxdb2_fleet.V1), {"ready": "forbids", "verified": "refuses"}),
-    "legacy": (of_legacy, {"verified": "forbids"}),
+    "legacy": (of_legacy, {"ready": "forbids"}),
     "data_node": (of_data_node, {"verified": "forbids"}),
     "join": (of_join, {"verified": "refuses"}),
     "couchdb_single": (partial(of_couchdb, 1), {"start": "forbids", "verified": "refuses"}),
@@ -161,3 +161,12 @@ def test_the_old_version_serves_again(fleet, path):
         assert upgrade.served() == before, (moment, fault)
         if is_partial:
             assert upgrade.run(playbook="recover", fleet_accept=["verification-partial"]).code == 0
+
+
+def test_influxdb_0_8_that_breaks_after_it_took_writes_is_rolled_back_on_request(fleet):
+    upgrade = of_legacy(fleet)
+    before = upgrade.served()
+    assert upgrade.run_broken("verified", "forbids").statuses() == {"influx1": "failed"}
+    run = legacy.rollback(upgrade.fleet, fleet_accept=["writes-since", "access-unchecked"])
+    assert run.code == 0, run.text[-4000:]
+    assert upgrade.served() == before
