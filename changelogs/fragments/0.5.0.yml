@@ -25,6 +25,7 @@ minor_changes:
   - influxdb2 - the server is stopped with SIGINT, so that it saves its field index.
   - Servers with thousands of databases or measurements need far fewer requests.
 bugfixes:
+  - Reports show a service change of an unknown status as a difference, instead of failing.
   - The InfluxDB backfill no longer replaces stored values, or computes them from partly expired data.
   - InfluxDB's verification no longer misses a loss because of a missing ``/var/tmp``, incomplete statistics, a slow data node or a name that begins
     with a dot.
