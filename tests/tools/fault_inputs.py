@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import ast
 import hashlib
+import os
 from collections import defaultdict
 from functools import cache
 from pathlib import Path, PurePosixPath
@@ -41,9 +42,17 @@ def settings_digest(environment):
     for name in SERVER_DIRECTORIES:
         if environment.get(name):
             directory = Path(environment[name])
-            files = [str(path.relative_to(directory)) for path in directory.rglob("*") if path.is_file()]
-            settings[name] = _digest(directory, files)
+            settings[name] = _digest(directory, _files_below(directory))
     return hashlib.sha256(repr(settings).encode()).hexdigest()[:12]
+
+
+def _files_below(directory):
+    """Yield the relative path of each file. Unlike rglob, this follows links to directories."""
+    for parent, _directories, names in os.walk(directory, followlinks=True):
+        for name in names:
+            path = Path(parent, name)
+            if path.is_file():
+                yield str(path.relative_to(directory))
 
 
 def digests(root, files):

@@ -64,3 +64,16 @@ def test_another_package_in_the_same_directory_starts_a_new_record(tmp_path, mon
     assert digest({**environment, "TERM": "dumb"}) == first != digest({**environment, "CORE": "2.22"})
     (tmp_path / "influxdb.deb").write_text("b")
     assert digest(environment) != first
+
+
+def test_another_server_behind_a_link_starts_a_new_record(tmp_path, monkeypatch):
+    monkeypatch.syspath_prepend(str(Path(__file__).parents[2] / "tools"))
+    digest = import_module("fault_inputs").settings_digest
+    for name in ("binaries", "build"):
+        (tmp_path / name).mkdir()
+    (tmp_path / "binaries" / "1.8.10").symlink_to(tmp_path / "build")
+    environment = {"DBFLEET_BINARIES": str(tmp_path / "binaries")}
+    (tmp_path / "build" / "influxd").write_text("a")
+    first = digest(environment)
+    (tmp_path / "build" / "influxd").write_text("b")
+    assert digest(environment) != first
