@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -42,11 +43,13 @@ def configured(settings: HostSettings) -> dict[str, str]:
 
 
 def _find(name: str, file: str, directories: Sequence[Path]) -> str:
-    """Return a hook's file in the first directory that has it. Raises FleetError if none does."""
+    """Return a hook's file in the first directory that has it. Raises FleetError if it is missing or unreadable."""
     searched = []
     for directory in directories:
         candidate = (directory / Path(file).expanduser()).absolute()
         if candidate.is_file():
+            if not os.access(candidate, os.R_OK):
+                raise FleetError(f"fleet_hook_{name} cannot be read", f"permission to read {candidate}")
             return str(candidate)
         if str(candidate) not in searched:
             searched.append(str(candidate))

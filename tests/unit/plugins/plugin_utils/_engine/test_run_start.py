@@ -4,6 +4,8 @@
 
 """The selection of a run's hosts, and the validation of its input."""
 
+import os
+
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.start import start
@@ -84,3 +86,12 @@ def test_a_hook_is_found_at_its_path(tmp_path):
     hook = tmp_path / "hook.yml"
     hook.touch()
     assert started(hooks={"always": hook, "preflight": ""})["hooks"]["b"] == {"always": str(hook)}
+
+
+def test_a_hook_that_cannot_be_read_is_bad_input(tmp_path, monkeypatch):
+    hook = tmp_path / "hook.yml"
+    hook.touch()
+    monkeypatch.setattr(os, "access", lambda path, mode: (path, mode) != (hook, os.R_OK))  # root can read any file
+    error = started(hooks={"after_node": hook})["error"]
+    assert error.startswith("fleet_hook_after_node cannot be read")
+    assert str(hook) in error
