@@ -61,7 +61,11 @@ class ActionModule(FollowingAction):
         if "in_sync" not in result:
             return False
         backlog = Backlog(self.clock(), result["pending"])
-        status = progress(result, rate(self._previous, backlog))
+        per_second = rate(self._previous, backlog)
+        status = progress(result, per_second)
+        is_stalled = self._previous is not None and not per_second
+        if is_stalled and result["behind"]:
+            status += f"; waiting for {describe_pair(result['behind'][0])}"
         if status != self.status:
             self._show(status)
         self._previous = backlog

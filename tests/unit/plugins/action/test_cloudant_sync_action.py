@@ -17,6 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.progress i
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action.scripted import run_action
 
 LAGGING = {"database": "db", "range": "00000000-7fffffff", "source": "a", "target": "b", "at": 100, "wanted": 250}
+WAITING = "waiting for db 00000000-7fffffff from a to b: at 100 of 250"
 REFUSED: dict[str, Any] = {"failed": True, "msg": "a member is down", "reason": "members"}
 
 
@@ -72,16 +73,23 @@ def test_polls_until_in_sync_and_shows_progress() -> None:
     assert node.said == [
         "2/8 replica pairs, 3,000 changes pending",
         "4/8 replica pairs, 1,500 changes pending, 100/s, about 15 s left",
-        "7/8 replica pairs, 1,500 changes pending",
+        f"7/8 replica pairs, 1,500 changes pending; {WAITING}",
         "8/8 replica pairs, all have caught up",
     ]
     assert node.left == [3600, 3585, 3570, 3555, 3540]
 
 
-def test_growing_backlog_has_no_rate() -> None:
+def test_growing_backlog_names_a_pair_instead_of_a_rate() -> None:
     node = Node([answer(2, 100), answer(2, 400), answer(8)])
     node.follow()
-    assert node.said[1] == "2/8 replica pairs, 400 changes pending"
+    assert node.said[1] == f"2/8 replica pairs, 400 changes pending; {WAITING}"
+
+
+def test_a_wait_for_jobs_alone_names_no_pair() -> None:
+    busy = answer(8, in_sync=False, jobs={"a": 7})
+    node = Node([busy, busy, answer(8)])
+    node.follow()
+    assert node.said[:-1] == ["8/8 replica pairs, 7 changes in internal replication jobs"]
 
 
 def test_timeout_returns_the_last_response() -> None:
