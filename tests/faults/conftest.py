@@ -85,6 +85,8 @@ class Fleet:
     release: ClassVar[tuple[str, str]] = ("1.4.3", "influxdb_1.4.3_amd64.deb")
     """The default target version and its package."""
     processes: ClassVar[str] = "pgrep -x influxd"
+    patience: ClassVar[float] = PATIENCE
+    """Seconds after which a run counts as hanging."""
 
     @property
     def hosts(self) -> dict[str, dict[str, Any]]:
@@ -113,6 +115,7 @@ class Fleet:
         there = installation(self.core)
         command = there.command(playbook or self.playbook, self.inventory, settings, *options)
         self.latest = launch(there, command, output, reports)
+        self.latest.patience = self.patience
         return self.latest
 
     def run(self, *options: str, playbook: str = "", **extra: Any) -> Run:

@@ -78,11 +78,12 @@ class Run:
     output: Path
     reports: Path
     log: Log
+    patience: float = PATIENCE
 
     def wait(self) -> Run:
         """Wait for the end. A run that hangs is killed, so that it does not outlive its nodes."""
         try:
-            self.process.wait(PATIENCE)
+            self.process.wait(self.patience)
         except subprocess.TimeoutExpired:
             self.kill()
             raise

@@ -40,6 +40,8 @@ class Cluster(Fleet):
     playbook: ClassVar[str] = "cloudant_db"
     release: ClassVar[tuple[str, str]] = (NEW, f"couchdb_{NEW}_amd64.deb")
     processes: ClassVar[str] = "pgrep -x beam.smp"
+    # After a lost request, CouchDB's internal replication waits 600 seconds before it retries.
+    patience: ClassVar[float] = Fleet.patience + 600
 
     def couch(self, node: str) -> Couch:
         return Couch(self.address(node), ADMIN)
