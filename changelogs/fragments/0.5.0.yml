@@ -24,6 +24,7 @@ minor_changes:
     certificates, or the loss of a FIPS build.
   - influxdb2 - the server is stopped with SIGINT, so that it saves its field index.
   - Servers with thousands of databases or measurements need far fewer requests.
+  - cloudant_sync - the progress line names a lagging replica while the backlog does not shrink.
 bugfixes:
   - Reports show a service change of an unknown status as a difference, instead of failing.
   - The InfluxDB backfill no longer replaces stored values, or computes them from partly expired data.

@@ -72,6 +72,8 @@ notes:
   - Nodes are queried in parallel. A poll takes two requests per replica, one more per lagging replica, and about six per node.
   - Before 3.0, shards are exposed only on O(node_local_port), which listens on loopback by default. Use
     M(dbfleet.upgrade.cloudant_copies_info) there.
+  - If CouchDB loses a request between two nodes, that replica pair stalls until the request times out after ten minutes.
+    C(_sync_shards) does not end the stall, so keep O(stall_timeout) above that.
   - Before 2.0, job counts are null and only the checkpoints count.
 seealso:
   - module: dbfleet.upgrade.cloudant_cluster_info
