@@ -89,3 +89,19 @@ def test_a_data_node_finishes_a_write_before_it_stops(settings, monkeypatch):
 def test_a_cluster_without_a_quorum_is_not_ready(monkeypatch):
     monkeypatch.setattr(MetaNode, "members", lambda _node: [])
     assert not MetaNode("meta1").has_all_versions()
+
+
+@pytest.mark.parametrize(("known", "dropped"), [({1}, ["/query?q=DROP%20SHARD%203"]), (set(), [])])
+def test_a_data_node_forgets_only_absent_shards_that_the_meta_nodes_lack(
+    known, dropped, settings, tmp_path, monkeypatch
+):
+    """Shard 1 is lost, which a verification must still see. Shard 2 is too new for the meta nodes."""
+    data = Data(settings, VERSION)
+    data.folders["data"] = str(tmp_path)
+    (tmp_path / "db/rp/2").mkdir(parents=True)
+    sent = []
+    monkeypatch.setattr(data, "shards", lambda: [{"id": number, "key": ["db", "rp", ""]} for number in (1, 2, 3)])
+    monkeypatch.setattr(data, "shards_of_meta_nodes", lambda: known)
+    monkeypatch.setattr(data, "forward", lambda request: sent.append(request.path))
+    data.forget_unknown_shards()
+    assert sent == dropped

@@ -158,6 +158,28 @@ class Data:
                 time.sleep(0.05)
         sys.exit(1)
 
+    def forget_unknown_shards(self) -> None:
+        """Stop listing the shards that have no directory and that the meta nodes lack, as after restored metadata.
+
+        A real data node lists what the meta nodes have, whereas the server has metadata of its own.
+        """
+        known = self.shards_of_meta_nodes()
+        if not known:
+            return
+        for shard in self.shards():
+            database, policy, _start = shard["key"]
+            folder = Path(self.folders["data"], database, policy, str(shard["id"]))
+            if shard["id"] not in known and not folder.exists():
+                self.forward(Request("POST", f"/query?q=DROP%20SHARD%20{shard['id']}"))
+
+    def shards_of_meta_nodes(self) -> set[int]:
+        """Return the shard ids from the first meta node that lists any."""
+        for address in self.meta_servers:
+            with suppress(*REQUEST_ERRORS):
+                if shards := request_json(address, "/show-shards"):
+                    return {int(shard["id"]) for shard in shards}
+        return set()
+
     def poll(self) -> None:
         """Refresh the membership and drain the hinted handoff queues."""
         self.refresh_members()
@@ -358,6 +380,8 @@ def main(version: str) -> None:
     settings = Settings(config_path(sys.argv[1:], version))
     data = Data(settings, version)
     server = data.start_server()
+    if data.is_documented:  # only these versions are rolled back to earlier metadata
+        data.forget_unknown_shards()
     serve(("", port(data.tcp)), data.serve_members, version)
     # Writes accepted before the members are known would not be replicated.
     while data.meta_servers and not data.members:
