@@ -19,7 +19,7 @@ sys.path.insert(0, str(TESTS / "lab"))
 from enterprise_sim.data import Data, Queue  # noqa: E402
 from enterprise_sim.meta import Meta  # noqa: E402
 from enterprise_sim.node import Settings  # noqa: E402
-from enterprise_sim.web import Request  # noqa: E402
+from enterprise_sim.web import Request, Response  # noqa: E402
 
 from dbfleet_lab.clients.influxdb_meta_api import MetaNode  # noqa: E402  (the paths above are needed first)
 
@@ -67,6 +67,19 @@ def test_the_queue_size_omits_a_request_that_was_sent_meanwhile(tmp_path, monkey
     (tmp_path / "2").write_text("queued")
     monkeypatch.setattr(Queue, "files", [tmp_path / "1", tmp_path / "2"])
     assert queue.bytes == len("queued")
+
+
+def test_a_queue_drains_to_a_busy_node(tmp_path, monkeypatch):
+    def respond_after_three_seconds(_address, _request, timeout=1.0):
+        if timeout < 3:
+            raise TimeoutError
+        return Response(204)
+
+    monkeypatch.setattr("enterprise_sim.data.send_request", respond_after_three_seconds)
+    queue = Queue(tmp_path)
+    queue.put(Request("POST", "/write"))
+    queue.send("data2")
+    assert queue.files == []
 
 
 def test_a_data_node_finishes_a_write_before_it_stops(settings, monkeypatch):

@@ -38,6 +38,8 @@ CHANGES = re.compile(r"\s*(CREATE|DROP|ALTER|GRANT|REVOKE|SET|DELETE)\b", re.IGN
 NO_ROOM = b"no space left on device"
 PURGE = 3.0
 """Seconds for which a drained queue still reports its size. A real one does so for up to a minute."""
+BUSY_TIMEOUT = 10.0
+"""Seconds for requests that no client waits for. On a busy machine, a large write takes several."""
 CONFIG = """\
 reporting-disabled = true
 bind-address = "{rpc}"
@@ -57,9 +59,9 @@ bind-address = "{rpc}"
 Found = dict[str, Any]
 
 
-def deliver(address: str, request: Request) -> None:
+def deliver(address: str, request: Request, timeout: float = 1.0) -> None:
     """Forward a request to a data node. Raise one of REQUEST_ERRORS if it is not accepted, as during a shutdown."""
-    if send_request(address, request).status >= 300:
+    if send_request(address, request, timeout).status >= 300:
         raise OSError(f"{address} does not take it")
 
 
@@ -90,8 +92,9 @@ class Queue:
             if place.suffix:
                 continue
             kept = json.loads(place.read_text(encoding="utf-8"))
+            request = Request(kept["method"], kept["path"], kept["headers"], base64.b64decode(kept["body"]))
             try:
-                deliver(address, Request(kept["method"], kept["path"], kept["headers"], base64.b64decode(kept["body"])))
+                deliver(address, request, BUSY_TIMEOUT)
             except REQUEST_ERRORS:
                 return
             self.shown, self.emptied = self.shown + place.stat().st_size, time.time()
@@ -176,7 +179,8 @@ class Data:
         """Return the shard ids from the first meta node that lists any."""
         for address in self.meta_servers:
             with suppress(*REQUEST_ERRORS):
-                if shards := request_json(address, "/show-shards"):
+                answer = send_request(address, Request("GET", "/show-shards"), BUSY_TIMEOUT)
+                if shards := json.loads(answer.body):
                     return {int(shard["id"]) for shard in shards}
         return set()
 
