@@ -179,8 +179,7 @@ class Data:
         """Return the shard ids from the first meta node that lists any."""
         for address in self.meta_servers:
             with suppress(*REQUEST_ERRORS):
-                answer = send_request(address, Request("GET", "/show-shards"), BUSY_TIMEOUT)
-                if shards := json.loads(answer.body):
+                if shards := request_json(address, "/show-shards", timeout=BUSY_TIMEOUT):
                     return {int(shard["id"]) for shard in shards}
         return set()
 

@@ -99,10 +99,10 @@ def send_request(address: str, request: Request, timeout: float = 1.0) -> Respon
         connection.close()
 
 
-def request_json(address: str, path: str, given: Any = None) -> Any:
+def request_json(address: str, path: str, given: Any = None, timeout: float = 1.0) -> Any:
     """Send `given` as JSON and return the decoded response. Raise one of REQUEST_ERRORS for any other response."""
     body = b"" if given is None else json.dumps(given).encode()
-    answer = send_request(address, Request("GET" if given is None else "POST", path, {}, body))
+    answer = send_request(address, Request("GET" if given is None else "POST", path, {}, body), timeout)
     if answer.status != 200:
         raise ValueError(f"{address}{path} answers {answer.status}: {answer.body.decode()}")
     return json.loads(answer.body)
