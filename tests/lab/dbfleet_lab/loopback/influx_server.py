@@ -75,4 +75,7 @@ class InfluxServer(ABC):
             except LabError:
                 time.sleep(0.02)
         self.stop(kill=True)
-        raise LabError(f"{self.binary} did not start:\n{self.log_file.read_text('utf-8', 'replace')[-2000:]}")
+        tail = self.log_file.read_text("utf-8", "replace")[-2000:].rstrip()
+        # A test summary shows only the first line of an error, and influxd logs the cause last.
+        cause = tail.rpartition("\n")[2]
+        raise LabError(f"{self.binary} did not start: {cause}\n{tail}")

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import atexit
 import base64
 import http.client
 import os
@@ -14,18 +15,17 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 
+from dbfleet_lab.loopback.port_pool import PortPool
 from dbfleet_lab.shell import LabError, wait_until
 
 HOST = "127.0.0.1"
+_POOL = PortPool()
+atexit.register(_POOL.close)
 
 
 def ports(number: int) -> list[int]:
-    """Return free ports. All are bound at once, so that they are distinct."""
-    sockets = [socket.create_server((HOST, 0)) for _each in range(number)]
-    found = [each.getsockname()[1] for each in sockets]
-    for each in sockets:
-        each.close()
-    return found
+    """Return free ports that no other test or process is given."""
+    return _POOL.take(number)
 
 
 def ask(

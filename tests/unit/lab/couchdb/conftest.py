@@ -11,15 +11,18 @@ from pathlib import Path
 
 import pytest
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "lab"))
 sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "lab/simulators/couchdb"))
 
 from couchdb_sim.cluster import Cluster
+
+from dbfleet_lab.loopback.processes import ports
 
 
 @pytest.fixture
 def cluster() -> Iterator[Cluster]:
     """Three nodes that replicate soon after a change, with a database of two ranges."""
-    with Cluster() as started:
+    with Cluster(ports(3)) as started:
         started.members[0].put("/db?q=2&n=3")
         yield started
 
@@ -27,6 +30,6 @@ def cluster() -> Iterator[Cluster]:
 @pytest.fixture
 def slow_cluster() -> Iterator[Cluster]:
     """The same, but a restarted node never catches up."""
-    with Cluster({"sim": {"sync_delay": "600"}}) as started:
+    with Cluster(ports(3), {"sim": {"sync_delay": "600"}}) as started:
         started.members[0].put("/db?q=2&n=3")
         yield started

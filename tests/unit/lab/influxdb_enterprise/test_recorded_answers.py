@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import json
-import socket
 import sys
 import time
 from collections.abc import Iterator
@@ -17,28 +16,25 @@ from typing import Any
 import pytest
 
 TESTS = Path(__file__).resolve().parents[3]
+sys.path.insert(0, str(TESTS / "lab"))
 sys.path.insert(0, str(TESTS / "lab/simulators/influxdb_enterprise"))
 
 from enterprise_sim import meta as sim  # noqa: E402  (the path above is needed first)
 from enterprise_sim.node import Settings  # noqa: E402
 from enterprise_sim.web import Request, Response, request_json, send_request, serve  # noqa: E402
 
+from dbfleet_lab.loopback.processes import ports  # noqa: E402
+
 RECORDED = json.loads((TESTS / "fixtures/influxdb-cluster/answers-1.8.11-c1.2.0.json").read_text(encoding="utf-8"))
 VERSION = "1.8.11-c1.2.0"
 SHARD = {"id": 1, "key": ["metrics", "autogen", "2026-10-26T00:00:00Z"], "end": "2026-11-02T00:00:00Z", "size": 160}
-
-
-def free_port() -> int:
-    with socket.socket() as found:
-        found.bind(("127.0.0.1", 0))
-        return int(found.getsockname()[1])
 
 
 class Node:
     """A meta node on loopback that polls its peers on demand."""
 
     def __init__(self, folder: Path) -> None:
-        http, raft = free_port(), free_port()
+        http, raft = ports(2)
         folder.mkdir()
         config = folder / "meta.conf"
         config.write_text(
@@ -58,7 +54,7 @@ class Node:
 @pytest.fixture
 def data_node() -> Iterator[str]:
     """The cluster address of a data node."""
-    port = free_port()
+    [port] = ports(1)
 
     def handle(request: Request) -> Response:
         there = {"tcpAddr": f"127.0.0.1:{port}", "httpAddr": "127.0.0.1:8086"}

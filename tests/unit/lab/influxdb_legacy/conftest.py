@@ -11,7 +11,6 @@ import json
 import os
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import time
@@ -25,6 +24,9 @@ import pytest
 
 LAB = Path(__file__).resolve().parents[3] / "lab/simulators/influxdb_legacy"
 sys.path.insert(0, str(LAB))
+sys.path.insert(0, str(LAB.parents[1]))
+
+from dbfleet_lab.loopback import processes  # noqa: E402  (the path above is needed first)
 
 CONFIG = """\
 bind-address = "127.0.0.1"
@@ -78,7 +80,7 @@ class Server:
     ) -> None:
         self.folder, self.python = folder, python
         folder.mkdir(exist_ok=True)
-        self.api, self.raft, self.protobuf = _free_ports(3)
+        self.api, self.raft, self.protobuf = processes.ports(3)
         seeds = f'"127.0.0.1:{seed.raft}"' if seed else ""
         ports = {"api": self.api, "raft": self.raft, "protobuf": self.protobuf}
         self.config = folder / "config.toml"
@@ -175,15 +177,6 @@ class Server:
         while not condition():
             assert time.monotonic() < deadline, what
             time.sleep(0.02)
-
-
-def _free_ports(number: int) -> list[int]:
-    """Return free ports. All are bound at once, so that they are distinct."""
-    sockets = [socket.create_server(("127.0.0.1", 0)) for _each in range(number)]
-    ports = [each.getsockname()[1] for each in sockets]
-    for each in sockets:
-        each.close()
-    return ports
 
 
 class Servers:

@@ -12,7 +12,6 @@ import json
 import os
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -172,12 +171,15 @@ class Member:
 
 
 class Cluster:
-    """Three simulated Cloudant Local 1.1.0 nodes, started on entry and removed on exit. `settings` go into default.ini."""
+    """Three simulated Cloudant Local 1.1.0 nodes, started on entry and removed on exit.
 
-    def __init__(self, settings: Settings | None = None) -> None:
+    `ports` are three free ones, which each node binds on its own address. `settings` go into default.ini.
+    """
+
+    def __init__(self, ports: Sequence[int], settings: Settings | None = None) -> None:
         self._folder = Path(tempfile.mkdtemp(prefix="couchdb-sim-"))
         addresses = [f"127.0.0.{11 + index}" for index in range(3)]
-        port, backdoor_port, dist_port = _free_ports(addresses, 3)
+        port, backdoor_port, dist_port = ports
         self.members = [
             Member(f"cloudant{index + 1}@{address}", self._folder / f"node{index + 1}", port, backdoor_port, dist_port)
             for index, address in enumerate(addresses)
@@ -235,19 +237,6 @@ def wait_for(condition: Callable[[], bool], complaint: str, detail: Callable[[],
         if time.monotonic() > deadline:
             raise ClusterError(f"{complaint} after {PATIENCE:.0f} s {detail()}")
         time.sleep(POLL)
-
-
-def _free_ports(addresses: Sequence[str], count: int) -> list[int]:
-    """Ports that are free on all addresses."""
-    found: list[int] = []
-    while len(found) < count:
-        with contextlib.ExitStack() as stack, contextlib.suppress(OSError):
-            port = 0
-            for address in addresses:
-                port = stack.enter_context(socket.create_server((address, port))).getsockname()[1]
-            if port not in found:
-                found.append(port)
-    return found
 
 
 def _defaults(member: Member) -> Settings:

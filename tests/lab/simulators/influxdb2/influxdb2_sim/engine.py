@@ -39,12 +39,15 @@ class Engine:
         self.store, self.meta_file, self.port = store, scratch / "meta.db", 0
         if content := store.bucket("v1_tsm1_metadata").get(b"meta.db"):
             self.meta_file.write_bytes(content)
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            self.backup_address = free.getsockname()
         _request_indexes(Path(settings["engine-path"], "data"))
-        (scratch / "engine.conf").write_text(self._configuration(settings, scratch), encoding="utf-8")
-        self.process = _spawn(scratch / "engine.conf")
-        self._forward_log(until="Listening for signals")
+        # The kernel gives a bound port to no other process, but the engine may listen on it.
+        with socket.socket() as reserved:
+            reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            reserved.bind(("127.0.0.1", 0))
+            self.backup_address = reserved.getsockname()
+            (scratch / "engine.conf").write_text(self._configuration(settings, scratch), encoding="utf-8")
+            self.process = _spawn(scratch / "engine.conf")
+            self._forward_log(until="Listening for signals")
         if not self.port:
             raise Failure(f"Error: the storage engine exited with status {self.process.wait()}")
         threading.Thread(target=self._forward_log, daemon=True).start()
