@@ -276,8 +276,6 @@ def test_a_cluster_is_upgraded_from_1_1_and_rolled_back_with_the_old_metadata(
 ) -> None:
     package = {"file": f"{packages()}/{PACKAGE}".replace("1.2.0", "1.1.5")}
     one = fleet(*OPTIONS, "--version", "1.1.5", kind=Enterprise, fleet_rollback_package=package)
-    # A client that overtakes the queued test data would make the simulated nodes number their shards differently.
-    wait_until("data2 has the test data", lambda: not one.sh("data1", "find /var/lib/influxdb/hh -type f"))
     with one.clients():
         assert one.run(influxdb_enterprise_backup="full").code == 0
     assert one.is_whole(LATER)

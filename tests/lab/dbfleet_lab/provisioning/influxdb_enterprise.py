@@ -124,6 +124,8 @@ class DataNodes(Database):
         for cluster, nodes in fleet.clusters(self).items():
             self._join(MetaNode(metas[cluster][0].address), nodes)
             data = self.load(nodes[0], fleet.cache) if fleet.spec.data == SMALL else f"data: {fleet.spec.data}"
+            # A client that overtakes the queued test data would make simulated nodes number their shards differently.
+            wait_until("all data nodes have the test data", partial(_has_sent_all, fleet, nodes[0]))
             print(f"{cluster}: {len(metas[cluster])} meta and {len(nodes)} data nodes, {data}", flush=True)
 
     def host_variables(self, fleet: Fleet, node: Node) -> dict[str, Any]:
@@ -157,6 +159,12 @@ def _node(spec: FleetSpec, product: Product, index: int, cluster: str, image: st
         data=spec.data,
         product=product.name,
     )
+
+
+def _has_sent_all(fleet: Fleet, node: Node) -> bool:
+    """Return whether the simulator has no queued request. The segments of a real queue have shorter names, and stay."""
+    files = node.run(fleet.podman, "sh", "-c", "ls -R /var/lib/influxdb/hh 2>/dev/null || true")
+    return not re.search(r"\d{20}", files)
 
 
 def _install(fleet: Fleet, config: str, node: Node) -> None:
