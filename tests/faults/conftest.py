@@ -127,7 +127,7 @@ class Fleet:
 
     def spawn(self, node: str, *command: str) -> subprocess.Popen[str]:
         """Start a watcher on a node."""
-        argv = PODMAN.argv("exec", container_name(self.name, node), "timeout", str(PATIENCE), *command)
+        argv = PODMAN.argv("exec", container_name(self.name, node), "timeout", str(self.patience), *command)
         return subprocess.Popen(argv, stdout=subprocess.PIPE, text=True)
 
     def act_when(self, run: Run, node: str, condition: str, script: str = "true") -> None:

@@ -91,7 +91,7 @@ class Run:
 
     def wait_until(self, what: str, condition: Callable[[], object]) -> None:
         """Wait for a condition that must come true during the run."""
-        wait_until(what, lambda: not self.is_running or bool(condition()))
+        wait_until(what, lambda: not self.is_running or bool(condition()), self.patience)
         assert self.is_running, f"the run ended before {what}:\n{self.text}"
 
     def wait_for_watcher(self, what: str, watcher: subprocess.Popen[str]) -> str:

@@ -14,8 +14,6 @@ from dataclasses import dataclass, replace
 
 from runs import Json, Run
 
-from dbfleet_lab.shell import PATIENCE
-
 
 @dataclass(frozen=True)
 class Moment:
@@ -65,7 +63,7 @@ def is_in(run: Run | None, *starts: Moment) -> bool:
 
 def wait_for(run: Run, *moments: Moment) -> None:
     """Wait until the run has passed the moments. Run.wait_until() polls too seldom to meet a short task."""
-    deadline = time.monotonic() + PATIENCE
+    deadline = time.monotonic() + run.patience
     while not has_reached(run, *moments):
         assert run.is_running, f"the run ended before {moments}:\n{run.text}"
         if time.monotonic() > deadline:
