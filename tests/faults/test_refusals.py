@@ -93,11 +93,14 @@ def test_an_expired_certificate(fleet: Callable[..., Fleet], tmp_path: Path) -> 
     )
     key = Path(authority).with_suffix(".key")
     sign = f"openssl x509 -req -in {request} -CA {authority} -CAkey {key} -set_serial 7 -days -1 -out {signed}"
-    subprocess.run(sign.split(), check=True, capture_output=True)
+    # OpenSSL reports a wrong address before it looks at the dates.
+    extensions = tmp_path / "extensions"
+    extensions.write_text(f"subjectAltName=IP:{expired.address(host)}", "ascii")
+    subprocess.run([*sign.split(), "-extfile", extensions], check=True, capture_output=True)
     expired.sh(
         host, f"echo '{signed.read_text('ascii')}' > /etc/influxdb/tls/server.pem; systemctl restart influxdb; sleep 2"
     )
-    assert "expired" in refused(expired, "api-tls").message("api-tls")
+    assert "its certificate has expired" in refused(expired, "api-tls").message("api-tls")
 
 
 @pytest.mark.sample
