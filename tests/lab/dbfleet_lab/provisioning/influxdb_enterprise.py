@@ -163,7 +163,7 @@ def _node(spec: FleetSpec, product: Product, index: int, cluster: str, image: st
 
 def _has_sent_all(fleet: Fleet, node: Node) -> bool:
     """Return whether the simulator has no queued request. The segments of a real queue have shorter names, and stay."""
-    files = node.run(fleet.podman, "sh", "-c", "ls -R /var/lib/influxdb/hh 2>/dev/null || true")
+    files = node.run(fleet.podman, "find", "/var/lib/influxdb", "-path", "*/hh/*")
     return not re.search(r"\d{20}", files)
 
 
