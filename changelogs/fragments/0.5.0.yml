@@ -41,3 +41,4 @@ bugfixes:
   - cleanup - the metadata files that a rollback within InfluxDB 2 replaced are removed only with ``cleanup_remove_newer_data``.
   - status - a node whose installed version is unknown is no longer called consistent, or safe to restart.
   - A hook file that cannot be read refuses the run before any node changes.
+  - report.md labels the result as report.html does, so a run with affected clients has no check mark.

@@ -9,24 +9,22 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import cache
 from pathlib import Path
-from typing import Any, NamedTuple, TypedDict
+from typing import Any, NamedTuple
 
 import jinja2
 from markupsafe import Markup
 
 from ...module_utils._text import plural
-from . import clients, comparisons, fold, handback, overview
+from . import comparisons, fold, handback, overview
 from . import formatting as fmt
+from .banner import banner
 from .normalize import PHASES
 from .records import BackupReport, NodeReport, PlanEntryReport, PlanReport, PlanStepReport, Report
 from .sections import Sections
 from .status import (
     FAILURES,
-    is_dry,
     is_provisional,
-    is_refused,
     is_rollback,
-    missed_deadline,
 )
 from .swap_chart import swap_steps
 from .tiles import tiles
@@ -56,14 +54,6 @@ _ACTIONS: dict[str | None, str] = {"nothing": "verify only", "refused": "refused
 
 # The maximum number of failed nodes whose details start expanded.
 _MAX_EXPANDED = 5
-
-
-class Banner(TypedDict):
-    """The overall result."""
-
-    word: str
-    tone: str  # the color class
-    icon: str
 
 
 class _Mark(NamedTuple):
@@ -130,39 +120,6 @@ def page(report: Report) -> str:
 
 
 # The template's variables.
-
-
-def banner(report: Report) -> Banner:
-    """Return the label, color class and icon of the overall result."""
-    if report["ok"]:
-        return _banner_of_success(report)
-    if is_provisional(report["plan"], report["nodes"]):
-        return Banner(word="No result yet", tone="warn", icon="ask")
-    if report["outcome"] == "unfinished":
-        return Banner(word="Not finished", tone="warn", icon="wait")
-    if is_refused(report["plan"]):
-        return Banner(word="Refused", tone="warn", icon="stop")
-    if not report["nodes"]:
-        return Banner(word="Nothing was done", tone="bad", icon="bad")
-    if any(fmt.tone(status) == "bad" for status in report["totals"]["status"]):
-        return Banner(word="Needs attention", tone="bad", icon="bad")
-    return Banner(word="Needs attention", tone="warn", icon="held")
-
-
-def _banner_of_success(report: Report) -> Banner:
-    counts = report["totals"]["status"]
-    if is_dry(report["run"]):
-        word = "Check mode" if report["run"]["check"] else "Plan only"
-        return Banner(word=word, tone="wait", icon="wait")
-    if report["clients"]:
-        return Banner(word=clients.TITLE, tone="warn", icon="ask")
-    if counts.get("waiting"):
-        return Banner(word="Action required", tone="wait", icon="wait")
-    if any(missed_deadline(node) for node in report["nodes"]):
-        return Banner(word="Paused for the deadline", tone="wait", icon="wait")
-    if counts.get("later"):
-        return Banner(word="Paused", tone="good", icon="ok")
-    return Banner(word="Succeeded", tone="good", icon="ok")
 
 
 def _eyebrow(report: Report) -> list[str]:

@@ -14,6 +14,7 @@ from collections.abc import Iterable, Sequence
 
 from . import comparisons, fold, handback, next_steps, overview
 from . import formatting as fmt
+from .banner import banner
 from .records import Advice, HandbackSteps, NodeFinding, NodeReport, PlanReport, Report, SwapStepReport
 from .sections import Listing, Sections
 from .status import is_dry, started_waves
@@ -23,6 +24,7 @@ _MARKUP = re.compile(r"([\\`*_\[\]|~#])")
 _MIN_BLOCK_FENCE = 3
 # For the node details of a large fleet, in characters. Tickets and job summaries limit the size of a text.
 _DETAILS_BUDGET = 30_000
+_MARKS_BY_TONE = {"good": "✅", "wait": "⏸️", "warn": "⚠️"}
 _NODE_COLUMNS = ("Node", "Cluster", "Wave", "From", "To", "Status", "Downtime", "Data", "Service")
 
 
@@ -30,11 +32,10 @@ def markdown(report: Report) -> str:
     """Return report.md."""
     sections = Sections(report)
     report = sections.report
-    mark = "✅" if report["ok"] else "❌"
     findings = [f"{finding['node']}: {fmt.finding(finding)}" for finding in sections.fleet_findings]
     parts = [
         f"# {sections.title}",
-        f"{mark} **{escaped(report['verdict'])}**",
+        _verdict(report),
         _listing(sections.clients, icon="⚠️ "),
         _section(next_steps.TITLE, _next_steps(report["next"])),
         _section("Nodes", _table(_NODE_COLUMNS, [_node_row(row) for row in sections.rows])),
@@ -116,6 +117,12 @@ def _paragraphs(parts: Iterable[str]) -> str:
 
 
 # The sections of the report.
+
+
+def _verdict(report: Report) -> str:
+    label = banner(report)
+    mark = _MARKS_BY_TONE[label["tone"]] if report["ok"] else "❌"
+    return f"{mark} {label['word']}: **{escaped(report['verdict'])}**"
 
 
 def _listing(listing: Listing, icon: str = "") -> str:

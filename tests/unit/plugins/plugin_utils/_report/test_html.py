@@ -14,7 +14,8 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.html import _main_counts, banner, page
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.banner import banner
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.html import _main_counts, page
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._report.fleets import fleet
 

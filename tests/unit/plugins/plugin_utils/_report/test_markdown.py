@@ -56,7 +56,7 @@ def test_tables_have_as_many_cells_as_heads(name: str) -> None:
 def test_content() -> None:
     report = build(**json.loads((FIXTURES / "mixed.json").read_text(encoding="utf-8")))
     text = markdown(report)
-    assert f"❌ **{escaped(report['verdict'])}**" in text
+    assert f"❌ Needs attention: **{escaped(report['verdict'])}**" in text
     assert "- a note about &lt;this&gt; swap" in text
     row = "| metrics-b1.rack7.berlin.example.net | metrics-b | 1 | 1.3.9 | 1.4.3 | done | 0.24 s | counts match (values not compared) |"
     for said in [
@@ -106,7 +106,7 @@ def test_wording_by_kind_of_run(name: str, expected: list[str]) -> None:
 
 
 def test_empty_input() -> None:
-    assert markdown(build({}, {}, [])).startswith("# Upgrade report\n\n❌ **No plan could be made")
+    assert markdown(build({}, {}, [])).startswith("# Upgrade report\n\n❌ Nothing was done: **No plan could be made")
 
 
 def test_an_unfinished_run_has_an_outcome_and_no_duration() -> None:
@@ -128,3 +128,28 @@ def test_the_details_say_how_a_service_differs() -> None:
     change = {"kind": "settings", "text": "[http] auth-enabled is <unset>", "status": "unexpected"}
     text = markdown(build({}, {}, [{"name": "a", "service": {"compared": ["settings"], "changes": [change]}}]))
     assert "Service: differences:\n\n" + r"- \[http\] auth-enabled is &lt;unset&gt;" in text
+
+
+def green() -> dict:
+    return json.loads((FIXTURES / "green.json").read_text(encoding="utf-8"))
+
+
+def verdict_line(report: dict) -> str:
+    return markdown(report).splitlines()[2]
+
+
+def test_a_success_has_a_check_mark() -> None:
+    assert verdict_line(build(**green())).startswith("✅ Succeeded: **")
+
+
+def test_a_success_with_affected_clients_has_a_warning_sign() -> None:
+    report = build(**green())
+    report["clients"] = [{"nodes": ["a"], "problem": "Telegraf has not returned"}]
+    assert verdict_line(report).startswith("⚠️ ")
+
+
+@pytest.mark.parametrize(("status", "start"), [("waiting", "⏸️ Action required: **"), ("later", "✅ Paused: **")])
+def test_a_run_that_is_not_complete_says_so(status: str, start: str) -> None:
+    report = build(**green())
+    report["totals"]["status"][status] = 1
+    assert verdict_line(report).startswith(start)
