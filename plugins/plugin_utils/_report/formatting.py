@@ -220,7 +220,10 @@ def cluster(nodes: Sequence[AnyNode]) -> str:
     """Return the cluster that all nodes are in, or ""."""
     if len({node["cluster"] for node in nodes}) > 1:
         return ""
-    return nodes[0]["cluster"] or ""
+    first = nodes[0]
+    if len(nodes) == 1 and first["cluster"] == first["name"]:  # a single server is planned as a cluster of its own
+        return ""
+    return first["cluster"] or ""
 
 
 def phase(name: str | None) -> str:

@@ -153,3 +153,9 @@ def test_a_run_that_is_not_complete_says_so(status: str, start: str) -> None:
     report = build(**green())
     report["totals"]["status"][status] = 1
     assert verdict_line(report).startswith(start)
+
+
+def test_a_single_server_is_in_no_cluster() -> None:
+    text = markdown(build({}, {}, [{"name": "db1", "cluster": "db1"}, {"name": "db2", "cluster": "shop"}]))
+    assert "\n| db1 | – |" in text
+    assert "\n| db2 | shop |" in text
