@@ -42,3 +42,4 @@ bugfixes:
   - status - a node whose installed version is unknown is no longer called consistent, or safe to restart.
   - A hook file that cannot be read refuses the run before any node changes.
   - report.md labels the result as report.html does, so a run with affected clients has no check mark.
+  - In check mode, the console no longer refers to a report, because none is written.

@@ -72,11 +72,14 @@ class ActionModule(ControllerAction):
         plan = make_plan(nodes, arguments["options"])
         for approved in approved_plans:
             plan = _require_match(approved, plan)
-        is_compact = console.is_compact()
-        # The summary explains a refusal.
-        console.show(
-            table(plan, with_reason=plan.verdict != REFUSED, is_compact=is_compact, may_fold=not self.display.verbosity)
+        text = table(
+            plan,
+            with_reason=plan.verdict != REFUSED,  # the summary explains a refusal
+            is_compact=console.is_compact(),
+            may_fold=not self.display.verbosity,
+            has_report=not self.task.check_mode,
         )
+        console.show(text)
         dest = arguments["dest"]
         # An approved plan must not be overwritten by the run that applies it.
         if dest and not self.task.check_mode and not _is_same_file(saved, dest):

@@ -61,7 +61,9 @@ class _Row(NamedTuple):
     remarks: list[str]
 
 
-def table(plan: Plan, with_reason: bool = True, is_compact: bool = False, may_fold: bool = True) -> str:
+def table(
+    plan: Plan, with_reason: bool = True, is_compact: bool = False, may_fold: bool = True, has_report: bool = True
+) -> str:
     """Return the plan as text: the nodes, then the findings by severity, the notes and the verdict.
 
     The findings that refuse a plan come last, where the reader of a terminal starts.
@@ -103,7 +105,8 @@ def table(plan: Plan, with_reason: bool = True, is_compact: bool = False, may_fo
     if differences and not may_fold:
         lines += ["", release_notes.TITLE, *_bullets(differences)]
     if omitted:
-        lines += ["", f"For {' and '.join(omitted)}, see the report or add -v."]
+        hint = "see the report or add -v" if has_report else "add -v"
+        lines += ["", f"For {' and '.join(omitted)}, {hint}."]
     lines += refusal
     reason = plan.verdict_reason if with_reason else ""
     if with_reason or not is_compact:  # otherwise the summary's verdict is the next line

@@ -52,8 +52,8 @@ def summary(
     lines += _client_lines(report["clients"])
     if not (plan_shown and _ended_with_plan(report)):
         lines += _node_table(nodes)
-    lines += _section(scheduled_work.TITLE, overview.scheduled(nodes))
-    lines += _section(not_checked.TITLE, report["not_checked"])
+    lines += _section(scheduled_work.TITLE, overview.scheduled(nodes), has_report=bool(page))
+    lines += _section(not_checked.TITLE, report["not_checked"], has_report=bool(page))
     lines += _handback_lines(report["handback"])
     lines += decisions
     lines.append("")
@@ -167,14 +167,15 @@ def _cells(row: overview.Row, with_service: bool) -> list[str]:
     return cells
 
 
-def _section(title: str, entries: Sequence[Line]) -> list[str]:
+def _section(title: str, entries: Sequence[Line], has_report: bool) -> list[str]:
     if not entries:
         return []
     lines = ["", f"{title}:"]
-    for entry in entries[:_MAX_ENTRIES]:
+    shown = entries[:_MAX_ENTRIES] if has_report else entries
+    for entry in shown:
         lines += _WRAPPER.wrap(fmt.node_line(entry))
-    if len(entries) > _MAX_ENTRIES:
-        lines.append(f"  and {len(entries) - _MAX_ENTRIES} more in the report")
+    if len(entries) > len(shown):
+        lines.append(f"  and {len(entries) - len(shown)} more in the report")
     return lines
 
 

@@ -77,6 +77,12 @@ def test_nothing_is_written_in_check_mode(tmp_path: Path) -> None:
     assert not list(tmp_path.iterdir())
 
 
+@pytest.mark.parametrize(("check_mode", "hint"), [(False, ", see the report or add -v."), (True, ", add -v.")])
+def test_the_plan_refers_only_to_a_report_that_is_written(check_mode, hint, capsys) -> None:
+    run(node("a"), check_mode=check_mode)
+    assert hint in capsys.readouterr().out
+
+
 def test_a_refusal_does_not_fail_the_task(tmp_path: Path) -> None:
     result = run(node("a", version="0.8.3"), dest=str(tmp_path / "plan.json"))
     assert not result.get("failed")

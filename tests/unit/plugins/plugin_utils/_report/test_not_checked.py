@@ -99,3 +99,9 @@ def test_the_terminal_wraps_a_long_list_of_clients():
     text = summary(report, None)
     assert text.count("10.0.0.19") == 2
     assert max(len(line) for line in text.splitlines()) <= 120
+
+
+def test_the_console_lists_every_gap_if_no_report_is_written():
+    report = report_with(fleet_findings=[note(f"lock {number}", "no proc") for number in range(12)])
+    assert "and 2 more in the report" in summary(report, "report.html")
+    assert summary(report, None).count("Could not check lock") == 12
