@@ -122,7 +122,10 @@ def _paragraphs(parts: Iterable[str]) -> str:
 def _verdict(report: Report) -> str:
     label = banner(report)
     mark = _MARKS_BY_TONE[label["tone"]] if report["ok"] else "❌"
-    return f"{mark} {label['word']}: **{escaped(report['verdict'])}**"
+    verdict = escaped(report["verdict"])
+    if verdict.startswith(label["word"]):
+        return f"{mark} **{verdict}**"
+    return f"{mark} {label['word']}: **{verdict}**"
 
 
 def _listing(listing: Listing, icon: str = "") -> str:

@@ -159,3 +159,9 @@ def test_a_single_server_is_in_no_cluster() -> None:
     text = markdown(build({}, {}, [{"name": "db1", "cluster": "db1"}, {"name": "db2", "cluster": "shop"}]))
     assert "\n| db1 | – |" in text
     assert "\n| db2 | shop |" in text
+
+
+def test_a_plan_is_labelled_once() -> None:
+    plan = {"verdict": "go", "nodes": [{"name": "db1", "state": "upgrade", "wave": 1}]}
+    report = build({"plan_only": True}, plan, [{"name": "db1"}])
+    assert verdict_line(report).startswith("⏸️ **Plan only, nothing was changed")
