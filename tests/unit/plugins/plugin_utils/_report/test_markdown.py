@@ -18,6 +18,11 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model impo
 FIXTURES = Path(__file__).parents[4] / "fixtures" / "report"
 
 
+def sample_report(name: str) -> dict:
+    facts = json.loads((FIXTURES / f"{name}.json").read_text(encoding="utf-8"))
+    return build(**facts)
+
+
 @pytest.mark.parametrize(
     ("text", "expected"),
     [
@@ -46,7 +51,7 @@ def test_text_cannot_close_a_code_block() -> None:
 
 @pytest.mark.parametrize("name", ["mixed", "green", "fleet", "rollback"])
 def test_tables_have_as_many_cells_as_heads(name: str) -> None:
-    text = markdown(build(**json.loads((FIXTURES / f"{name}.json").read_text(encoding="utf-8"))))
+    text = markdown(sample_report(name))
     tables = [part.splitlines() for part in text.split("\n\n") if part.startswith("| ")]
     assert tables
     for lines in tables:
@@ -54,7 +59,7 @@ def test_tables_have_as_many_cells_as_heads(name: str) -> None:
 
 
 def test_content() -> None:
-    report = build(**json.loads((FIXTURES / "mixed.json").read_text(encoding="utf-8")))
+    report = sample_report("mixed")
     text = markdown(report)
     assert f"❌ Needs attention: **{escaped(report['verdict'])}**" in text
     assert "- a note about &lt;this&gt; swap" in text
@@ -101,7 +106,7 @@ def test_content() -> None:
     ],
 )
 def test_wording_by_kind_of_run(name: str, expected: list[str]) -> None:
-    text = markdown(build(**json.loads((FIXTURES / f"{name}.json").read_text(encoding="utf-8"))))
+    text = markdown(sample_report(name))
     assert [one for one in expected if one not in text] == []
 
 
@@ -130,27 +135,23 @@ def test_the_details_say_how_a_service_differs() -> None:
     assert "Service: differences:\n\n" + r"- \[http\] auth-enabled is &lt;unset&gt;" in text
 
 
-def green() -> dict:
-    return json.loads((FIXTURES / "green.json").read_text(encoding="utf-8"))
-
-
 def verdict_line(report: dict) -> str:
     return markdown(report).splitlines()[2]
 
 
 def test_a_success_has_a_check_mark() -> None:
-    assert verdict_line(build(**green())).startswith("✅ Succeeded: **")
+    assert verdict_line(sample_report("green")).startswith("✅ Succeeded: **")
 
 
 def test_a_success_with_affected_clients_has_a_warning_sign() -> None:
-    report = build(**green())
+    report = sample_report("green")
     report["clients"] = [{"nodes": ["a"], "problem": "Telegraf has not returned"}]
     assert verdict_line(report).startswith("⚠️ ")
 
 
 @pytest.mark.parametrize(("status", "start"), [("waiting", "⏸️ Action required: **"), ("later", "✅ Paused: **")])
 def test_a_run_that_is_not_complete_says_so(status: str, start: str) -> None:
-    report = build(**green())
+    report = sample_report("green")
     report["totals"]["status"][status] = 1
     assert verdict_line(report).startswith(start)
 
