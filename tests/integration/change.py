@@ -7,17 +7,42 @@
 from __future__ import annotations
 
 import json
+import multiprocessing
 import os
 import signal
-import time
 from contextlib import contextmanager
 from functools import partial
+from unittest import mock
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap import swap_snapshots
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import job
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import job, start
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.check import Check
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.verify import Verification
 from dbfleet_lab.shell import wait_until
+
+
+class RefusedPolls:
+    """Counts how often the capture's process has found the server's port closed."""
+
+    def __init__(self):
+        self._count = multiprocessing.RawValue("i")
+
+    def counting(self):
+        """Count the polls of a capture that is forked within the block."""
+        accepts_connections = start._accepts_connections
+
+        def poll(address):
+            is_open = accepts_connections(address)
+            if not is_open:
+                self._count.value += 1
+            return is_open
+
+        return mock.patch.object(start, "_accepts_connections", poll)
+
+    def await_another(self):
+        """Wait until the capture knows that no client has made the changes so far."""
+        needed = self._count.value + 2  # the first may have read the files already
+        wait_until("the capture finds the port closed", lambda: self._count.value >= needed)
 
 
 class Change:
@@ -46,6 +71,10 @@ class Change:
 
     def restart(self, damage=None, at_stop=None, rollback=False, restore=False):
         """damage runs between the snapshot and the start, at_stop between the stop and the snapshot."""
+        self._swap_until_start(damage, at_stop, rollback, restore)
+        self.server.start()
+
+    def _swap_until_start(self, damage, at_stop=None, rollback=False, restore=False):
         changes, snapshots = self.hooks(rollback, restore)
         if rollback:
             for change in changes:
@@ -56,9 +85,14 @@ class Change:
         undone = changes if rollback else []
         restores = [partial(change.undo, self.notes.append) for change in undone if not change.edits_in_place]
         edits = [partial(change.undo, self.notes.append) for change in undone if change.edits_in_place]
-        for step in (*restores, at_stop, snapshots.take, *edits, damage, self.server.start):
-            if step:
-                step()
+        polls = RefusedPolls()
+        with polls.counting():
+            for step in (*restores, at_stop, snapshots.take, *edits):
+                if step:
+                    step()
+        if damage:
+            damage()
+            polls.await_another()  # a server this small can start between two polls
 
     def await_capture(self):
         latest = max(self.backup_dir.glob("snapshots/*"))
@@ -67,22 +101,16 @@ class Change:
     @contextmanager
     def late_capture(self, damage=None):
         """Restart, and let the capture notice the start only after the block."""
-        lock, stalled = self.backup_dir / "snapshots/1/activity/lock", []
-
-        def stall():
-            if damage:
-                damage()
-            wait_until("the capture waits", lambda: lock.exists() and lock.read_text())
-            time.sleep(0.3)
-            stalled.append(json.loads(lock.read_text())["pid"])
-            os.kill(stalled[0], signal.SIGSTOP)
-
+        self._swap_until_start(damage)
+        lock = self.backup_dir / "snapshots/1/activity/lock"
+        wait_until("the capture waits", lambda: lock.exists() and lock.read_text())
+        pid = json.loads(lock.read_text())["pid"]
+        os.kill(pid, signal.SIGSTOP)
         try:
-            self.restart(stall)
+            self.server.start()
             yield
         finally:
-            for pid in stalled:
-                os.kill(pid, signal.SIGCONT)
+            os.kill(pid, signal.SIGCONT)
 
     def verify(self, **options):
         return Verification(self.params(**options)).run()["comparison"]

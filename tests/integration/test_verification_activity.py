@@ -105,6 +105,16 @@ def test_what_clients_change_before_the_capture_is_no_loss(server, small, change
     assert_same(change.verify())
 
 
+def test_metadata_that_clients_drop_before_the_capture_is_named_in_a_note(server, small, change):
+    server.query("CREATE USER former WITH PASSWORD 'secret'")
+    change.check()
+    with change.late_capture():
+        server.query("DROP USER former")
+    record = change.verify()
+    assert_same(record)
+    assert 'User "former" is gone' in "\n".join(record["notes"])
+
+
 def test_a_flush_before_the_capture_is_compared_by_value(server, small, change):
     change.check()
     with change.late_capture():

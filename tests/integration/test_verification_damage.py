@@ -14,6 +14,7 @@ import time
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import start
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage, objection
 from dbfleet_lab.loopback.influxd import Influxd
 from dbfleet_lab.shell import wait_until
@@ -168,6 +169,15 @@ def test_damage_during_the_restart_is_named(server, model, change, kind, index):
     record = change.verify()
     assert expected[0] in "\n".join(record["differences"])
     assert objection(record, ["verification-partial"])
+
+
+@pytest.mark.parametrize("kind", ["shard_group", "point"])
+def test_damage_is_named_although_the_port_is_polled_slowly(server, model, change, kind, monkeypatch):
+    monkeypatch.setattr(start, "PORT_PAUSE", 1)
+    victim, expected = Victim(server, model, kind), []
+    change.check()
+    change.restart(lambda: expected.append(getattr(victim, kind)()))
+    assert expected[0] in "\n".join(change.verify()["differences"])
 
 
 def test_damage_is_named_although_the_start_is_captured_late(server, model, change):
