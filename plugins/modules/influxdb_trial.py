@@ -19,7 +19,8 @@ description:
     reporting are off. The server and its data are removed before the result is returned.
   - It also has the limits that O(service) will have with the new package. Those on open files, address space, data size and file size are
     enforced, with room for the live server's connections. Those on tasks, processes and memory are compared with its use during the start.
-  - The SELECT of each continuous query runs on both servers, over about a week at most. The logins in use are tried with temporary
+  - O(queries) and the SELECT of each continuous query run with both versions on further clones, and never on the live server.
+  - The logins in use are tried with temporary
     passwords; without a complete request log, every grant is. A further server without data sends points through each kind of
     subscription to a sink on loopback.
   - The task fails if the node lacks memory or disk space. If the trial itself fails, see RV(problem) and RV(comparison).
@@ -128,7 +129,7 @@ options:
     type: str
     version_added: 0.4.0
   running_config:
-    description: The configuration of the running server, for the test of subscriptions. The default is O(config).
+    description: The configuration of the running server, for the tests of queries and subscriptions. The default is O(config).
     type: path
     version_added: 0.4.0
   force:
@@ -209,9 +210,9 @@ tags_passed:
   version_added: 0.4.0
 queries:
   description:
-    - For each of O(queries), its C(name), and C(rows), C(seconds) and C(error) below C(live) and C(trial).
-    - C(result) is V(same), V(differs) with C(different_rows) and C(examples), V(fails), V(invalid) if it fails on the live server, or
-      V(changing) if clients change its rows.
+    - For each of O(queries), its C(name), and C(rows), C(seconds) and C(error) below C(live), for the running version, and C(trial).
+    - C(result) is V(same), V(differs) with C(different_rows) and C(examples), V(fails), V(invalid) if it fails with the running version,
+      V(changing) if its rows differ in each run, or V(unfinished) if a clone gave no answer, as for lack of time or memory.
   returned: after a trial
   type: list
   elements: dict

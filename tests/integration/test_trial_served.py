@@ -16,7 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 
 import pytest
-from trial import Trial, close_segment
+from trial import Trial, close_segment, lose_wal_in_new_version
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import served as comparison
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import shards_to_count, value_counts
@@ -314,23 +314,24 @@ def test_a_shard_with_other_files_than_the_server_has_open_is_counted(server, se
     assert f'"n": 1 {"values appear" if how == "added" else "of 1"}' in served()["differences"][0]
 
 
-def test_the_queries_of_the_operator_are_compared_while_clients_write(server, served):
+def test_the_queries_of_the_operator_are_compared_while_clients_write(server, served, monkeypatch, tmp_path):
     server.write("db", ["old v=1 1", f"m v=1.5 {time.time_ns() - 10**11}"])
-    segment = min(server.wal_dir.glob("db/*/*/*.wal"))
-    before, metadata = segment.read_bytes(), (server.meta_dir / "meta.db").read_bytes()
+    server.flush()
     server.write("db", "old v=2 1")
-    server.query("CREATE DATABASE later")
-    segment.write_bytes(before)
-    (server.meta_dir / "meta.db").write_bytes(metadata)
+    lose_wal_in_new_version(monkeypatch)
+    limited = tmp_path / "limited.conf"
+    limited.write_text(server.config_file.read_text() + "[coordinator]\nmax-select-buckets = 100\n")
+    configs = {"config": str(limited), "running_config": str(server.config_file)}
     texts = {
         "SELECT mean(v) FROM m WHERE time > now() - 1h GROUP BY time(1m) fill(none)": "same",
         "SELECT v FROM old": "differs",
         "SELECT count(v) FROM (SELECT v FROM m)": "same",
-        "SELECT v FROM later..m": "fails",
+        "SELECT max(v) FROM m WHERE time > now() - 1h GROUP BY time(1s)": "fails",
         "SELECT no_such_function(v) FROM m": "invalid",
-        "SHOW STATS FOR 'httpd'": "changing",
+        "SHOW DIAGNOSTICS": "changing",
     }
     with repeating(lambda number: server.write("db", f"m v={number}")):
-        found = served(queries=[{"database": "db", "query": text} for text in texts], level="metadata")["queries"]
+        queries = [{"database": "db", "query": text} for text in texts]
+        found = served(queries=queries, level="metadata", **configs)["queries"]
     assert {one["name"]: one["result"] for one in found} == texts
     assert (found[0]["trial"]["rows"], found[1]["examples"]) == (1, ["old time=1,v=2", "old time=1,v=1"])

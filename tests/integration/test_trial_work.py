@@ -21,7 +21,7 @@ from pathlib import Path
 import pytest
 import requests
 import test_clients
-from trial import Trial
+from trial import Trial, lose_wal_in_new_version
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import new_usage, new_use
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node_client import ARGUMENTS, Api
@@ -31,7 +31,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.lo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.outcome import Outcome
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.server import Server
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.subscriptions import EmptyServer
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._runtime.host import Host
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.supervisor import Supervisor
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._runtime.host import Host, Launcher
 from dbfleet_lab.clients import influxdb2_api
 from dbfleet_lab.datasets import influxdb2_fixture
 from dbfleet_lab.datasets.influxdb_fixture import ADMIN
@@ -164,17 +165,46 @@ def test_continuous_queries_are_compared_and_write_nothing(server, run, tmp_path
 
     limited = tmp_path / "limited.conf"
     limited.write_text(server.config_file.read_text() + "[coordinator]\nmax-select-buckets = 2\n")
-    message = run(config=str(limited))["messages"]["trial-continuous-queries"]
+    result = run(config=str(limited), running_config=str(server.config_file))
+    message = result["messages"]["trial-continuous-queries"]
     assert 'continuous query "recent" on "db" fails: max-select-buckets' in message
 
 
+def test_the_live_server_runs_no_statement_of_a_user(server, run):
+    server.config["continuous_queries"] = {"enabled": False}
+    server.config["data"]["query-log-enabled"] = True
+    server.restart()
+    server.write("db", f"m v=1 {time.time_ns() - 60 * 10**9}")
+    create_query(server, "wide", "SELECT mean(*) INTO db.autogen.:MEASUREMENT FROM /.*/ GROUP BY time(1m), *")
+    logged = len(server.log_file.read_text())
+    result = run(queries=[{"database": "db", "query": "SELECT median(v) FROM m"}])
+    assert (result["passed"], result["queries"][0]["result"]) == (["1 continuous query"], "same")
+    executed = server.log_file.read_text()[logged:]
+    assert "SELECT count(" in executed
+    assert "mean(" not in executed and "median(" not in executed
+
+
+@pytest.mark.parametrize("guard", ["supervisor", "kernel"])
+def test_a_query_that_exhausts_the_memory_ends_only_its_own_server(server, run, monkeypatch, guard):
+    server.write("db", "m v=1 1")
+    if guard == "supervisor":
+        monkeypatch.setattr(Launcher, "_confine", lambda launcher, _memory: launcher.switch())
+    else:
+        monkeypatch.setattr(Supervisor, "_watch_server", lambda _supervisor: None)
+    greedy = (
+        "SELECT median(mean) FROM (SELECT mean(v) FROM m WHERE time >= 0 AND time < 100d GROUP BY time(1s) fill(1))"
+    )
+    result = run(queries=[{"database": "db", "query": text} for text in (greedy, "SELECT v FROM m")], memory_limit=400)
+    assert (result["problem"], [query["result"] for query in result["queries"]]) == ("", ["unfinished", "same"])
+
+
 @extra
-def test_a_continuous_query_with_other_rows_differs(server, run):
+def test_a_continuous_query_with_other_rows_differs(server, run, monkeypatch):
     moment = time.time_ns() - 60 * 10**9
     server.write("db", f"m v=1 {moment}")
     server.flush()
     server.write("db", f"m v=2 {moment}")
-    max(server.wal_dir.glob("db/*/*/*.wal")).write_bytes(b"")
+    lose_wal_in_new_version(monkeypatch)
     create_query(server, "recent", "SELECT mean(v) INTO means FROM m GROUP BY time(1h)")
     assert "differs in 1 row, such as m mean=2" in run()["messages"]["trial-continuous-queries"]
 

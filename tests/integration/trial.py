@@ -11,9 +11,10 @@ import os
 import pwd
 import subprocess
 import time
+from pathlib import Path
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import control, worker
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import clone, control, worker
 from dbfleet_lab.datasets.influxdb_fixture import ADMIN
 
 USER = "nobody" if os.getuid() == 0 else pwd.getpwuid(os.getuid()).pw_name
@@ -34,6 +35,16 @@ def close_segment(server, moment=1):
         blobs = [base64.b64encode(os.urandom(45000)).decode() for _blob in range(20)]
         server.write("db", [f'blob,n={blob[:8].encode().hex()} s="{blob}" {moment}' for blob in blobs])
     return segment
+
+
+def lose_wal_in_new_version(monkeypatch):
+    """Let the new version see only the TSM files of its clones."""
+
+    def empty_wal(_source, target, *_rest):
+        for segment in Path(target["wal"]).glob("*/*/*/*.wal"):
+            segment.write_bytes(b"")
+
+    monkeypatch.setattr(clone, "downgrade", empty_wal)
 
 
 class Trial:

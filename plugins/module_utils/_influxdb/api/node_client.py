@@ -26,7 +26,7 @@ from ..._http.connection import LOGIN, USER_AGENT
 from ..._http.ready import OTHER_CERTIFICATE, Probe, describe
 from ..._version_rules.influxdb import ASSUMED_API_VERSION, QUERY_BY_POST, SHARD_STATISTICS
 from .metadata import read_shards, version_tuple
-from .query import FORM, QueryFailed, QueryReader, body_of, encode_form
+from .query import FORM, QueryFailed, QueryReader, TimedOut, body_of, encode_form
 
 try:
     from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
@@ -126,7 +126,7 @@ class Api(QueryReader):
                 for piece in body_of(connection.getresponse(), self._url):
                     yield piece
         except socket.timeout:
-            raise QueryFailed("timed out after {0} seconds".format(self._timeout))
+            raise TimedOut(self._timeout)
         except (EnvironmentError, HTTPException) as error:
             raise self._unreachable(str(error) or type(error).__name__)
 

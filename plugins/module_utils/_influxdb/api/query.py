@@ -96,6 +96,14 @@ class QueryFailed(FleetError):
         super(QueryFailed, self).__init__(problem, remedy=remedy, reason="server")
 
 
+class TimedOut(QueryFailed):
+    """A query for which the client has stopped waiting."""
+
+    def __init__(self, seconds):
+        # type: (float) -> None
+        super(TimedOut, self).__init__("timed out after {0} seconds".format(seconds))
+
+
 def credentials_error(error, server="The server"):
     # type: (str, str) -> FleetError
     remedy = "set username and password to those of a user created WITH ALL PRIVILEGES"

@@ -31,7 +31,7 @@ def clone(source, target, unneeded, around_wal):
     # type: (Dict[str, str], Dict[str, str], Set[str], Any) -> None
     """Mirror the parts of a running server that are directories.
 
-    unneeded: shards to leave out. around_wal: a context manager for the last pass over the WAL.
+    unneeded: shards to leave out. around_wal: a context manager for the last pass over the WAL, or None.
     """
     parts = [part for part in snapshot.parts_of(source) if part not in snapshot.FILES]
     mirrors = {part: _mirror_of(part, source[part], target[part], unneeded) for part in parts}
@@ -39,7 +39,7 @@ def clone(source, target, unneeded, around_wal):
         mirrors[part].sync(live=True)
     # The second pass copies only what changed during the first, so it is close to one moment.
     for part in parts:
-        if part == "wal":
+        if part == "wal" and around_wal:
             with around_wal:
                 mirrors[part].sync(live=True)
         else:

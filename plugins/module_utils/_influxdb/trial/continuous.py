@@ -2,13 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs the SELECT of each continuous query on the live server and on a trial server.
+"""Runs the SELECT of each continuous query with both versions, on clones (see queries.py).
 
 The INTO clause is removed, so nothing is written. The time range is closed, and a few of the query's intervals long.
-It is a finding if only the trial server cannot parse the stored text or rejects the SELECT, or if it has other rows.
+It is a finding if only the new version cannot parse the stored text or rejects the SELECT, or if it has other rows.
 
 A query passes only with equal rows. It is reported as not checked if it has no rows, and so has shown only that it
-runs; if its rows change between runs; if the live server rejects it; or if it meets a limit that depends on the load.
+runs; if its rows change between runs; if the running version rejects it; or if it does not finish.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -16,16 +16,15 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ..._errors import name_list
-from ..._host.job import monotonic
 from ..._text import plural
-from ..api.query import LIMIT, QueryFailed
+from ..api.query import QueryFailed
 from ..api.timestamps import BILLION
 from ..server.settings import query_name
 from . import statements
-from .queries import CHANGING, DIFFERS, FAILS, INVALID, LATENESS, Comparison, Query
+from .queries import CHANGING, DIFFERS, FAILS, INVALID, LATENESS, UNFINISHED, Comparison, Query, why_unfinished
 
 try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -34,70 +33,95 @@ MINUTE = 60 * BILLION
 DAY = 86400 * BILLION
 RANGES = ((3, DAY), (1000, 7 * DAY))
 """The number of intervals in a time range, and its greatest length. The second is used if the first has no rows."""
-LIVE_SECONDS = 60
-"""After this time, the live server gets no further query."""
+BUDGET = 3
+"""No further query starts when they have together taken so many times the limit of one."""
 
 
 class ContinuousQueries(object):
-    """Reads the live server when it is created, which must be before the clone.
+    """Lists the live server's queries. Call parse(), begin(), queries.compare() and report(), in this order.
 
-    Call check() when the trial server runs.
+    seconds: how long one may take. selects: the queries to run. earliest: the first time that any of them can read.
     """
 
-    def __init__(self, live, now):
-        # type: (Any, float) -> None
+    def __init__(self, live, now, seconds):
+        # type: (Any, float, float) -> None
         self._live = live
         self._end = int(now - LATENESS) * BILLION
-        # The stored text of each query, with the comparison of its SELECT
-        self._comparisons = []  # type: List[Tuple[str, Comparison]]
+        self._seconds_left = BUDGET * seconds
+        self._stored = {}  # type: Dict[str, str]  # the text by name
+        self._problems = []  # type: List[str]
         # The names of the queries that are not checked, by cause
         self._gaps = {}  # type: Dict[str, List[str]]
+        self.selects = []  # type: List[Query]
+        # A range begins up to one interval early.
+        self.earliest = self._end - 2 * max(longest for _intervals, longest in RANGES)
         try:
             rows = live.query(u"SHOW CONTINUOUS QUERIES")
         except QueryFailed as failure:
             rows = []
             self._leave_out("the continuous queries", failure.error)
 
-        deadline = monotonic() + LIVE_SECONDS
         for row in rows:
             name = query_name(row["name"], row["_name"])
             select = statements.continuous_select(row["query"])
-            if not select:
-                self._leave_out(name, "the SELECT cannot be separated from its INTO clause")
-            elif monotonic() > deadline:
-                self._leave_out(name, "the other queries took more than {0} seconds".format(LIVE_SECONDS))
+            if select:
+                self._stored[name] = row["query"]
+                self.selects.append(Query(name, select, row["_name"], seconds))
             else:
-                comparison = self._read_live(Query(name, select, database=row["_name"]))
-                self._comparisons.append((row["query"], comparison))
+                self._leave_out(name, "the SELECT cannot be separated from its INTO clause")
 
-    def _read_live(self, query):
-        # type: (Query) -> Comparison
+    def parse(self, trial):
+        # type: (Any) -> None
+        """Note the queries whose stored text only the trial server cannot parse. These are not run."""
+        # The server parses the whole text before each run. A name in the INTO clause may have become a keyword.
+        for query in list(self.selects):
+            stored = self._stored[query.name]
+            error = trial.parse_error(stored)
+            if error and not self._live.parse_error(stored):
+                self._problems.append("{0} does not parse: {1}".format(query.name, error))
+                self.selects.remove(query)
+
+    def begin(self, running):
+        # type: (Any) -> List[Comparison]
+        """Run the queries on the QueryServer of the running version."""
+        comparisons = []
+        for query in self.selects:
+            if self._seconds_left > 0:
+                comparisons.append(self._begin_one(running, query))
+            else:
+                self._leave_out(
+                    query.name, "the other queries took more than {0} seconds".format(BUDGET * query.seconds)
+                )
+        return comparisons
+
+    def _begin_one(self, running, query):
+        # type: (Any, Query) -> Comparison
         """Begin the comparison for the first of RANGES that gives rows or an error, or else for the last."""
         interval = statements.interval_of(query.text) or MINUTE
         for intervals, longest in RANGES:
             start = self._end - min(intervals * interval, longest)
             if interval <= longest:  # as in a real run, the first interval is complete
                 start -= start % interval
-            text = statements.closed(query.text, self._end, start)
-            comparison = Comparison(self._live, query._replace(text=text))
-            if comparison.before.facts["rows"] or comparison.before.facts["error"]:
+            in_range = query._replace(text=statements.closed(query.text, self._end, start))
+            reading = running.read(in_range)
+            self._seconds_left -= reading.facts["seconds"]
+            if reading.rows or reading.error:
                 break
-        return comparison
+        return Comparison(in_range, reading)
 
     def _leave_out(self, name, cause):
         # type: (str, str) -> None
         self._gaps.setdefault(cause, []).append(name)
 
-    def check(self, trial, version, outcome):
-        # type: (Any, str, Any) -> None
-        """Run the queries on the trial server, and add the results to an Outcome."""
-        problems = []
+    def report(self, comparisons, version, outcome):
+        # type: (List[Comparison], str, Any) -> None
+        """Add the results to an Outcome."""
+        problems = list(self._problems)
         passed = 0
-        for stored, comparison in self._comparisons:
+        for comparison in comparisons:
             name = comparison.query.name
-            record = comparison.finish(trial)
-            problem = self._parse_problem(trial, stored) or _problem(record, comparison.query)
-            gap = _gap(record, comparison.query)
+            problem = _problem(comparison.record, comparison.query)
+            gap = _gap(comparison.record, comparison.query)
             if problem:
                 problems.append("{0} {1}".format(name, problem))
             elif gap:
@@ -113,15 +137,6 @@ class ContinuousQueries(object):
         for cause, names in sorted(self._gaps.items()):
             outcome.not_checked("the results of {0} on {1}".format(_listing(names), version), cause)
 
-    def _parse_problem(self, trial, stored):
-        # type: (Any, str) -> str
-        """Return the error if only the trial server cannot parse the stored text of a query, or ""."""
-        # The server parses the whole text before each run. A name in the INTO clause may have become a keyword.
-        error = trial.parse_error(stored)
-        if error and not self._live.parse_error(stored):
-            return "does not parse: " + str(error)
-        return ""
-
 
 def _listing(names):
     # type: (List[str]) -> str
@@ -134,10 +149,9 @@ def _listing(names):
 
 def _problem(record, query):
     # type: (Dict[str, Any], Query) -> str
-    """Return how the trial server does worse than the live server, or ""."""
-    error = record["trial"]["error"]
-    if record["result"] == FAILS and not _depends_on_load(error):
-        return "fails: " + str(error)
+    """Return how the new version does worse than the running one, or ""."""
+    if record["result"] == FAILS:
+        return "fails: " + str(record["trial"]["error"])
     if record["result"] == DIFFERS and not statements.is_random(query.text):
         live_row, trial_row = record["examples"]
         rows = plural(record["different_rows"], "row")
@@ -149,18 +163,11 @@ def _gap(record, query):
     # type: (Dict[str, Any], Query) -> str
     """Return why a query without a problem has not passed either, or ""."""
     if record["result"] == INVALID:
-        return "the running server does not answer it either: " + str(record["live"]["error"])
-    if record["result"] == FAILS:
-        return "the trial server did not finish it: " + str(record["trial"]["error"])
+        return "the running version does not answer it either: " + str(record["live"]["error"])
+    if record["result"] == UNFINISHED:
+        return why_unfinished(record)
     if record["result"] == CHANGING or statements.is_random(query.text):
         return "the rows change from one run to the next"
     if not record["live"]["rows"]:
         return "there is no error, but no recent source data to compare"
     return ""
-
-
-def _depends_on_load(error):
-    # type: (str) -> bool
-    """Return whether a query has met a limit that depends on the load of the node."""
-    # A limit on buckets is the server's own verdict.
-    return bool(LIMIT.search(error)) and "max-select-buckets" not in error

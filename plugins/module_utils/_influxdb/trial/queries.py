@@ -2,11 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs a query on the live server and on a trial server, and compares their rows.
+"""Runs users' queries with the running version and with the new one, and compares their rows.
 
-The live server is read before the clone. If the trial server returns something else, the live server is read again:
-clients may have changed the data, so rows count as different only if both of its readings agree. An error of the trial
-server counts unless the live server had one before, or no longer finds the database or policy.
+The live server gets none of them: nothing bounds their cost, and some versions crash if such a query is cut off (see
+api/live.py). Each version answers on its own clone of one snapshot, so clients cannot cause a difference. Only one of
+the two servers runs at a time.
+
+Rows count as different only if the running version returns the same ones twice. A query that needs more time or memory
+than the trial has is unfinished, which says nothing against either version.
 
 Not seen: the order of rows, the last digits of floats, and all rows after the first MAX_ROWS.
 """
@@ -16,6 +19,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
+import contextlib
 import itertools
 import json
 import re
@@ -23,13 +27,14 @@ from numbers import Number
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
-from ..._errors import FleetError, problem_of
 from ..._host.job import monotonic
+from ..api.query import TimedOut
 from ..api.timestamps import BILLION
+from .spool import Spool
 from .statements import closed
 
 try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterable, Iterator, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -46,54 +51,67 @@ NEARLY_ZERO = 1e-12
 # The results of a comparison
 SAME = "same"
 DIFFERS = "differs"
-FAILS = "fails"  # only the trial server rejects the query
-INVALID = "invalid"  # the live server rejects it
-CHANGING = "changing"  # clients change what it reads
+FAILS = "fails"  # only the new version rejects the query
+INVALID = "invalid"  # the running version rejects it
+CHANGING = "changing"  # its rows differ in each run
+UNFINISHED = "unfinished"  # a version has given no answer
 
 Row = collections.namedtuple("Row", ["exact", "numbers", "rounded", "shown"])
 """exact: a hash of all but its numbers. rounded: a hash of all of it, with floats to ten digits.
 
 shown: the beginning of its text.
 """
-Query = collections.namedtuple("Query", ["name", "text", "database"])
-Summary = collections.namedtuple("Summary", ["facts", "digest"])
-"""What is kept of a Reading while the clone is made."""
+Query = collections.namedtuple("Query", ["name", "text", "database", "seconds"])
+"""seconds: how long it may take."""
 
 
 class Reading(object):
     """One run of a query. Its rows have no order, because that of equal timestamps is not defined.
 
-    error: why the server rejected the query, or "". An unreachable server raises FleetError instead.
+    error: why there are no rows, or "". is_unfinished: that is no verdict of the server on the query.
     """
 
-    def __init__(self, api, query):
-        # type: (Any, Query) -> None
-        self.rows = []  # type: List[Row]
-        self.error = ""
-        begun = monotonic()
-        try:
-            for row in itertools.islice(api.stream(query.text, query.database), MAX_ROWS):
-                self.rows.append(_row(row))
-        except FleetError as error:
-            if error.facts.get("reason") == "unreachable":
-                raise
-            self.error = getattr(error, "error", None) or problem_of(error)
-        self.rows.sort()
-        self.facts = {"rows": len(self.rows), "seconds": round(monotonic() - begun, 3), "error": self.error}
-        self.digest = hash((self.error, tuple(row.rounded for row in self.rows)))
+    def __init__(self, rows=(), seconds=0.0, error="", is_unfinished=False):
+        # type: (Iterable[Row], float, str, bool) -> None
+        self.rows = sorted(rows)
+        self.error = error
+        self.is_unfinished = is_unfinished
+        self.facts = {"rows": len(self.rows), "seconds": round(seconds, 3), "error": error}
+        self.digest = hash((error, tuple(row.rounded for row in self.rows)))
 
 
-def _row(row):
-    # type: (Dict[str, Any]) -> Row
-    """Return the comparable form of a row of a response, which loses its _name and _tags."""
-    measurement = row.pop("_name") or u""
-    tags = row.pop("_tags") or {}
-    tag_texts = sorted(u"{0}={1}".format(name, value) for name, value in tags.items() if value)
-    series = u",".join([measurement] + tag_texts)
+def read(api, query):
+    # type: (Any, Query) -> Reading
+    """Run a query on a clone. Raises FleetError."""
+    begun = monotonic()
+    rows = []
+    for row in itertools.islice(_rows(api.series(query.text, query.database)), MAX_ROWS):
+        rows.append(row)
+        if monotonic() - begun > query.seconds:
+            raise TimedOut(query.seconds)
+    return Reading(rows, monotonic() - begun)
+
+
+def _rows(tables):
+    # type: (Iterable[Dict[str, Any]]) -> Iterator[Row]
+    """Yield the comparable form of each row of a response."""
+    for table in tables:
+        tags = table.get("tags") or {}
+        tag_texts = sorted(u"{0}={1}".format(name, value) for name, value in tags.items() if value)
+        series = u",".join([table.get("name") or u""] + tag_texts)
+        column_names = frozenset(table["columns"])
+        for values in table["values"]:
+            # A query over all measurements has the columns of all, so most cells of a row are empty.
+            cells = {name: value for name, value in zip(table["columns"], values) if value is not None}
+            yield _row(series, column_names, cells)
+
+
+def _row(series, column_names, cells):
+    # type: (str, Any, Dict[str, Any]) -> Row
     exact = []
     numbers = []
     columns = []
-    for name, value in sorted(row.items()):
+    for name, value in sorted(cells.items()):
         is_number = isinstance(value, Number) and not isinstance(value, bool) and name != "time"
         if is_number:
             numbers.append(value)
@@ -102,8 +120,12 @@ def _row(row):
             exact.append((name, json.dumps(value)))
         columns.append(u"{0}={1}".format(name, _rounded_text(value)))
     text = u"{0} {1}".format(series, u",".join(columns))
-    shown = CONTROL.sub(u"?", text[:SHOWN])
-    return Row(exact=hash((series, tuple(exact))), numbers=tuple(numbers), rounded=hash(text), shown=shown)
+    return Row(
+        exact=hash((series, column_names, tuple(exact))),
+        numbers=tuple(numbers),
+        rounded=hash((column_names, text)),
+        shown=CONTROL.sub(u"?", text[:SHOWN]),
+    )
 
 
 def _rounded_text(value):
@@ -141,8 +163,8 @@ def unmatched(left, right):
     return only_left + list(lefts), only_right + list(rights)
 
 
-def of_operator(entries, now):
-    # type: (List[Dict[str, Any]], float) -> List[Query]
+def of_operator(entries, now, seconds):
+    # type: (List[Dict[str, Any]], float, float) -> List[Query]
     """Return the queries for the module's option, with time ranges that end shortly before now."""
     end = int(now - LATENESS) * BILLION
     queries = []
@@ -151,46 +173,87 @@ def of_operator(entries, now):
         if not name:
             one_line = u" ".join(to_text(entry["query"]).split())
             name = one_line[:SHOWN]
-        queries.append(Query(to_native(name), closed(entry["query"], end), to_text(entry["database"])))
+        queries.append(Query(to_native(name), closed(entry["query"], end), to_text(entry["database"]), seconds))
     return queries
 
 
 class Comparison(object):
-    """Runs a query on the live server when it is created, which must be before the clone.
+    """The comparison of one query, which begins with the running version's reading. compare() does the rest.
 
-    Call finish() when the trial server runs.
+    record: an item of the result queries of influxdb_trial. It has a "result" as soon as that is known.
     """
 
-    def __init__(self, live, query):
-        # type: (Any, Query) -> None
+    def __init__(self, query, reading):
+        # type: (Query, Reading) -> None
         self.query = query
-        self._live = live
-        reading = Reading(live, query)
-        self.before = Summary(reading.facts, reading.digest)
+        self.record = {"name": query.name, "live": reading.facts, "trial": Reading().facts}  # type: Dict[str, Any]
+        self._digest = reading.digest
+        if reading.is_unfinished:
+            self.record["result"] = UNFINISHED
 
-    def finish(self, trial):
-        # type: (Any) -> Dict[str, Any]
-        """Return an item of the result queries of influxdb_trial."""
-        in_trial = Reading(trial, self.query)
-        record = {"name": self.query.name, "live": self.before.facts, "trial": in_trial.facts}
-        if self.before.facts["error"]:
-            return dict(record, result=INVALID)
-        if in_trial.digest == self.before.digest:
-            return dict(record, result=SAME)
+    def is_open(self):
+        # type: () -> bool
+        return "result" not in self.record
 
-        # The trial server does worse only if the live server returns the same before and after the clone.
-        after = Reading(self._live, self.query)
-        if in_trial.error:
-            is_dropped = "not found" in after.error  # a client has removed the database or policy
-            return dict(record, result=CHANGING if is_dropped else FAILS)
-        only_live, only_trial = unmatched(after.rows, in_trial.rows)
-        if not after.error and not only_live and not only_trial:
-            return dict(record, result=SAME)
-        if after.digest != self.before.digest:
-            return dict(record, result=CHANGING)
-        different_rows = max(len(only_live), len(only_trial))
-        examples = [_example(only_live), _example(only_trial)]
-        return dict(record, result=DIFFERS, different_rows=different_rows, examples=examples)
+    def add_new(self, reading):
+        # type: (Reading) -> None
+        """Take the new version's reading. The comparison stays open if the rows seem to differ."""
+        self.record["trial"] = reading.facts
+        if self.record["live"]["error"]:
+            self.record["result"] = INVALID
+        elif reading.is_unfinished:
+            self.record["result"] = UNFINISHED
+        elif reading.error:
+            self.record["result"] = FAILS
+        elif reading.digest == self._digest:
+            self.record["result"] = SAME
+
+    def confirm(self, again, new_rows):
+        # type: (Reading, List[Row]) -> None
+        """Decide with a second reading of the running version."""
+        only_running, only_new = unmatched(again.rows, new_rows)
+        if again.error:
+            self.record.update(result=UNFINISHED, live=again.facts)
+        elif not only_running and not only_new:
+            self.record["result"] = SAME
+        elif again.digest != self._digest:
+            self.record["result"] = CHANGING
+        else:
+            self.record["result"] = DIFFERS
+            self.record["different_rows"] = max(len(only_running), len(only_new))
+            self.record["examples"] = [_example(only_running), _example(only_new)]
+
+
+def compare(comparisons, running, new, directory):
+    # type: (List[Comparison], Any, Any, str) -> None
+    """Give each comparison its result. running, new: a closed QueryServer each. directory: for temporary files."""
+    with contextlib.closing(new):
+        differing_rows = Spool(directory, _read_new(comparisons, new))
+    with contextlib.closing(running):
+        for number, new_rows in differing_rows:
+            comparison = comparisons[number]
+            comparison.confirm(running.read(comparison.query), new_rows)
+
+
+def _read_new(comparisons, new):
+    # type: (List[Comparison], Any) -> Iterator[Tuple[int, List[Row]]]
+    """Run the queries with the new version, and yield the number and the rows of each that seems to differ."""
+    for number, comparison in enumerate(comparisons):
+        if not comparison.is_open():
+            continue
+        reading = new.read(comparison.query)
+        comparison.add_new(reading)
+        if comparison.is_open():
+            yield number, reading.rows
+
+
+def why_unfinished(record):
+    # type: (Dict[str, Any]) -> str
+    """Return the cause of the result UNFINISHED."""
+    if record["live"]["error"]:
+        return "no result from the running version on a clone: {0}".format(record["live"]["error"])
+    template = "no result on a clone, where the running version takes {0:.1f} s: {1}"
+    return template.format(record["live"]["seconds"], record["trial"]["error"])
 
 
 def _example(rows):

@@ -21,9 +21,7 @@ __metaclass__ = type
 import collections
 import itertools
 import os
-import pickle
 import random
-import tempfile
 import time
 
 from ansible.module_utils.common.text.converters import to_native
@@ -37,6 +35,7 @@ from ..formats.shard import find, storage_files
 from . import shards_to_count
 from .count import Tally, place_of
 from .count_plan import CountPlan
+from .spool import Spool
 from .value_counts import Metadata, ValueCounter, listed_shards, overlaps_any
 
 try:
@@ -64,8 +63,6 @@ POLL_PAUSE = 0.05
 ABSENT = Tally(0, None)
 MAX_LISTED = 50
 """The record names so many losses, and so many surpluses."""
-PICKLE_PROTOCOL = 2
-"""The highest of Python 2.7."""
 
 LiveReading = collections.namedtuple("LiveReading", ["query", "result", "names"])
 """A result of the live server before the snapshot. names: those that are still in question, or None for all."""
@@ -93,23 +90,6 @@ class Mismatch(collections.namedtuple("Mismatch", ["live", "trial"])):
         if not both_show_loss and not both_show_surplus:
             return None
         return later if abs(later.missing) < abs(self.missing) else self
-
-
-class Spool(object):
-    """A sequence of records in an anonymous file. Only one iteration can be under way at a time."""
-
-    def __init__(self, directory, records=()):
-        # type: (str, Iterable[Any]) -> None
-        self._file = tempfile.TemporaryFile(dir=directory)  # noqa: SIM115 (open for the object's lifetime)
-        self.length = 0
-        for record in records:
-            pickle.dump(record, self._file, PICKLE_PROTOCOL)
-            self.length += 1
-
-    def __iter__(self):
-        # type: () -> Iterator[Any]
-        self._file.seek(0)
-        return (pickle.load(self._file) for _number in range(self.length))
 
 
 def _stored_shards(dirs):

@@ -4,7 +4,7 @@
 
 """Checks that an InfluxQL statement only reads, and closes its time range.
 
-These statements are sent to the live server, so the check refuses what it cannot be sure of. A statement must begin
+A write to a clone could reach a subscriber, so the check refuses what it cannot be sure of. A statement must begin
 with SELECT or SHOW, and have no INTO and no semicolon outside quotes. From its first slash on, it must not have them
 inside quotes either. Comments and a last semicolon are dropped, and what is sent is rebuilt from the checked tokens.
 

@@ -6,7 +6,8 @@
 
 It forks the worker, and stops the trial if the trial server exceeds its memory limit, if the node runs short of memory
 or disk space, if the controller stops renewing the lease, or on SIGTERM. The worker and its servers are one process
-group, which is killed in every case, even if the supervisor is killed itself.
+group, which is killed in every case, even if the supervisor is killed itself. A server for users' queries is
+expendable: if it takes too much memory, it is killed alone, and only its query stays unfinished.
 
 The result is written only after the servers and their data are gone. It has no comparison if there was a problem. A
 supervisor that is killed leaves its files behind, for the next call of the module to remove.
@@ -52,6 +53,7 @@ class Supervisor(object):
         self._plan = plan
         self._memory_limit = plan["memory_limit_bytes"]
         self._peak_memory = 0
+        self._servers = {}  # type: Dict[int, Any]
         self._begun = time.time()
         self._is_terminated = False
 
@@ -110,10 +112,7 @@ class Supervisor(object):
         """Wait until the trial must be stopped, and return why; or until the worker has ended, and return None."""
         while not _has_exited(worker_pid):
             time.sleep(PAUSE)
-            # RLIMIT_DATA alone is not enough: before Linux 4.7 it ignores mmap, and later it admits the one allocation
-            # that crosses it.
-            server_memory = resources.process_memory(self._workspace.server_pid())
-            self._peak_memory = max(self._peak_memory, server_memory)
+            self._watch_server()
             if self._peak_memory > self._memory_limit:
                 return resources.Abort(resources.over_limit(self._memory_limit), "memory")
             if not self._is_wanted():
@@ -122,6 +121,29 @@ class Supervisor(object):
             if shortage:
                 return shortage
         return None
+
+    def _watch_server(self):
+        # type: () -> None
+        """Note the memory of the current server, or kill an expendable one that takes too much."""
+        # RLIMIT_DATA alone is not enough: before Linux 4.7 it ignores mmap, and later it admits the one allocation that
+        # crosses it.
+        reported = read_json(self._workspace.status)
+        server_memory = resources.process_memory(reported.get("pid"))
+        if not reported.get("is_expendable"):
+            self._peak_memory = max(self._peak_memory, server_memory)
+            return
+        if not server_memory or not self._is_still_the_server(reported["pid"]):
+            return
+        node = resources.node_memory()
+        if server_memory > self._memory_limit or node.available < node.reserve:
+            _kill(reported["pid"])
+
+    def _is_still_the_server(self, pid):
+        # type: (int) -> bool
+        """Return whether an ID names the same process as when the worker reported it. IDs are reused."""
+        if pid not in self._servers:
+            self._servers[pid] = procfs.process(pid)
+        return bool(self._servers[pid]) and procfs.alive(self._servers[pid])
 
     def _result(self, abort):
         # type: (Optional[resources.Abort]) -> Dict[str, Any]
@@ -164,6 +186,16 @@ class Supervisor(object):
         if len(lines) > 1 and lines[-1]:
             return lines[-1]
         return "its worker was killed"
+
+
+def _kill(pid):
+    # type: (int) -> None
+    """Kill a server, and wait until its memory is free."""
+    try:
+        os.kill(pid, signal.SIGKILL)
+    except OSError:  # it has just ended
+        return
+    wait_for_exit(pid)
 
 
 def _has_exited(child_pid):

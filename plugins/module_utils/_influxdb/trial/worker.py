@@ -4,10 +4,11 @@
 
 """The steps of a trial: read the live server, start another version on a clone of its files, and compare the two.
 
-The first round checks everything but subscriptions: the start within the service's limits, the data, the queries and
-the logins. If its server leaves shards unopened, or exits without having reached a limit, the round is repeated once
-before that counts. Later rounds, each on a fresh clone, compare only the data that is still in question (served.py).
-The subscriptions of 1.x come last, on an empty server. The live server and its files are only read.
+The first round checks the start within the service's limits, the data, the syntax of queries and the logins. If its
+server leaves shards unopened, or exits without having reached a limit, the round is repeated once before that counts.
+Later rounds, each on a fresh clone, compare only the data that is still in question (served.py). The subscriptions of
+1.x follow on an empty server, and users' queries on clones for both versions (queries.py). The live server and its
+files are only read.
 
 The worker reports through the workspace's status file, which ends with a comparison or a problem. It does not clean up
 after itself: the supervisor kills what is left of its servers, and removes their files.
@@ -17,7 +18,6 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import collections
 import contextlib
 import os
 import time
@@ -26,43 +26,42 @@ from ..._errors import FleetError, name_list
 from ..._host import execution
 from ..._host.files import remove_entry
 from ..._host.paths import path_text
-from ..._host.store import make_dir, replace, write_json
+from ..._host.store import replace, write_json
 from ..._http.ready import Probe
 from ..._packages import staging
 from ..._runtime.current import runtime
 from ..._text import plural
-from ..conversion.conversion import Conversion
 from ..server.rehearsal import Exited
 from ..snapshot import snapshot
 from ..v2.api2 import connect
 from ..verify import job, start
 from ..verify.check import Check
 from ..verify.verify import Verification
-from . import clone, field_log, logins, queries, service_limits
+from . import logins, queries, running_binary, service_limits
 from .continuous import ContinuousQueries
 from .limit_watch import UNKNOWN_SHARD, attainable
 from .logged_queries import LoggedQueries
 from .outcome import Outcome
+from .query_server import CRASH_SECONDS, QueryServer
 from .screening import Screening
 from .served import Served
-from .server import Server, Server2
+from .server import Server  # noqa: F401 (read by type comments)
+from .server_factory import Prepared, ServerFactory, options_of  # noqa: F401 (read by type comments)
 from .shards_to_count import Caches
 from .subscriptions import Subscriptions
+from .value_counts import listed_shards
 
 try:
-    from typing import Any, Dict, Iterator, Set  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 PROCESS_NAME = "trial-influxd"
 """Monitoring and init scripts must not take the trial server for the service."""
-CRASH_SECONDS = 1
-"""How long a server that has stopped responding may take to exit."""
 TIMEOUT_FACTOR = 10
 """How many times longer than the live server the trial server, whose caches are cold, may take for a query."""
-
-Clone = collections.namedtuple("Clone", ["dirs", "converted"])
-"""dirs: the cloned parts, in the live server's layout. converted: the argument of that name for Builder.finish."""
+CONTINUOUS_FACTOR = 2
+"""The same for a continuous query, for which the operator has not asked to wait."""
 
 
 class _ShardsUnopened(Exception):
@@ -80,7 +79,9 @@ class Worker(object):
         self._workspace = workspace
         self._memory_limit = memory_limit
         self._dirs = snapshot.directories(params)
-        self._queries = queries.of_operator(params["queries"], time.time())
+        self._queries = queries.of_operator(params["queries"], time.time(), params["timeout"] * TIMEOUT_FACTOR)
+        self._continuous = None  # type: Any
+        self._factory = ServerFactory(self._params, workspace.storage, memory_limit)
         self._is_v2 = bool(params["bolt_path"] or params["conversion"])
         self._outcome = Outcome()
         self._service_limits = {}  # type: Dict[Any, Any]
@@ -121,6 +122,7 @@ class Worker(object):
         served.add_gaps(self._outcome)
         if not self._is_v2:
             self._check_subscriptions(binary)
+        self._check_queries(binary)
 
         record = served.record()
         comparison = _combined(self._file_comparison, record) if self._file_comparison else record
@@ -141,14 +143,14 @@ class Worker(object):
         """Compare the data, and exercise the server's other work."""
         served = Served(self._live, self._dirs, self._params, self._workspace.storage)
         self._read_live(served, "reading the live server")
-        comparisons = [queries.Comparison(self._live, query) for query in self._queries]
-        # 2.x has no continuous queries. The preflight of a conversion names them.
-        continuous = None if self._is_v2 else ContinuousQueries(self._live, time.time())
+        if not self._is_v2:  # 2.x has no continuous queries. The preflight of a conversion names them.
+            self._continuous = ContinuousQueries(self._live, time.time(), self._params["timeout"] * CONTINUOUS_FACTOR)
         users = logins.for_server(self._live, self._params)
 
-        server = self._new_server(binary)
+        self._report(phase="snapshot")
         caches = Caches(self._live, self._dirs["wal"], served.uncounted)
-        cloned = self._clone(server, binary, unneeded=set(), caches=caches)
+        cloned = self._factory.new_version(binary, self._service_limits, around_wal=caches.measured())
+        server = cloned.server
         users.note_clone(cloned.dirs)
         if self._params["verify_files"]:
             self._snapshot(cloned)
@@ -164,9 +166,8 @@ class Worker(object):
             trial = self._verify(params, served, caches)
             version = self._status["version"]
             self._report(phase="queries and logins")
-            self._report(queries=[comparison.finish(trial) for comparison in comparisons])
-            if continuous:
-                continuous.check(trial, version, self._outcome)
+            if self._continuous:
+                self._continuous.parse(trial)
             self._logged_queries.check(self._live, trial, version, self._outcome)
             users.check(trial, params, version, self._outcome)
         return served
@@ -175,9 +176,10 @@ class Worker(object):
         # type: (str, Served) -> None
         """Compare what is still in question, on a fresh clone."""
         self._read_live(served, "confirming a difference")
-        server = self._new_server(binary)
-        no_caches = Caches(self._live, self._dirs["wal"], shards=())  # only the first round compares them
-        self._clone(server, binary, served.unneeded_shards(), no_caches, is_later_round=True)
+        self._report(phase="snapshot")
+        # The clone has only the shards that are in question, so it can afford to read their keys.
+        cloned = self._factory.new_version(binary, self._service_limits, served.unneeded_shards(), adds_unlogged=True)
+        server = cloned.server
         started = self._start(server)
         with self._using(server, started["url"]) as params:
             served.compare(connect(params))
@@ -188,12 +190,12 @@ class Worker(object):
         served.read_live(lambda done, total: self._report(progress={"shards_done": done, "shards_total": total}))
         self._report(progress={})
 
-    def _new_server(self, binary):
-        # type: (str) -> Server
-        """Return a server that is not started, in an empty directory."""
-        server_class = Server2 if self._is_v2 else Server
-        home = os.path.join(self._workspace.storage, "server")
-        return server_class(binary, self._params, home, self._memory_limit, self._service_limits)
+    def _options_for(self, server, url):
+        # type: (Server, str) -> Dict[str, Any]
+        """Return the options that reach a trial server."""
+        params = dict(self._params, url=url, timeout=self._params["timeout"] * TIMEOUT_FACTOR)
+        params.update(options_of(server.dirs))
+        return params
 
     def _start(self, server):
         # type: (Server) -> Dict[str, Any]
@@ -207,10 +209,8 @@ class Worker(object):
         # type: (Server, str) -> Iterator[Dict[str, Any]]
         """Yield the options that reach a trial server, and stop it afterwards."""
         self._report(phase="comparison")
-        params = dict(self._params, url=url, timeout=self._params["timeout"] * TIMEOUT_FACTOR)
-        params.update(_options(server.dirs))
         try:
-            yield params
+            yield self._options_for(server, url)
         except FleetError:
             server.ensure_running(CRASH_SECONDS)  # a crash says more than the error that it causes
             raise
@@ -245,34 +245,45 @@ class Worker(object):
         )
         subscriptions.check(self._live, binary, self._status["version"], self._outcome)
 
-    def _clone(self, server, binary, unneeded, caches, is_later_round=False):
-        # type: (Any, str, Set[str], Caches, bool) -> Clone
-        """Give the server the data of the live one, converted or downgraded as the real change would do."""
-        self._report(phase="snapshot")
-        dirs = server.v1_dirs if self._params["conversion"] else server.dirs
-        clone.clone(self._dirs, dirs, unneeded, caches.measured())
-        if "bolt" in dirs:
-            clone.clone_bolt(self._dirs["bolt"], dirs["bolt"], self._params)
-        if self._params["conversion"]:
-            names = self._convert(server, binary)
-            return Clone(dirs, converted=(server.dirs, names))
-        # A later round has only the shards that are in question, so it can afford to read their keys.
-        field_log.merge_logs(dirs, adds_unlogged=is_later_round)
-        clone.downgrade(self._dirs, dirs, self._params, os.path.dirname(binary))
-        return Clone(dirs, converted=None)
+    def _check_queries(self, binary):
+        # type: (str) -> None
+        """Compare the operator's queries and the continuous ones."""
+        continuous = self._continuous
+        of_continuous = []  # type: List[queries.Comparison]
+        if self._queries or (continuous and continuous.selects):
+            self._report(phase="queries", pid=None, is_expendable=True)
+            self._factory.freeze(self._shards_without_queries())
+            with running_binary.copied(self._params, self._workspace.storage) as old_binary:
+                of_continuous = self._compare_queries(old_binary, binary)
+        if continuous:
+            continuous.report(of_continuous, self._status["version"], self._outcome)
 
-    def _convert(self, server, binary):
-        # type: (Any, str) -> Dict[str, str]
-        """Convert a server's clone of 1.x to 2.x, and return the new name of each DATABASE/POLICY."""
-        # Each round converts afresh, and must find nothing of the previous one.
-        records = os.path.join(self._workspace.storage, "conversion")
-        remove_entry(records)
-        make_dir(records)
-        setup = dict(self._params["conversion"], program=binary, token=self._params["token"], user=self._params["user"])
-        setup.update(_options(server.v1_dirs))
-        conversion = Conversion(server.dirs, setup, records)
-        conversion.perform(lambda _note: None)
-        return conversion.names()
+    def _compare_queries(self, old_binary, binary):
+        # type: (str, str) -> List[queries.Comparison]
+        """Report the results of the operator's queries, and return the comparisons of the continuous ones."""
+        running = QueryServer(lambda: self._factory.running_version(old_binary), self._serve, self._live.version)
+        new = QueryServer(lambda: self._factory.new_version(binary).server, self._serve)
+        with contextlib.closing(running):
+            of_operator = [queries.Comparison(query, running.read(query)) for query in self._queries]
+            of_continuous = self._continuous.begin(running) if self._continuous else []
+        queries.compare(of_operator + of_continuous, running, new, self._workspace.storage)
+        self._report(queries=[comparison.record for comparison in of_operator])
+        return of_continuous
+
+    def _shards_without_queries(self):
+        # type: () -> Set[str]
+        """Return the shards that no query can read. Without them, the servers start sooner."""
+        if self._queries:
+            return set()
+        shards = listed_shards(self._live)
+        return {shard for shard, selection in shards.items() if selection.end <= self._continuous.earliest}
+
+    def _serve(self, server):
+        # type: (Server) -> Dict[str, Any]
+        """Start a server for queries, and return the options that reach it."""
+        url = self._start(server)["url"]
+        self._report(phase="queries")
+        return self._options_for(server, url)
 
     def _report(self, **facts):
         # type: (**Any) -> None
@@ -318,7 +329,7 @@ class Worker(object):
         self._params["served_shards"] = baseline["served_shards"]
 
     def _snapshot(self, cloned):
-        # type: (Clone) -> None
+        # type: (Prepared) -> None
         """Take the snapshot of a clone with which its files are compared after the start."""
         remove_entry(os.path.join(self._workspace.storage, "snapshots"))
         builder = snapshot.Builder(cloned.dirs, self._workspace.storage)
@@ -347,12 +358,6 @@ class Worker(object):
         if params["verify_files"]:
             self._file_comparison = self._complete("verification", Verification(params))["comparison"]
         return trial
-
-
-def _options(dirs):
-    # type: (Dict[str, str]) -> Dict[str, str]
-    """Return the module options that name some parts."""
-    return {snapshot.option(part): path_text(path) for part, path in dirs.items()}
 
 
 def _combined(by_files, served):

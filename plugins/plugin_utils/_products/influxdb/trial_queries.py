@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The findings for influxdb_trial_queries: the operator's own queries, which a trial sends to both servers.
+"""The findings for influxdb_trial_queries: the operator's own queries, which a trial runs with both versions.
 
-Every query gets a finding with its result. One that fails on either server, or whose rows differ, also blocks the
-change, and so do queries that cannot run because there is no trial. Rows that clients keep changing cannot be compared,
-and are listed under "Not checked".
+Every query gets a finding with its result. One that fails on either version, or whose rows differ, also blocks the
+change, and so do queries that cannot run because there is no trial. One that does not finish, or whose rows change in
+each run, is listed under "Not checked".
 """
 
 from collections.abc import Sequence
@@ -14,7 +14,7 @@ from typing import Any
 
 from ....module_utils._errors import FleetError, name_list
 from ....module_utils._evidence import not_checked
-from ....module_utils._influxdb.trial.queries import MAX_ROWS
+from ....module_utils._influxdb.trial.queries import MAX_ROWS, why_unfinished
 from ....module_utils._influxdb.trial.statements import validate
 from ....module_utils._text import plural
 from ..._node.checks import finding
@@ -47,7 +47,8 @@ def query_findings(records: Sequence[Facts], target: str) -> list[Finding]:
     records is the result queries of influxdb_trial.
     """
     blocking = [record for record in records if record["result"] in BLOCKING_RESULTS]
-    others = [record for record in records if record["result"] not in BLOCKING_RESULTS]
+    others = [record for record in records if record["result"] in ("same", "changing")]
+    unfinished = [record for record in records if record["result"] == "unfinished"]
     changing = [record for record in records if record["result"] == "changing"]
 
     findings = []
@@ -57,7 +58,9 @@ def query_findings(records: Sequence[Facts], target: str) -> list[Finding]:
         findings.append(finding(ID, severity, describe_query(record, target), ""))
     if changing:
         question = f"the rows of the queries {_names(changing)} on {target}"
-        findings.append(not_checked(question, "clients keep changing them"))
+        findings.append(not_checked(question, "they change from one run to the next"))
+    for record in unfinished:
+        findings.append(not_checked(f"the query {_names([record])} on {target}", why_unfinished(record)))
     if blocking:
         message = f"These queries fail, or differ on {target}: {_names(blocking)}"
         remedy = f"change them in influxdb_trial_queries and in the clients that send them, or add {ID} to fleet_accept"
@@ -74,10 +77,12 @@ def describe_query(record: Facts, target: str) -> str:
     live, trial = record["live"], record["trial"]
     subject = f'The query "{record["name"]}"'
     if record["result"] == "invalid":
-        return f"{subject} already fails on the running server: {live['error']}"
+        return f"{subject} already fails on the running version: {live['error']}"
     if record["result"] == "fails":
         return f"{subject} fails on {target}: {trial['error']}"
 
+    if record["result"] == "unfinished":
+        return f"{subject} did not finish"
     timing = f"{subject} takes {live['seconds']:.3f} s now and {trial['seconds']:.3f} s on {target}"
     if record["result"] == "differs":
         live_row, trial_row = record["examples"]

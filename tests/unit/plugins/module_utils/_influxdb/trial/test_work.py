@@ -9,13 +9,23 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
+import itertools
 import json
+import tempfile
 
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import new_usage, new_use
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.query import QueryReader
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import logins, statements, subscriptions
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.query import QueryReader, TimedOut
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.server.rehearsal import Exited
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import (
+    logins,
+    queries,
+    query_server,
+    statements,
+    subscriptions,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.continuous import ContinuousQueries
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.outcome import Outcome
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.sinks import Request
@@ -68,11 +78,57 @@ ROWS = response("m", ["time", "mean"], [0, 0.12345678905])
 ANSWERS = {"shown": response("db", ["name", "query"], ["q", STORED]), "live": ROWS, "trial": ROWS}
 
 
-def check_queries(answers):
+class Clone(QueryReader):
+    """A trial server and its client. It gives its answers in turn, and repeats the last. ending: why it has exited."""
+
+    version = (1, 8, 10)
+
+    def __init__(self, answers, ending=None):
+        super(Clone, self).__init__(0)
+        self.answers = list(answers)
+        self.ending = ending
+        self.events = []
+
+    def _response(self, params):
+        answer = self.answers.pop(0) if len(self.answers) > 1 else self.answers[0]
+        if isinstance(answer, Exception):
+            raise answer
+        return [answer]
+
+    def start(self):
+        self.events.append("start")
+        return {"api": self}
+
+    def stop(self):
+        self.events.append("stop")
+
+    def ensure_running(self, _seconds):
+        if self.ending:
+            raise self.ending
+
+
+@pytest.fixture(autouse=True)
+def connect_to_clones(monkeypatch):
+    monkeypatch.setattr(query_server, "connect", lambda options: options["api"])
+
+
+def compare_clones(running, new, shown=ANSWERS["shown"]):
+    live = Server(shown, selected=None)
+    running_server = query_server.QueryServer(lambda: running, Clone.start, Clone.version)
+    new_server = query_server.QueryServer(lambda: new, Clone.start)
+    continuous = ContinuousQueries(live, 10**9, seconds=60)
+    comparisons = continuous.begin(running_server)
+    running_server.close()
+    queries.compare(comparisons, running_server, new_server, tempfile.gettempdir())
     outcome = Outcome()
-    queries = ContinuousQueries(Server(answers.get("shown", b""), answers.get("live", b"")), 10**9)
-    queries.check(Server(b"", answers.get("trial", b"")), "1.12.4", outcome)
+    continuous.report(comparisons, "1.12.4", outcome)
     return outcome
+
+
+def check_queries(answers):
+    running = Clone([answers.get("live", b"")])
+    new = Clone([answers.get("trial", b"")])
+    return compare_clones(running, new, answers.get("shown", b""))
 
 
 @pytest.mark.parametrize(
@@ -91,23 +147,55 @@ def test_a_continuous_query_without_evidence_does_not_pass(variant):
     assert outcome.findings or not variant.sources.get("shown")  # that is how a server says that it has none
 
 
-@pytest.mark.parametrize("is_dropped, expected", [(True, "not-checked"), (False, "trial-continuous-queries")])
-def test_a_query_whose_database_a_client_has_dropped_is_no_finding(is_dropped, expected):
-    not_found = json.dumps({"results": [{"error": "database not found: db"}]}).encode("ascii")
-    live, outcome = Server(ANSWERS["shown"], ROWS), Outcome()
-    queries = ContinuousQueries(live, 10**9)
-    if is_dropped:
-        live.bodies["SELECT"] = not_found
-    queries.check(Server(b"", not_found), "1.12.4", outcome)
-    assert [finding["id"] for finding in outcome.findings] == [expected]
+CUT_OFF = FleetError("connection reset", reason="unreachable")
+PANIC = Exited("panic")
+OUT_OF_MEMORY = FleetError("memory limit", reason="memory")
+OTHER_ROWS = response("m", ["time", "mean"], [0, 2.0])
+TWO_QUERIES = response("db", ["name", "query"], ["a", STORED], ["b", STORED])
 
 
-def test_rows_that_a_client_changes_during_the_trial_are_not_checked():
-    live, outcome = Server(ANSWERS["shown"], ROWS), Outcome()
-    queries = ContinuousQueries(live, 10**9)
-    live.bodies["SELECT"] = response("m", ["time", "mean"], [0, 3.0])
-    queries.check(Server(b"", response("m", ["time", "mean"], [0, 2.0])), "1.12.4", outcome)
-    assert (outcome.passed, [finding["id"] for finding in outcome.findings]) == ([], ["not-checked"])
+@pytest.mark.parametrize(
+    "running, new, expected, words",
+    [
+        (Clone([ROWS]), Clone([b'{"error": "no such function"}']), "trial-continuous-queries", "no such function"),
+        (Clone([ROWS]), Clone([CUT_OFF], PANIC), "trial-continuous-queries", "panic"),
+        (Clone([ROWS]), Clone([CUT_OFF], OUT_OF_MEMORY), "not-checked", "memory limit"),
+        (Clone([ROWS]), Clone([TimedOut(60)], PANIC), "not-checked", "timed out"),
+        (Clone([TimedOut(60)], PANIC), Clone([ROWS]), "not-checked", "running version on a clone: timed out"),
+        (Clone([CUT_OFF], PANIC), Clone([ROWS]), "not-checked", "running version does not answer"),
+        (Clone([ROWS, TimedOut(60)]), Clone([OTHER_ROWS]), "not-checked", "timed out"),
+        (Clone([ROWS, response("m", ["time", "mean"], [0, 3.0])]), Clone([OTHER_ROWS]), "not-checked", "rows change"),
+    ],
+)
+def test_only_a_verdict_of_the_new_version_counts_against_it(running, new, expected, words):
+    outcome = compare_clones(running, new)
+    [finding] = outcome.findings
+    assert (outcome.passed, finding["id"]) == ([], expected)
+    assert words in finding["message"]
+
+
+def test_the_query_after_a_slow_one_gets_a_fresh_server():
+    running = Clone([TimedOut(60), ROWS])
+    outcome = compare_clones(running, Clone([ROWS]), TWO_QUERIES)
+    assert running.events == ["start", "stop", "start", "stop"]
+    assert outcome.passed == ["1 continuous query"]
+
+
+def test_a_replaced_binary_does_not_answer_for_the_running_version():
+    running = Clone([ROWS])
+    running.version = (1, 12, 4)
+    outcome = compare_clones(running, Clone([ROWS]), TWO_QUERIES)
+    assert (outcome.passed, running.events) == ([], ["start", "stop"])
+    assert "replaced" in outcome.findings[0]["message"]
+
+
+def test_a_response_that_never_ends_is_cut_off(monkeypatch):
+    clock = itertools.count()
+    monkeypatch.setattr(queries, "monotonic", lambda: next(clock))
+    endless = Clone([])
+    endless._response = lambda _params: itertools.repeat(ROWS)
+    with pytest.raises(TimedOut):
+        queries.read(endless, queries.Query("q", "SELECT v FROM m", "db", seconds=60))
 
 
 def test_two_empty_results_are_not_checked():
@@ -116,9 +204,8 @@ def test_two_empty_results_are_not_checked():
 
 
 def test_queries_without_source_data_are_counted():
-    shown = response("db", ["name", "query"], ["a", STORED], ["b", STORED])
     empty = b'{"results": [{}]}'
-    [finding] = check_queries({"shown": shown, "live": empty, "trial": empty}).findings
+    [finding] = check_queries({"shown": TWO_QUERIES, "live": empty, "trial": empty}).findings
     assert 'of 2 continuous queries ("a" on "db", "b" on "db") on 1.12.4' in finding["message"]
 
 

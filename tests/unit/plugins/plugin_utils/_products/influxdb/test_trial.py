@@ -157,7 +157,7 @@ def test_a_rehearsal_may_accept_a_loss(accept, status):
         ("changing", "passed", "not compared"),
         ("differs", "failed", "differs in 1 row, such as m v=1 -> nothing"),
         ("fails", "failed", "fails on 1.12.4: no such function"),
-        ("invalid", "failed", "already fails on the running server"),
+        ("invalid", "failed", "already fails on the running version"),
     ],
 )
 def test_the_operators_queries_decide_a_change_and_a_rehearsal(result, status, text):
@@ -168,6 +168,14 @@ def test_the_operators_queries_decide_a_change_and_a_rehearsal(result, status, t
         {"same": [], "changing": ["info"]}.get(result, ["blocker"]),
     )
     assert trial.trial_outcome(tried, "1.12.4", [])["status"] == status
+
+
+def test_a_slow_query_is_not_checked_and_refuses_nothing():
+    slow = {"rows": 0, "seconds": 300.0, "error": "timed out after 300 seconds"}
+    tried = {**PASSED, "queries": [{**QUERY, "result": "unfinished", "live": slow}]}
+    [found] = trial.trial_outcome(tried, "1.12.4", [], "auto")["findings"]
+    assert (found["id"], "timed out" in found["message"]) == ("not-checked", True)
+    assert trial.trial_outcome(tried, "1.12.4", [])["status"] == "passed"
 
 
 def test_a_node_that_an_error_refuses_misses_no_trial():
