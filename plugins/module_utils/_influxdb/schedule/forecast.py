@@ -17,7 +17,6 @@ __metaclass__ = type
 
 import collections
 import os
-import re
 import uuid
 
 from ..._errors import FleetError
@@ -50,7 +49,7 @@ Candidate = collections.namedtuple("Candidate", ["task", "script"])
 class EmptyServer(rehearsal.Sandbox):
     """A test server of 2.x without any setting or file of the service."""
 
-    is_up = listens = re.compile(r"msg=Listening .*transport=http .*port=(\d+)\D")
+    is_up = listens = rehearsal.V2_ADDRESS
 
     def errors(self, candidates, timeout):
         # type: (List[Candidate], int) -> Dict[str, str]
@@ -66,6 +65,10 @@ class EmptyServer(rehearsal.Sandbox):
         for task, script in candidates:
             errors[task.name] = server.query_error(organization, script.dry_run(), task.latest_success)
         return errors
+
+    def _is_starting(self, timeout):
+        # type: (int) -> bool
+        return self._ping_shows_start("http", None, timeout)
 
     def _start_empty(self):
         # type: () -> None

@@ -33,6 +33,7 @@ from ..._host.command import PATH
 from ..._host.error_output import error_line
 from ..._host.job import finish, monotonic
 from ..._host.procfs import read_text
+from ..._http.ready import Probe
 from ..._runtime.current import runtime
 from ..._runtime.host import Limits
 from . import settings
@@ -54,6 +55,7 @@ IS_UP = re.compile("Listening for signals")
 """Logged at level info by 0.9 and later once all services are open."""
 
 HTTP_ADDRESS = re.compile(r"Listening on HTTP.*?127\.0\.0\.1:(\d+)\D")
+V2_ADDRESS = re.compile(r"msg=Listening .*transport=https? .*port=(\d+)\D")
 DEPRECATED = "deprecated config"
 """Logged for a section that has its old name (influxdata/influxdb, cmd/influxd/run/config.go)."""
 
@@ -61,6 +63,9 @@ LISTENERS = ("GRAPHITE", "COLLECTD", "OPENTSDB", "UDP")
 MAX_LISTENERS = 20
 """So many inputs of each kind get a free port."""
 PAUSE = 0.02
+STARTING = 503
+EXIT_SECONDS = 3
+"""The time from closing its port to the exit, for a server whose start fails."""
 ORPHAN_MARGIN = 10
 """Seconds after its timeout at which a test server ends, even if this process has been killed."""
 
@@ -308,13 +313,15 @@ class Sandbox(object):
         progress = StartProgress(lambda: [self.process.pid], time.time(), timeout, monotonic)
         deadline = monotonic() + timeout
         line = ""
+        is_announced = False
         with io.open(self.log, "rb") as log:
-            while not self.is_up.search(line):
+            while not is_announced or self._is_starting(timeout):
                 if line.endswith("\n"):
                     line = ""
                 # The server may be halfway through a line, so that the rest comes with a later read.
                 more = to_native(log.readline().decode("utf-8", "replace"))
                 line += more
+                is_announced = is_announced or bool(self.is_up.search(line))
                 if not self.address:
                     self.address = self._address_in(line)
                 if progress.advanced():
@@ -324,6 +331,19 @@ class Sandbox(object):
                 if not more:
                     self.ensure_running(PAUSE)
         return True
+
+    def _is_starting(self, timeout):
+        # type: (int) -> bool
+        """Return whether a server is not ready although its log has announced it."""
+        return False
+
+    def _ping_shows_start(self, scheme, certificate, timeout):
+        # type: (str, Optional[str], int) -> bool
+        """Ask 2.x, which may listen before its shards are open (http/check_handler.go). Raises Exited."""
+        ping = Probe("{0}://{1}/ping".format(scheme, self.address), certificate=certificate).request(timeout)
+        if ping.error:  # unless the server has exited, the next request reports it
+            self.ensure_running(EXIT_SECONDS)
+        return bool(ping.status == STARTING)
 
     def _address_in(self, line):
         # type: (str) -> str

@@ -17,7 +17,6 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import os
-import re
 import signal
 
 from ..._errors import FleetError
@@ -178,8 +177,7 @@ class Server2(Server):
     descriptor by which the server reaches its directory.
     """
 
-    # The line with the port also shows that the start is complete.
-    is_up = listens = re.compile(r"msg=Listening .*transport=https? .*port=(\d+)\D")
+    is_up = listens = rehearsal.V2_ADDRESS
 
     def __init__(self, binary, params, home, memory_limit, service_limits=None):
         # type: (str, Dict[str, Any], str, int, Optional[Dict[Any, Any]]) -> None
@@ -193,6 +191,11 @@ class Server2(Server):
             "sqlite": os.path.join(home, "influxd.sqlite"),
         }
         make_owned(engine_dir, ownership(home))
+
+    def _is_starting(self, timeout):
+        # type: (int) -> bool
+        scheme, _colon, _rest = self._params["url"].partition(":")
+        return self._ping_shows_start(scheme, self._params["certificate"], timeout)
 
     def _invocation(self, home):
         # type: (str) -> Tuple[List[str], Dict[str, str]]
