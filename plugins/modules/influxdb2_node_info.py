@@ -65,6 +65,7 @@ v2:
       C(server) with the C(version) or with C(msg) and C(reason).
     - If the configuration is newer than the process, C(server.pending) names the settings that a restart would change.
     - C(server.start_obstacles) lists the C(tasks), C(buckets) and C(directories) with which the server would not start again.
+    - C(server.unsaved_deletion) is true if only a clean stop saves the deletion of a measurement.
     - C(server.stale_passwords) lists the converted users whose replaced password still works through their v1 authorization.
     - C(server.replications) has the C(name) and C(max_age) of each replication, and the C(age) of its unsent writes.
     - C(other_bolt) is true if the running server has another bolt file open than its next start would take.

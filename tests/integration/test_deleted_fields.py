@@ -11,7 +11,10 @@ from __future__ import annotations
 
 import getpass
 import os
+import signal
+import socket
 import struct
+import threading
 from contextlib import closing
 from pathlib import Path
 
@@ -21,7 +24,7 @@ from test_influxdb2 import Change2
 from trial import Trial
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.clean_stop import CleanStop
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.clean_stop import GRACE, CleanStop
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap.swap_hooks import swap_hooks
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import control
 from dbfleet_lab.clients import influxdb2_api
@@ -57,7 +60,7 @@ def answers(server, database):
 
 
 def stop_cleanly(server):
-    stop = CleanStop(procfs.process(server.process.pid))
+    stop = CleanStop(procfs.process(server.process.pid), lambda: True)
     stop.interrupt()
     stop.await_exit()
     server.stop()
@@ -195,3 +198,35 @@ def test_fields_that_a_misread_log_has_left_only_in_memory_are_no_loss(tmp_path)
         server.start()
         assert expected
         assert server.query("SELECT count(v) FROM load", "db") == expected
+
+
+@needs("2.7.12")
+@pytest.mark.parametrize("deletes", [False, True])
+def test_a_scraper_that_hangs_holds_up_the_stop_only_to_save_a_deletion(tmp_path, deletes):
+    with Influxd2(tmp_path / "influxd", "2.7.12") as server, socket.create_server(("127.0.0.1", 0)) as target:
+        with closing(server.client()) as client:
+            organization = influxdb2_fixture.set_up(client)
+            influxdb2_api.create_policy(client, organization, "db", "autogen")
+            bucket = influxdb2_api.listing(client, "buckets")[0]["id"]
+            scraper = {"name": "s", "type": "prometheus", "url": f"http://127.0.0.1:{target.getsockname()[1]}"}
+            influxdb2_api.call(client, "POST", "scrapers", scraper | {"orgID": organization, "bucketID": bucket})
+        server.write("db", FIRST)
+        target.settimeout(120)
+        scrape, _address = target.accept()
+        paths = {"bolt_path": str(server.bolt_file), "data_dir": str(server.data_dir)}
+        stop = CleanStop(
+            procfs.process(server.process.pid), swap_hooks({"snapshot": paths}, "", None).has_unsaved_state
+        )
+        with scrape:
+            target.close()
+            if deletes:
+                server.query("DROP MEASUREMENT gone", "db")
+                threading.Timer(2 * GRACE, scrape.close).start()
+            stop.interrupt()
+            stop.await_exit()
+            status = server.process.wait()
+        assert not stop.has_timed_out
+        if deletes:
+            assert not list(server.data_dir.rglob("fields.idxl"))
+        else:
+            assert status == -signal.SIGTERM

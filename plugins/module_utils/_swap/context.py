@@ -322,7 +322,7 @@ class Context(object):
         """Return the function that stops the service: with SIGINT, if the server needs and handles that."""
         if not process:
             return self.node.service.stop
-        clean_stop = CleanStop(process)
+        clean_stop = CleanStop(process, self.hooks.has_unsaved_state)
         if not clean_stop.is_possible() or not self.hooks.needs_sigint():
             return self.node.service.stop
         self.clean_stops.append(clean_stop)

@@ -25,6 +25,11 @@ class Hooks(object):
         """Return whether to stop the running server with SIGINT. This may wait for the server's work."""
         return False
 
+    def has_unsaved_state(self):
+        # type: () -> bool
+        """Return whether it would do harm now to end the server's shutdown with SIGTERM."""
+        return True
+
     def before_sigint(self):
         # type: () -> None
         """Let the server finish work that a clean stop would cancel. It still serves its clients."""

@@ -33,6 +33,7 @@ from ..observe.observer import InfluxdbObserver
 from ..schedule import health
 from ..schedule.outages import Ledger
 from ..snapshot import snapshot
+from ..storage import field_index
 from ..v2 import metastore, queues, settings, startup, store
 from ..v2.api2 import Api2
 from ..v2.downgrade import Downgrade
@@ -107,6 +108,7 @@ def describe_server(params, service):
     if serves_2x and not has_other_bolt:
         engine_path = os_path(os.path.dirname(summary["data_dir"]))
         server.update(_in_metadata(bolt_path, engine_path, params["state_dir"]))
+        server["unsaved_deletion"] = field_index.may_have_deletion(os_path(summary["data_dir"]))
         try:
             server["replications"] = queues.backlogs(os_path(summary["sqlite_path"]), engine_path, time.time())
         except (FleetError, EnvironmentError) as error:

@@ -18,7 +18,7 @@ import struct
 
 from ..._errors import FleetError
 from ..._host.paths import list_dir, move_aside, path_text
-from ..formats.shard import unless_removed
+from ..formats.shard import find, unless_removed
 
 try:
     from typing import List  # noqa: F401 (read by type comments)
@@ -59,6 +59,15 @@ def has_deletion(shard_dir):
     # type: (str) -> bool
     """Return whether a shard's log has the deletion of a measurement."""
     return b"" in log_entries(shard_dir)
+
+
+def may_have_deletion(data_dir):
+    # type: (str) -> bool
+    """Return whether any shard's log has a deletion, or cannot be read."""
+    try:
+        return any(has_deletion(os.path.join(data_dir, path)) for path in find(data_dir))
+    except (FleetError, EnvironmentError):
+        return True
 
 
 def log_entries(shard_dir):

@@ -30,7 +30,7 @@ from ..formats import shard
 from ..storage import field_index
 from ..storage.compaction_guard import CompactionGuard
 from ..storage.reindex import Reindex
-from ..v2.running_tasks import await_pause
+from ..v2.running_tasks import await_pause, is_bolt_file
 
 try:
     from typing import Any, Callable, Dict, Tuple  # noqa: F401 (read by type comments)
@@ -77,13 +77,13 @@ class Version2Hooks(Hooks):
 
     def needs_sigint(self):
         # type: () -> bool
-        if await_pause(self._bolt_path, TASK_PATIENCE):
+        return await_pause(self._bolt_path, TASK_PATIENCE) or field_index.may_have_deletion(self._data_dir)
+
+    def has_unsaved_state(self):
+        # type: () -> bool
+        if not is_bolt_file(self._bolt_path):  # a second signal aborts the shutdown of 1.x, unlike a plain restart
             return True
-        try:
-            shard_dirs = [os.path.join(self._data_dir, path) for path in shard.find(self._data_dir)]
-            return any(field_index.has_deletion(directory) for directory in shard_dirs)
-        except FleetError:  # an unreadable log may have one
-            return True
+        return field_index.may_have_deletion(self._data_dir)
 
     def before_sigint(self):
         # type: () -> None

@@ -41,10 +41,16 @@ def unfinished_runs(bolt_path):
     return runs
 
 
+def is_bolt_file(bolt_path):
+    # type: (str) -> bool
+    """Return whether 2.x has its metadata at a path, which it has not before a conversion."""
+    return os.path.isfile(bolt_path) and os.path.getsize(bolt_path) >= PAGE_BYTES
+
+
 def await_pause(bolt_path, seconds, now=time.time, sleep=time.sleep):
     # type: (str, float, Callable[[], float], Callable[[float], None]) -> bool
     """Wait until no run is under way or about to start. Return False if the time is up before."""
-    if not os.path.isfile(bolt_path) or os.path.getsize(bolt_path) < PAGE_BYTES:  # 1.x has no tasks
+    if not is_bolt_file(bolt_path):  # 1.x has no tasks
         return True
     deadline = now() + seconds
     while now() < deadline:

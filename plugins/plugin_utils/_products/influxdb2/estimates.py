@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from ....module_utils._host import clean_stop
 from ..._node.checks import finding
 from ..._records import Facts, Finding
 from ..influxdb.estimates import WAL_RATE, rough
@@ -72,6 +73,17 @@ def rollback_findings(size_at_conversion: Facts, size_now: Facts, index_version:
     # 1.x is installed during the downtime.
     seconds += INSTALL_SECONDS + _start_seconds(size) + size["shards"] * CARRY_SECONDS
     message = f"Expect roughly {rough(seconds)} of downtime, including the installation of 1.x"
+    return [finding("estimate", "info", message, "")]
+
+
+def stop_findings(server: Facts | None) -> list[Finding]:
+    """Return the estimate for the stop of a 2.x server, if that may take more than a few seconds."""
+    if not server or not server.get("unsaved_deletion"):
+        return []
+    message = (
+        f"Slow queries, scrapers or tasks can add {rough(clean_stop.LIMIT)} of downtime,"
+        " because only a clean stop saves the deletion of a measurement"
+    )
     return [finding("estimate", "info", message, "")]
 
 

@@ -32,7 +32,7 @@ from ...influxdb.steps.service import compare_unverified_change
 from ...influxdb.steps.trial import note_missing_trial, plan_trial
 from ...influxdb.summaries import config_summary
 from ...influxdb.verification import paths_of
-from .. import checks, conversion, replications
+from .. import checks, conversion, estimates, replications
 from ..scope import PACKAGE, InfluxDB2
 from .data import check_data, make_error
 from .rollback_preflight import check_rollback
@@ -130,6 +130,7 @@ def _check_node(db: InfluxDB2) -> None:
         *of_restart(node["service"], node.get("pending", ())),
         *_health_findings(db),
         *checks.metadata_findings(node, fleet.target_version),
+        *estimates.stop_findings(node["server"]),
         *check(node_with_rollback, fleet.target_version, subjects),
         *checks.option_findings(db.backup, db.verify_method),
     ]

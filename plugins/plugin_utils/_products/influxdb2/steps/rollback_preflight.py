@@ -62,6 +62,7 @@ def check_rollback(db: InfluxDB2) -> None:
         # An unfinished change is rolled back without a check of its data: its node may be down.
         if db.rollback_is_staged:
             _check_finished_change(db, change, losses.get("edited", []))
+        fleet.findings += estimates.stop_findings(node["server"])
     if db.restores:
         _check_restore(db, change)
 

@@ -22,8 +22,12 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._runtim
 CLEAN_EXIT = 7
 EXITS = "lambda *_: os._exit({0})".format(CLEAN_EXIT)
 HANGS = "lambda *_: None"
+CLOSES_PORT = "lambda *_: port.close()"
 SERVER = """
-import os, signal, time
+import os, signal, socket, time
+port = socket.socket()
+port.bind(("127.0.0.1", 0))
+port.listen(1)
 signal.signal(signal.SIGINT, {0})
 os.write(1, b"!")
 for _ in range(600):
@@ -35,12 +39,12 @@ for _ in range(600):
 def start():
     started = []
 
-    def start_server(handler):
+    def start_server(handler, has_unsaved_state=lambda: False):
         command = [sys.executable, "-c", SERVER.format(handler)]
         process = subprocess.Popen(command, stdout=subprocess.PIPE)  # pylint: disable=ansible-bad-function
         started.append(process)
         process.stdout.read(1)
-        return process, clean_stop.CleanStop(procfs.process(process.pid))
+        return process, clean_stop.CleanStop(procfs.process(process.pid), has_unsaved_state)
 
     yield start_server
     for process in started:
@@ -60,12 +64,19 @@ def test_an_init_script_runs_only_after_the_server_has_exited(start):
     assert (commands, stop.has_timed_out) == ([(["service", "db", "stop"], CLEAN_EXIT)], False)
 
 
-def test_a_server_that_hangs_gets_sigterm(start, monkeypatch):
-    monkeypatch.setattr(clean_stop, "LIMIT", 0.05)
-    process, stop = start(HANGS)
+@pytest.mark.parametrize(
+    "handler,is_unsaved,times_out", [(CLOSES_PORT, False, False), (CLOSES_PORT, True, True), (HANGS, False, True)]
+)
+def test_a_server_that_hangs_gets_sigterm_early_if_it_neither_serves_nor_has_to_save(
+    start, monkeypatch, handler, is_unsaved, times_out
+):
+    monkeypatch.setattr(clean_stop, "GRACE", 0)
+    monkeypatch.setattr(clean_stop, "INSPECTION_PAUSE", 0.01)
+    monkeypatch.setattr(clean_stop, "LIMIT", 0.2 if times_out else 30)
+    process, stop = start(handler, lambda: is_unsaved)
     stop.interrupt()
     stop.await_exit()
-    assert (process.wait(), stop.has_timed_out) == (-signal.SIGTERM, True)
+    assert (process.wait(), stop.has_timed_out) == (-signal.SIGTERM, times_out)
 
 
 def test_a_server_that_ignores_sigint_is_not_waited_for(start):

@@ -68,6 +68,16 @@ def test_running_tasks_are_canceled_only_to_save_a_deletion(host, tmpdir, monkey
     assert [call for call in host.calls if call in ("wait", "SIGINT", "stop")] == expected
 
 
+def test_a_shutdown_is_cut_short_only_for_2x_without_a_deletion_at_that_moment(tmpdir):
+    log = tmpdir.ensure("data/bucket/autogen/1/fields.idxl")
+    hooks = swap_hooks({"snapshot": {"bolt_path": str(tmpdir / "bolt"), "data_dir": str(tmpdir / "data")}}, "", None)
+    assert hooks.has_unsaved_state()
+    tmpdir.join("bolt").write("x" * 4096)
+    assert not hooks.has_unsaved_state()
+    log.write_binary(DELETION)
+    assert hooks.has_unsaved_state()
+
+
 def test_a_stop_that_was_not_clean_is_reported(host):
     host.hangs = True
     result = swaps.swap(host, hooks=swap_hooks(V2, "", None))

@@ -94,3 +94,14 @@ def test_the_rehearsal_of_a_conversion_needs_the_setup_of_2_x():
     with pytest.raises(FleetError, match="influxdb_org is not set"):
         stage.stage_rehearsal(db, "/trial/influxdb.conf")
     assert "node_note" not in modules.names
+
+
+@pytest.mark.parametrize("is_unsaved", [False, True])
+@pytest.mark.parametrize(
+    ("version", "changes", "direction"), [("2.7.12", [], "upgrade"), ("2.9.1", [UPGRADE], "rollback")]
+)
+def test_the_plan_announces_a_stop_that_waits_for_a_deletion(version, changes, direction, is_unsaved):
+    info = inspected(version, changes)
+    info["v2"]["server"]["unsaved_deletion"] = is_unsaved
+    db, _modules = checked(info, {"influxdb2_change_info": {"lost": [], "regain_access": []}}, direction)
+    assert any("add 30 s of downtime" in finding["message"] for finding in db.fleet.findings) == is_unsaved
