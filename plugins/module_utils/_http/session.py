@@ -12,7 +12,9 @@ import contextlib
 import functools
 import os
 import socket
+import threading
 import traceback
+import warnings
 
 from ansible.module_utils.basic import missing_required_lib
 
@@ -36,6 +38,8 @@ try:
     from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+_WARNING_FILTERS_LOCK = threading.Lock()
 
 
 def new_session():
@@ -84,8 +88,22 @@ def _prepare_pool(cert_verify, pool, url, verify, cert):
     # type: (Any, Any, str, Any, Any) -> None
     """Extend an adapter's cert_verify(), which gets the pool of each request, with or without a proxy."""
     cert_verify(pool, url, verify, cert)
-    if verify and pool.scheme == "https":
+    if pool.scheme != "https":
+        return
+    if verify:
         pool.ConnectionCls = functools.partial(_tls_connection, type(pool).ConnectionCls)
+    else:
+        _silence_unverified_requests()
+
+
+def _silence_unverified_requests():
+    # type: () -> None
+    """Keep urllib3 from warning of what the operator asked for. Ansible reports a worker's stderr as a fault."""
+    category = urllib3.exceptions.InsecureRequestWarning
+    # Adding a filter again removes it for a moment, in which another thread would warn.
+    with _WARNING_FILTERS_LOCK:
+        if ("ignore", None, category, None, 0) not in warnings.filters:
+            warnings.simplefilter("ignore", category)
 
 
 def _tls_connection(connection_class, **options):

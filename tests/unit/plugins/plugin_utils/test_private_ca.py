@@ -97,7 +97,12 @@ def test_a_plain_ca_is_accepted_and_chain_and_name_are_verified(get, port, certi
     assert "secret" not in f"{other_ca.value} {other_name.value}"
 
 
-@pytest.mark.filterwarnings("ignore:Unverified HTTPS")
+@pytest.mark.parametrize("get", [with_requests, with_influxdb, with_download])
+def test_a_request_without_verification_prints_no_warning(get, port, recwarn):
+    get("127.0.0.1", port, False)
+    assert not [warning for warning in recwarn if "Unverified" in str(warning.message)]
+
+
 def test_an_unknown_ca_is_refused_unless_verification_is_off(port):
     with_requests("127.0.0.1", port, False)
     with pytest.raises(FleetError, match="not trusted"):
