@@ -203,6 +203,11 @@ PATHS: tuple[Path, ...] = (
         ),
         skip={"2.9.0": _BAD_OSS_2["2.9.0"]},
         notes=(
+            Note(
+                "Jobs that run influxd backup fail on 2.x. After the upgrade, install influxdb2-cli, and run "
+                "influx backup DIR with influxdb_token in INFLUX_TOKEN.",
+                is_caution=True,
+            ),
             Note("2.x has no backup port 8088."),
             Note("The package of 2.x has no influx command."),
             _HASHES_TOKENS,
