@@ -46,6 +46,22 @@ def test_a_healthy_server_prints_little(fleet, monkeypatch, source, target, most
         assert {finding["severity"] for finding in run.nodes[NODE]["findings"]} == {"info"}, run.text
 
 
+@needs_real_servers
+@needs_influxdb
+def test_one_past_write_is_only_in_the_report(fleet, monkeypatch):
+    one = fleet("--version", V1, "--nodes", "1", "--data", "none")
+    one.sh(NODE, "curl -sf localhost:8086/query -d 'q=CREATE DATABASE db'")
+    one.sh(NODE, "curl -sf localhost:8086/write?db=db -d 'm v=1'")
+    monkeypatch.setenv("ANSIBLE_STDOUT_CALLBACK", "dbfleet.upgrade.fleet")
+    run = one.run(fleet_target_version="1.12.4", fleet_package=str(min(packages().glob("influxdb_1.12.4*.deb"))))
+    assert run.code == 0, run.text
+
+    assert words(run, NODE) <= 250, run.text
+    assert "Not checked" not in run.console
+    [note] = run.nodes[NODE]["clients"]["notes"]
+    assert note.startswith("Not seen yet: curl")
+
+
 @pytest.mark.skipif(
     LAST not in vendor_packages.versions("couchdb"), reason=f"needs Apache's package of {LAST} in DBFLEET_LAB_PACKAGES"
 )

@@ -12,6 +12,7 @@ import socket
 import threading
 import time
 from contextlib import contextmanager, suppress
+from types import SimpleNamespace
 
 import pytest
 import requests
@@ -198,6 +199,33 @@ def test_an_input_blocks_once_it_has_received_a_point(start):
     wait_until("the point is counted", lambda: "inputs-unsupported" in plan(server))
     assert all(text in plan(server)["inputs-unsupported"] for text in (f":{port}", '"db"."autogen"'))
     server.stop(kill=True)  # with a pending batch, 1.6 takes 30 seconds
+
+
+def put_by_telnet(port):
+    with socket.create_connection(("127.0.0.1", port)) as sender:
+        sender.sendall(b"put m 1700000000 1 host=a\n" * 3)
+
+
+def put_by_http(port):
+    point = {"metric": "m", "timestamp": 1700000000, "value": 1, "tags": {"host": "a"}}
+    assert post(SimpleNamespace(url=f"http://127.0.0.1:{port}"), "/api/put", json.dumps(point)) == 204
+
+
+@pytest.mark.parametrize("put", [put_by_telnet, put_by_http])
+def test_only_a_sender_is_a_client_of_the_opentsdb_input(start, put):
+    [port] = processes.ports(1)
+    server = start(**{"[opentsdb]": {"enabled": True, "bind-address": f"127.0.0.1:{port}", "database": "db"}})
+    call(server, "recorded", backup_dir=server.directory / "earlier")
+    assert list(plan(server)) == ["clients-seen"]
+    put(port)
+    wait_until("the sender is counted", lambda: "inputs-unsupported" in plan(server))
+    call(server, "recorded")
+    server.restart()
+    result = call(server, "compared")
+    assert "Served again" not in str(result["clients"])
+    assert "the OpenTSDB input" in str(result["not_checked"])
+    put(port)
+    wait_until("the sender is back", lambda: "Served again" in str(call(server, "compared")["clients"]))
 
 
 def test_a_client_that_is_rejected_after_a_restart_is_reported_without_an_objection(start):

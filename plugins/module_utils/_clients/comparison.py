@@ -27,6 +27,7 @@ from .usage import (
     UNKNOWN_LOGIN,
     client_listing,
     client_name,
+    counted_listing,
     endpoints_of,
     is_counter,
     is_same_program,
@@ -50,7 +51,7 @@ OVERDUE = 2
 ONE_OFF_SECONDS = 600
 """Logged requests within fewer seconds are one visit."""
 ONE_OFF_REQUESTS = 2
-"""A counter has no times, so at most this many requests are one visit."""
+"""A counter has no times, so at most this many reads are one visit."""
 POLL = 1.0
 SILENT = "no such request has come since the restart, so check those that are still in use"
 SHARED = "a counter shows only that one of them is"
@@ -95,7 +96,7 @@ def look_again(before, read, since, has_traffic=True, clock=time, expects=lambda
             continue
         successes = [match for match in current if is_served(match)]
         outcome.add_state(use, successes)
-        is_awaited = expects(use) and _is_awaited(use, before["time"], after)
+        is_awaited = expects(use) and not _is_one_off(use, before["time"])
         if successes or is_awaited:
             outcome.add_unchecked(use, _why_unchecked(successes, new_refusals, earlier))
     invisible = ["Not visible: " + gap for gap in after["gaps"]]
@@ -159,7 +160,7 @@ class _Outcome(object):
         # type: () -> List[Dict[str, str]]
         findings = []
         for cause, uses in sorted(self._unchecked_by_cause.items()):
-            question = "whether the requests of {0} are served after the change".format(client_listing(uses))
+            question = "whether the requests of {0} are served after the change".format(counted_listing(uses))
             findings.append(not_checked(question, cause))
         return findings
 
@@ -205,29 +206,19 @@ def _why_unchecked(successes, refusals, earlier):
     return SHARED
 
 
-def _is_awaited(use, now, after):
-    # type: (Dict[str, Any], float, Dict[str, Any]) -> bool
-    """Return whether the absence of an earlier client leaves a question open."""
-    if not _is_one_off(use, now):
-        return True
-    if not use["writes"]:
-        return False
-    # It may be a nightly import, so another client must have written to the same place with the same login.
-    for other in after["uses"]:
-        is_alike = all(other[name] == use[name] for name in ("endpoint", "login", "user", "resource"))
-        if is_alike and other["resource"] and not other["refusal"]:
-            return False
-    return True
-
-
 def _is_one_off(use, now):
     # type: (Dict[str, Any], float) -> bool
     """Return whether a use was a single visit that had ended."""
+    if use.get("counts_connections"):
+        return False
     if is_counter(use):
-        return bool(use["count"] <= ONE_OFF_REQUESTS)
+        # Two writes may be those of two nights.
+        most_requests = 1 if use["writes"] else ONE_OFF_REQUESTS
+        return bool(use["count"] <= most_requests)
     length = use["last"] - use["first"]
-    # A recent burst may be the first of a dashboard's refreshes.
-    least_silence = length if use["count"] <= ONE_OFF_REQUESTS else ONE_OFF_SECONDS
+    # A recent burst of reads may be the first of a dashboard's refreshes.
+    may_be_dashboard = not use["writes"] and use["count"] > ONE_OFF_REQUESTS
+    least_silence = ONE_OFF_SECONDS if may_be_dashboard else length
     return bool(length < ONE_OFF_SECONDS and now - use["last"] >= least_silence)
 
 

@@ -26,6 +26,7 @@ A *use* has:
     first, last, pause   when it was seen, and its longest recent pause. These are None for a counter that was not
                watched, and the pause is None for only a few requests
     volume     only for a counter: a number that rises whenever a client is served
+    counts_connections   only for a counter whose count is that of connections, each with any number of requests
     covers     only for a counter of several endpoints: their names
     is_partial   only for a refusal after which some of the data may be stored
     is_trait   only for a second entry of the same requests, whose endpoint is a row of the product's behavior table
@@ -267,8 +268,35 @@ def listing(texts, limit=10):
 def client_listing(uses):
     # type: (Iterable[Dict[str, Any]]) -> str
     """Return a text such as "Grafana/10 (/query), curl/8 (/query, /write)", which has each client once."""
-    endpoints = collections.defaultdict(list)
-    for use in uses:
-        endpoints[client_name(use)].append(use["endpoint"])
-    texts = ["{0} ({1})".format(name, listing(used, limit=3)) for name, used in endpoints.items()]
+    return listing(_with_endpoints(name, own_uses) for name, own_uses in _by_client(uses).items())
+
+
+def counted_listing(uses):
+    # type: (Iterable[Dict[str, Any]]) -> str
+    """Return a client_listing() in which one client stands for all with its program and endpoints."""
+    uses_by_client = _by_client(uses)
+    names_by_kind = collections.defaultdict(list)
+    for name, own_uses in sorted(uses_by_client.items()):
+        endpoints = frozenset(use["endpoint"] for use in own_uses)
+        names_by_kind[own_uses[0]["program"], endpoints].append(name)
+    texts = []
+    for names in names_by_kind.values():
+        clients = " and ".join(names)
+        if len(names) > 2:
+            clients = "{0} and {1} more like it".format(names[0], len(names) - 1)
+        texts.append(_with_endpoints(clients, uses_by_client[names[0]]))
     return listing(texts)
+
+
+def _by_client(uses):
+    # type: (Iterable[Dict[str, Any]]) -> Dict[str, List[Dict[str, Any]]]
+    uses_by_client = collections.defaultdict(list)
+    for use in uses:
+        uses_by_client[client_name(use)].append(use)
+    return uses_by_client
+
+
+def _with_endpoints(clients, uses):
+    # type: (str, Iterable[Dict[str, Any]]) -> str
+    endpoints = [use["endpoint"] for use in uses]
+    return "{0} ({1})".format(clients, listing(endpoints, limit=3))

@@ -20,6 +20,8 @@ RECURRING_SECONDS = 600
 """So many requests, spread over so many seconds, are a program's and not an operator's."""
 INTERACTIVE = ("InfluxDBShell", "influx", "Chrome", "Edge", "Firefox", "Safari")
 """The vendor's shells, and the browsers in which operators open the web interface of 2.x."""
+SETUP_STATEMENTS = ("ALTER ", "CREATE ", "DROP ", "GRANT", "REVOKE", "SET ")
+"""A script sends many of these at once, and no dashboard repeats them."""
 
 
 def recurs(use):
@@ -46,4 +48,7 @@ def may_return(use):
     # A counter has no times, so its queries can be those of a job or of an open dashboard.
     if use["last"] is None and use["endpoint"] in (routes.QUERY, routes.FLUX):
         return True
+    is_setup = use["endpoint"].startswith(SETUP_STATEMENTS)
+    if is_setup and not recurs(use):
+        return False
     return not is_manual(use)

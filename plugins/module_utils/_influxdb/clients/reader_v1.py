@@ -48,7 +48,10 @@ COUNTERS = {
 The counters of queries and pings include the collection's own requests, and so does that of write requests.
 """
 QUERIES = [routes.QUERY, routes.SOCKET] + routes.STATEMENTS
-INPUT_COUNTERS = ("pointsRx", "tlPointsRx", "pointsTx")
+INPUT_COUNTERS = ("pointsRx", "pointsTx")
+"""Not OpenTSDB's tlPointsRx: it counts any line, also those of the collection's TLS handshake (handleTelnetConn)."""
+HTTP_CONNECTIONS = "httpConnsHandled"
+"""The only counter of OpenTSDB's /api/put. The collection sends no HTTP request to an input."""
 
 
 class V1Reader(Reader):
@@ -78,6 +81,7 @@ class V1Reader(Reader):
             raise FleetError("SHOW STATS returns no counters")
         # By endpoint, and by the address on which an input listens.
         volumes = collections.defaultdict(int)  # type: Dict[Tuple[str, str], int]
+        uses = []
         for row in rows:
             if row["_name"] == "httpd":
                 for name, endpoint in COUNTERS.items():
@@ -86,11 +90,18 @@ class V1Reader(Reader):
                 endpoint = routes.INPUTS[row["_name"]]
                 tags = row.get("_tags") or {}
                 volumes[endpoint, tags.get("bind", "")] += max(row.get(name) or 0 for name in INPUT_COUNTERS)
-        uses = []
+                if row.get(HTTP_CONNECTIONS):
+                    uses.append(self._http_input_use(endpoint, tags.get("bind", ""), row[HTTP_CONNECTIONS]))
         for (endpoint, bind), volume in sorted(volumes.items()):
             if volume:
                 uses.append(self._counter_use(endpoint, bind, volume))
         return uses
+
+    def _http_input_use(self, endpoint, bind, connections):
+        # type: (str, str, int) -> Dict[str, Any]
+        """Return the use for an input's HTTP clients. With a login of their own, they vouch for no other sender."""
+        use = self._counter_use(endpoint, bind, connections)
+        return dict(use, login="{0} (HTTP)".format(bind), counts_connections=True)
 
     def _counter_use(self, endpoint, bind, volume):
         # type: (str, str, int) -> Dict[str, Any]

@@ -16,6 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage imp
 
 NOW = 100000
 STEADY = range(NOW - 600, NOW, 10)
+NIGHTLY = [5, 86405]
 
 
 class Clock(object):
@@ -101,7 +102,7 @@ def test_a_counter_that_has_not_risen_since_preflight_is_not_watched():
         (usage(logged(STEADY)), usage(logged([NOW])), ""),
         (usage(logged(STEADY)), usage(counted(1)), ""),
         (usage(logged(STEADY)), usage(logged([NOW], refusal="HTTP 503") + logged([NOW + 1])), ""),
-        (usage(logged([5])), usage([]), "no such request"),
+        (usage(logged(NIGHTLY)), usage([]), "no such request"),
         (usage(logged(STEADY) + logged(STEADY, address="10.0.0.8")), usage(counted(1)), "only that one of them"),
         (
             usage(logged(STEADY)),
@@ -156,13 +157,15 @@ def test_a_long_stream_keeps_its_first_time_and_its_recent_pause():
 
 
 def test_neither_a_client_with_many_endpoints_nor_many_agents_hide_a_script():
-    uses = logged([5], program="curl/8")
+    uses = logged(NIGHTLY, program="curl/8")
     for number in range(12):
-        uses += logged([5], program="Grafana/10", endpoint="SHOW {0}".format(number))
-        uses += logged([5], address="10.0.1.{0}".format(number))
-    [finding] = look_again(usage(uses), lambda: usage([]), NOW, clock=Clock())["findings"]
+        uses += logged(NIGHTLY, program="Grafana/10", endpoint="SHOW {0}".format(number))
+        uses += logged(NIGHTLY, address="10.0.1.{0}".format(number))
+    result = look_again(usage(uses), lambda: usage([]), NOW, clock=Clock())
+    [finding] = result["findings"]
     assert finding["message"].count("Grafana") == 1
-    assert "curl/8 at 10.0.0.7 (/write) and 4 more" in finding["message"]
+    assert "curl/8 at 10.0.0.7 (/write) and 4 more" in result["notes"][0]
+    assert "Telegraf/1.30 at 10.0.1.0 and 11 more like it (/write), curl/8 at 10.0.0.7 (/write)" in finding["message"]
 
 
 def read_at(times):
@@ -180,8 +183,13 @@ def read_at(times):
         ([dict(counted(1, "curl")[0], writes=False)], False),
         ([dict(counted(9, "curl")[0], writes=False)], True),
         (logged([5], program="curl/8", resource="db"), False),
-        (logged([5], program="curl/8", resource="other"), True),
-        (logged([5], program="curl/8", resource="db", user="ann"), True),
+        (logged([5], program="curl/8", resource="other"), False),
+        (logged([NOW - 9, NOW - 8] * 50, program="curl/8"), False),
+        (logged([NOW - 90, NOW - 30], program="curl/8"), True),
+        (logged(NIGHTLY, program="curl/8", resource="db"), True),
+        (counted(1, "curl"), False),
+        (counted(2, "curl"), True),
+        ([dict(counted(1, "curl")[0], counts_connections=True)], True),
     ],
 )
 def test_a_finished_visit_is_only_noted(before, is_awaited):
@@ -215,7 +223,7 @@ def test_a_request_that_is_counted_as_go_can_be_telegrafs(program, is_served):
 
 
 def test_a_served_writer_is_listed_with_the_database_that_it_has_not_written_to():
-    before = logged(STEADY, resource="live") + logged([5], resource="nightly")
+    before = logged(STEADY, resource="live") + logged(NIGHTLY, resource="nightly")
     result = look_again(usage(before), lambda: usage(logged([NOW], resource="live")), NOW, clock=Clock())
     assert "10.0.0.7 (/write to nightly) are" in result["findings"][0]["message"]
     assert result["notes"][0].endswith("(/write to nightly)")
