@@ -92,6 +92,14 @@ class Across(object):
         return has_old_behavior and tuple(target) >= self._first_target
 
 
+class BackAcross(Across):
+    """The rollbacks of those upgrades."""
+
+    def includes(self, source, target):
+        # type: (Sequence[int], Sequence[int]) -> bool
+        return super(BackAcross, self).includes(target, source)
+
+
 class Row(object):
     """One effect of some changes on the requests to some endpoints. Stored usages have the name.
 

@@ -12,8 +12,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._clients.behavior import RECURRING, Across, AnyOf, Row, Sign
-from ..._version_rules.influxdb import V0_13, V1_4, V1_5, V1_6, V1_8, V1_11, V1_12, V2, V2_8, V2_9, patch
+from ..._clients.behavior import RECURRING, Across, AnyOf, BackAcross, Row, Sign
+from ..._version_rules.influxdb import V0_13, V1_0, V1_4, V1_5, V1_6, V1_8, V1_11, V1_12, V2, V2_8, V2_9, patch
 from ..._version_rules.influxdb_clustered import ENTERPRISE_1_9, ENTERPRISE_1_10
 from .routes import FLUX, MANAGEMENT, PROM_READ, PROM_WRITE, QUERY, STATEMENTS, WRITE, WRITE_V2
 
@@ -26,6 +26,8 @@ SEVERAL_POLICIES = "several retention policies"
 SEVERAL_TSI1_POLICIES = "several retention policies, and a tsi1 index"
 OTHER_DURATIONS = "a retention policy with other durations than 0s and 168h"
 WRITE_ONLY = "a database that the user may only write"
+NAMES_DEFAULT = "a client that names the policy default"
+NAMES_AUTOGEN = "a client that names the policy autogen"
 READ_POLICY_NAMES = ["Grafana"]
 """These read only the first and the last column of SHOW RETENTION POLICIES: the name, and "default"."""
 READ_ANNOTATED_CSV = ["Grafana", "influxdb-client-go"]
@@ -35,6 +37,9 @@ UNKNOWN_PRECISION = AnyOf(
     Sign(endpoint=WRITE, parameters={"precision": "(?!(n|ns|u|ms|s|m|h)$).+"}),
     Sign(endpoint=WRITE_V2, parameters={"precision": "(?!(ns|us|ms|s)$).+"}),
 )
+CREATES_UNNAMED_POLICY = Sign(statement=r"CREATE DATABASE (?!.*\bWITH\b.*\bNAME\b)")
+QUERIES_DEFAULT = Sign(endpoint=QUERY, parameters={"q": r'[\s\S]*"default"[\s\S]*'})
+"""Such a request gets the trait NAMES_DEFAULT. The name is a keyword, so it is always quoted."""
 
 ROWS = [
     # From 1.x to 2.x
@@ -272,6 +277,34 @@ ROWS = [
         "delete only by tags and time",
         changes=[Across(V1_5.series)],
         sign=Sign(statement=r"DELETE .*\bWHERE\b"),
+        finding="clients-statement",
+    ),
+    # Between 0.x and 1.x
+    Row(
+        "policy-autogen",
+        [QUERY],
+        'calls the policy of a new database "autogen", so requests that name "default" fail there. These clients create databases',
+        'send CREATE DATABASE ... WITH NAME "default", or leave the policy out of writes and queries',
+        changes=[Across(V1_0.series)],
+        sign=CREATES_UNNAMED_POLICY,
+        only_with=NAMES_DEFAULT,
+    ),
+    Row(
+        "policy-default",
+        [QUERY],
+        'calls the policy of a new database "default", so requests that name "autogen" fail there. These clients create databases',
+        'send CREATE DATABASE ... WITH NAME "autogen", or leave the policy out of writes and queries',
+        changes=[BackAcross(V1_0.series)],
+        sign=CREATES_UNNAMED_POLICY,
+        only_with=NAMES_AUTOGEN,
+    ),
+    Row(
+        "database-if-exists",
+        [QUERY],
+        "refuses CREATE DATABASE IF NOT EXISTS and DROP DATABASE IF EXISTS",
+        "leave out IF NOT EXISTS and IF EXISTS",
+        changes=[Across(V1_0.series)],
+        sign=Sign(statement="(CREATE|DROP) DATABASE IF "),
         finding="clients-statement",
     ),
     # No log shows the following.

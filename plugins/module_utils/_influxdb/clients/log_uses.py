@@ -138,7 +138,10 @@ class LogUses(object):
             statements=routes.statements_of(query),
             has_form=bool(request.form),  # a version that logs forms writes at least a space
         )
-        for trait in traits_of(behavior.ROWS, call):
+        traits = traits_of(behavior.ROWS, call)
+        if behavior.QUERIES_DEFAULT.matches(call):
+            traits.append(behavior.NAMES_DEFAULT)
+        for trait in traits:
             uses.append(dict(client, endpoint=trait, is_trait=True))
         return uses
 

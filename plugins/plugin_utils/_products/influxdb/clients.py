@@ -31,7 +31,7 @@ from ..._records.node import Usage
 from ..._versions import release
 from . import differences
 from .records import Server
-from .row_conditions import objects_meeting
+from .row_conditions import objects_meeting, unmet_conditions
 
 WITH_PASSWORD = (routes.BASIC, routes.IN_URL)
 LAYOUT_ROWS = ("policy-columns", "cardinality-column", "drop-measurement-body")
@@ -110,7 +110,10 @@ class Move:
         """Return the findings for the clients that were seen, and for those that may not have been."""
         earlier_uses = usage.get("before_upgrade", {}).get("uses", [])
         judge = partial(self.judge, before_upgrade=earlier_uses)
-        client_findings = verdict.findings(dict(usage), judge, self._risk_to_unseen_clients(), self._advice())
+        unmet = unmet_conditions(usage)
+        harmless_rows = {row.name for row in self._behavior_rows if row.only_with in unmet}
+        uses = [use for use in usage["uses"] if use["endpoint"] not in harmless_rows]
+        client_findings = verdict.findings(dict(usage, uses=uses), judge, self._risk_to_unseen_clients(), self._advice())
         return self._untested_passwords(usage) + cast(list[Finding], client_findings)
 
     def judge(self, use: Facts, before_upgrade: Sequence[Facts] = ()) -> Break | None:

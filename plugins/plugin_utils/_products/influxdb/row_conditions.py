@@ -23,6 +23,7 @@ from .records import Server
 
 DURATIONS_IN_V2 = ("0s", "168h0m0s")
 """The duration and the shard duration that 2.x reports for every policy."""
+POLICY_BY_CONDITION = {behavior.NAMES_DEFAULT: "default", behavior.NAMES_AUTOGEN: "autogen"}
 
 
 def affected_objects(node: Server, data_check: Facts, target: str, usage: Usage) -> dict[str, list[str]]:
@@ -41,6 +42,16 @@ def affected_objects(node: Server, data_check: Facts, target: str, usage: Usage)
 
 def _gains_drop(user: Facts) -> bool:
     return not user["admin"] and any(privilege.startswith("ALL") for privilege in user["grants"].values())
+
+
+def unmet_conditions(usage: Usage) -> set[str]:
+    """Return the conditions on other clients that none of them meets. A usage with gaps rules out none."""
+    if usage["gaps"]:
+        return set()
+    traits = {use["endpoint"] for use in usage["uses"]}
+    written_policies = {use["resource"].partition("/")[2] for use in usage["uses"]}
+    unwritten = {condition for condition, policy in POLICY_BY_CONDITION.items() if policy not in written_policies}
+    return unwritten - traits
 
 
 def objects_meeting(condition: str, node: Server, user_name: str, resource: str = "") -> list[str] | None:

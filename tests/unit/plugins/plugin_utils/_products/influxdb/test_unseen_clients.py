@@ -18,7 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients import lo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import new_usage, new_use
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import is_gap, noted_difference
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.clients import reader_v1, reader_v2
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.clients import manual, reader_v1, reader_v2
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb import differences
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.clients import Move
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.row_conditions import affected_objects
@@ -380,3 +380,32 @@ def test_the_advised_period_is_the_one_that_the_operator_is_asked_about():
 def test_without_a_log_the_remedy_names_what_can_break(source, target, advice):
     gap, *_others = Move(source, target, "u").findings(new_usage(gaps=["off"]))
     assert advice in gap["remedy"]
+
+
+@pytest.mark.parametrize(
+    ("source", "target", "statement", "other_uri", "warning"),
+    [
+        ("0.11.1", "1.4.3", "CREATE+DATABASE+db", "/write?db=db&rp=default", 'database "autogen"'),
+        ("0.13.0", "1.8.10", "create+database+db+with+duration+1d", "/write?db=db&rp=default", 'database "autogen"'),
+        ("0.11.1", "1.4.3", "CREATE+DATABASE+db", "/query?q=SELECT+v+FROM+%22default%22.m", 'database "autogen"'),
+        ("1.4.3", "0.11.1", "CREATE+DATABASE+db", "/write?db=db&rp=autogen", 'database "default"'),
+        ("0.13.0", "1.4.3", "CREATE+DATABASE+IF+NOT+EXISTS+db", "/write?db=db", "IF NOT EXISTS"),
+        ("0.11.1", "1.4.3", "CREATE+DATABASE+db+WITH+NAME+%22default%22", "/write?db=db&rp=default", ""),
+        ("0.11.1", "1.4.3", "CREATE+DATABASE+db", "/write?db=db", ""),
+        ("0.11.1", "1.4.3", "SHOW+DATABASES", "/write?db=db&rp=default", ""),
+        ("1.3.9", "1.4.3", "CREATE+DATABASE+db", "/write?db=db&rp=default", ""),
+    ],
+)
+def test_a_client_whose_new_databases_break_is_named(server, source, target, statement, other_uri, warning):
+    server.log([*hourly(0, DAY), request(9, f"/query?q={statement}", agent="setup/1"), request(8, other_uri)])
+    findings = server.plan(Move(source, target, "u"))
+    messages = [finding["message"] for finding in findings if finding["severity"] == "warning"]
+    assert len(messages) == bool(warning)
+    assert all(warning in message and "setup/1" in message for message in messages)
+
+
+@pytest.mark.parametrize(("ages", "is_expected"), [((7, 8, 9), False), ((9, HOUR, 2 * HOUR), True)])
+def test_a_script_that_created_databases_once_is_not_expected_again(server, ages, is_expected):
+    server.log([request(age, "/query?q=CREATE+DATABASE+db") for age in ages])
+    [use] = [use for use in server.usage()["uses"] if use["endpoint"] == "CREATE DATABASE"]
+    assert manual.may_return(use) == is_expected
