@@ -113,7 +113,8 @@ class Move:
         unmet = unmet_conditions(usage)
         harmless_rows = {row.name for row in self._behavior_rows if row.only_with in unmet}
         uses = [use for use in usage["uses"] if use["endpoint"] not in harmless_rows]
-        client_findings = verdict.findings(dict(usage, uses=uses), judge, self._risk_to_unseen_clients(), self._advice())
+        risk = self._risk_to_unseen_clients()
+        client_findings = verdict.findings(dict(usage, uses=uses), judge, risk, self._advice())
         return self._untested_passwords(usage) + cast(list[Finding], client_findings)
 
     def judge(self, use: Facts, before_upgrade: Sequence[Facts] = ()) -> Break | None:
