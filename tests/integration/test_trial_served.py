@@ -18,8 +18,12 @@ from contextlib import contextmanager, suppress
 import pytest
 from trial import Trial, close_segment, lose_wal_in_new_version
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import (
+    count_cost,
+    shards_to_count,
+    value_counts,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import served as comparison
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import shards_to_count, value_counts
 from dbfleet_lab.clients.production_clients import Clients
 from dbfleet_lab.shell import LabError
 
@@ -213,8 +217,7 @@ def test_large_queries_are_split_without_naming_series(server, served, limit, mo
     if limit == "server":
         server.config["coordinator"] = {"max-select-series": 50, "max-concurrent-queries": 1}
     else:
-        monkeypatch.setattr(value_counts, "KEYS_PER_QUERY", 100)
-        monkeypatch.setattr(value_counts, "SMALL_INDEX", 0)
+        monkeypatch.setattr(count_cost, "CURSORS_PER_REQUEST", 100)
     server.config["data"]["query-log-enabled"] = True
     server.restart()
     tags = [f",id={'x' * 64}{number}" for number in range(300)] + [f",ü=/{chr(code)}]" for code in range(192, 292)]
@@ -335,3 +338,20 @@ def test_the_queries_of_the_operator_are_compared_while_clients_write(server, se
         found = served(queries=queries, level="metadata", **configs)["queries"]
     assert {one["name"]: one["result"] for one in found} == texts
     assert (found[0]["trial"]["rows"], found[1]["examples"]) == (1, ["old time=1,v=2", "old time=1,v=1"])
+
+
+def test_the_fields_that_a_series_lacks_count_toward_the_cost(server, served, monkeypatch):
+    monkeypatch.setattr(shards_to_count, "ALWAYS_COUNTED", 1 << 20)
+    monkeypatch.setattr(count_cost, "SPARSE_CURSORS", 1000)
+    monkeypatch.setattr(count_cost, "STATEMENT_MEMORY", 2000 * count_cost.CURSOR_BYTES)
+    server.config["data"]["query-log-enabled"] = True
+    server.restart()
+    server.write("db", [f"all\\ metrics,id={number} metric{number}=1 1" for number in range(60)])
+
+    record = served()
+    assert (record["differences"], record["probed_shards"]) == ([], 1)
+    assert "influxdb_trial_full_census counts them" in record["gaps"]
+    assert "SELECT count(" not in server.log_file.read_text()
+
+    assert served(full_census=True)["before"]["values"] == 60
+    assert server.log_file.read_text().count("SELECT count(") >= 4

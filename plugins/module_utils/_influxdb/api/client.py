@@ -20,7 +20,7 @@ from ..._errors import FleetError
 from ..._http import connection, session
 from ..._release import canonical
 from ..._version_rules.influxdb import OLDEST_LIBRARY
-from . import query
+from . import live, query
 
 IMPORT_ERROR = None
 try:
@@ -164,6 +164,7 @@ class Client(query.QueryReader):
     def execute(self, text, shown):
         # type: (str, str) -> None
         """Execute a statement that may contain a password. It is sent in the body, and errors quote ``shown``."""
+        live.admit(text)
         request = {
             "method": "POST",
             "data": query.encode_form({"q": text}),

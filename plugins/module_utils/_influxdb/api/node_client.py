@@ -25,6 +25,7 @@ from ..._http.client import basic_auth
 from ..._http.connection import LOGIN, USER_AGENT
 from ..._http.ready import OTHER_CERTIFICATE, Probe, describe
 from ..._version_rules.influxdb import ASSUMED_API_VERSION, QUERY_BY_POST, SHARD_STATISTICS
+from . import live
 from .metadata import read_shards, version_tuple
 from .query import FORM, QueryFailed, QueryReader, TimedOut, body_of, encode_form
 
@@ -112,10 +113,16 @@ class Api(QueryReader):
         # type: (Dict[str, str]) -> Iterator[bytes]
         form = encode_form(params)
         if not QUERY_BY_POST.applies_to(self.version):
-            return self._request("GET", "/query?" + to_native(form), None)
-        return self._request("POST", "/query", form)
+            return self._exchange("GET", "/query?" + to_native(form), None)
+        return self._exchange("POST", "/query", form)
 
     def _request(self, method, path, body=None, content_type=FORM["Content-Type"]):
+        # type: (str, str, Optional[bytes], str) -> Iterator[bytes]
+        """Send a request that is not InfluxQL, and return the body in pieces."""
+        live.admit_path(method, path)
+        return self._exchange(method, path, body, content_type)
+
+    def _exchange(self, method, path, body, content_type=FORM["Content-Type"]):
         # type: (str, str, Optional[bytes], str) -> Iterator[bytes]
         """Send a request over a new connection, and yield the body in pieces."""
         headers = dict(self._headers)

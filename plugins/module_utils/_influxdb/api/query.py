@@ -29,6 +29,8 @@ except ImportError:  # Python 2.7
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
 from ..._errors import FleetError
+from . import live
+from .live import NOT_A_STATEMENT, QUOTED  # noqa: F401
 
 try:
     from typing import (  # noqa: F401 (read by type comments)
@@ -56,18 +58,12 @@ BUSY = re.compile(r"max.concurrent.queries")
 DENIED = re.compile(
     r"error authorizing|not authorized|(authorization|authentication) (failed|credentials)|requires admin"
 )
-QUOTED = re.compile(
-    r"""(?<!\\)"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|/(?! )(?:[^/\\]|\\.)*/|(?<=~ )/(?:[^/\\]|\\.)*/""", re.DOTALL
-)
-"""Identifiers, strings and regular expressions. The server prints a division with a space after the slash."""
 UNQUOTABLE = re.compile(u"[\r\0\ufffd]")
 """What InfluxQL cannot express: its scanner changes the first two, and the third stands for invalid UTF-8."""
 LISTING = re.compile(r"SHOW |SELECT ")
 """Matches the statements whose response must have results."""
 SYNTAX = re.compile("(?:error parsing|failed to parse) query: ")
 """The words of 1.x and of 2.x."""
-NOT_A_STATEMENT = u"dbfleet_end"
-"""Nothing in a request that ends with it is executed."""
 
 PAUSES = (0.5, 1.0, 2.0, 4.0, 8.0, 15.0)
 """Backoff in seconds. The last value repeats."""
@@ -128,6 +124,9 @@ class Row(dict):  # type: ignore[type-arg]
 class QueryReader(object):
     """Queries one server through _response(), which a subclass supplies. patience: seconds to wait while it is busy."""
 
+    is_clone = False
+    """Only a clone takes statements that live.py does not list."""
+
     def __init__(self, patience):
         # type: (float) -> None
         self._patience = patience
@@ -148,6 +147,8 @@ class QueryReader(object):
 
         A response that is not chunked costs both sides less, but is silently cut off at max-row-limit.
         """
+        if not self.is_clone:
+            live.admit(text)
         params = dict(options, q=text, chunked="true" if chunked else "false")
         if database is not None:
             params["db"] = database

@@ -14,7 +14,8 @@ __metaclass__ = type
 
 import re
 
-from .query import QUOTED, QueryFailed
+from .live import QUOTED
+from .query import QueryFailed
 
 try:
     from typing import Any  # noqa: F401 (read by type comments)

@@ -14,6 +14,7 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ..._service.rule import RUNS
 from ..._version_rules.influxdb import SUBSCRIPTION_STATISTICS
+from ..api.live import EMPTY_TIME
 from ..api.query import QueryFailed
 from ..server.settings import query_name
 
@@ -63,11 +64,11 @@ def query_states(api, queries, explains):
 
 def _explain(api, text):
     # type: (Any, str) -> None
-    """Have the server plan a continuous query for one nanosecond. That writes nothing."""
+    """Have the server plan a continuous query for a time without shards. That reads and writes nothing."""
     select = SELECT.search(text)
     if not select:
         raise QueryFailed("its stored text has no SELECT")
-    api.query(u"EXPLAIN SELECT * FROM ({0}) WHERE time >= 0 AND time < 1".format(select.group(1)))
+    api.query(u"EXPLAIN SELECT * FROM ({0}) WHERE {1}".format(select.group(1), EMPTY_TIME))
 
 
 def subscriptions(api):

@@ -15,6 +15,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
+import itertools
 import json
 import zlib
 
@@ -24,7 +25,7 @@ from ..api.selection import thinned
 from ..formats import column, keys
 
 try:
-    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterable, Iterator, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -32,11 +33,12 @@ Key = collections.namedtuple("Key", ["measurement", "tags", "field"])
 """One field of one series. tags: sorted pairs."""
 Tally = collections.namedtuple("Tally", ["values", "total"])
 """The number of a key's values, and the sum of these or of their checksums. The total is None if nothing was added."""
-Sample = collections.namedtuple("Sample", ["keys", "weight", "points", "latest"])
+Sample = collections.namedtuple("Sample", ["keys", "weight", "points", "latest", "sizes"])
 """Evenly spaced keys of a shard, each of which stands for weight keys.
 
-points: the mean size of their first blocks. latest: their last time.
+points: the mean size of their first blocks. latest: their last time. sizes: the Size of each measurement.
 """
+Size = collections.namedtuple("Size", ["series", "keys"])
 
 DECODED = 200
 """So many keys of a sample show the size of blocks."""
@@ -107,27 +109,14 @@ class Count(collections.namedtuple("Count", "shard selection fields function sum
         selection = self.selection._replace(is_exact=has_casts, casts=has_casts)
         cast = u"::field" if has_casts else u""
         statements = []
-        for fields, measurements in self._groups():
+        # A statement for several measurements could crash the server (api/live.py).
+        for measurement, fields in self.fields:
             calls = [quote(field) + cast for field, _type in fields]
             if self.function != VALUES:
                 calls = [u"{0}({1})".format(self.function, name) for name in calls]
             calls += [u"sum({0}{1})".format(quote(field), cast) for field in self._summed(fields)]
-            sources = [quote(policy, measurement) for measurement in measurements]
-            statements.append(selection.select(u",".join(calls), u",".join(sources)) + u" GROUP BY *")
+            statements.append(selection.select(u",".join(calls), quote(policy, measurement)) + u" GROUP BY *")
         return u";".join(statements)
-
-    def _groups(self):
-        # type: () -> List[Tuple[Any, List[str]]]
-        """Return lists of fields, each with the measurements that can share a statement for them."""
-        shared = collections.defaultdict(list)  # type: Dict[Any, List[str]]
-        separate = []
-        for measurement, fields in self.fields:
-            # A statement has one type for each field. An unknown type, or one that differs between shards, is None.
-            if all(kind for _field, kind in fields):
-                shared[fields].append(measurement)
-            else:
-                separate.append((fields, [measurement]))
-        return list(shared.items()) + separate
 
     def split(self, sample):
         # type: (List[Key]) -> List[Count]
@@ -164,12 +153,9 @@ class Count(collections.namedtuple("Count", "shard selection fields function sum
 
     def share(self, sample):
         # type: (Sample) -> Sample
-        """Return the part of a sample that this query reads."""
-        names = set()  # type: Set[Tuple[str, str]]
-        for measurement, fields in self.fields:
-            for field, _type in fields:
-                names.add((measurement, field))
-        named = [key for key in sample.keys if (key.measurement, key.field) in names]
+        """Return the part of a sample that has this query's series, with all their fields."""
+        measurements = {measurement for measurement, _fields in self.fields}
+        named = [key for key in sample.keys if key.measurement in measurements]
         return sample._replace(keys=[key for key in named if self.selection.matches(key.tags)])
 
 
@@ -195,7 +181,8 @@ def _tags_of(series):
 def sample_of(shard):
     # type: (Any) -> Sample
     """Return a sample of the keys in an open Shard."""
-    columns, weight = thinned(shard.columns())
+    sizes = {}  # type: Dict[str, Size]
+    columns, weight = thinned(_measured(shard.columns(), sizes))
     step = 1 + len(columns) // DECODED
     first_block_sizes = []
     latest = 0
@@ -205,7 +192,20 @@ def sample_of(shard):
             first_block_sizes.append(blocks[0].count())
             latest = max(latest, blocks[-1].last)
     points = sum(first_block_sizes) // max(1, len(first_block_sizes))
-    return Sample([parse_key(key) for key, _parts in columns], weight, points, latest)
+    return Sample([parse_key(key) for key, _parts in columns], weight, points, latest, sizes)
+
+
+def _measured(columns, sizes):
+    # type: (Iterable[Any], Dict[str, Size]) -> Iterator[Any]
+    """Yield sorted columns, and add up the sizes of their measurements."""
+    for series, of_series in itertools.groupby(columns, key=lambda item: item[0].partition(keys.SEPARATOR)[0]):
+        key_count = 0
+        for item in of_series:
+            key_count += 1
+            yield item
+        measurement = parse_key(keys.measurement_of(series)).measurement
+        size = sizes.get(measurement, Size(0, 0))
+        sizes[measurement] = Size(size.series + 1, size.keys + key_count)
 
 
 def parse_key(key):

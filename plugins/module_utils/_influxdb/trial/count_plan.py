@@ -18,18 +18,22 @@ class CountPlan(object):
     """A shard is counted whole, in some of its measurements and fields, or not at all.
 
     over_budget: the shards that should be counted whole, but are too large for that.
+    routine: those that are counted whole only because their files are small enough.
     """
 
     def __init__(self):
         # type: () -> None
         self.over_budget = set()  # type: Set[str]
+        self.routine = set()  # type: Set[str]
         self._whole = set()  # type: Set[str]
         self._measurements = {}  # type: Dict[str, Set[str]]
         self._fields = {}  # type: Dict[str, Set[Tuple[str, str]]]
 
-    def count_whole(self, shard):
-        # type: (str) -> None
+    def count_whole(self, shard, is_routine=False):
+        # type: (str, bool) -> None
         self._whole.add(shard)
+        if is_routine:
+            self.routine.add(shard)
 
     def count_measurements(self, shard, measurements):
         # type: (str, Iterable[str]) -> None

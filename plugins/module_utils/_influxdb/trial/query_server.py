@@ -53,7 +53,9 @@ class QueryServer(object):
 
         begun = monotonic()
         try:
-            return read(connect(dict(self._options, timeout=query.seconds)), query)
+            api = connect(dict(self._options, timeout=query.seconds))
+            api.is_clone = True
+            return read(api, query)
         except FleetError as error:
             return self._failed(error, monotonic() - begun)
 

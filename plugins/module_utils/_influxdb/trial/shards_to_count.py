@@ -83,7 +83,7 @@ def plan_counts(api, dirs, shards, params):
     plan = CountPlan()
     always_counted = shards if params["full_census"] else _smallest(dirs, shards)
     for shard in always_counted:
-        plan.count_whole(shard)
+        plan.count_whole(shard, is_routine=not params["full_census"])
     large = [shard for shard in shards if not plan.is_counted_whole(shard)]
     if not large:
         return plan
@@ -113,7 +113,7 @@ def _plan_deletes(plan, dirs, shards):
     for shard in sorted(shards, key=lambda shard: costs[shard]):
         spent += costs[shard]
         if spent <= BUDGET_SECONDS:
-            plan.count_whole(shard)
+            plan.count_whole(shard, is_routine=True)
         else:
             plan.over_budget.add(shard)
 

@@ -36,7 +36,7 @@ from ..formats.errors import Damaged
 from ..formats.shard import Shard, wal_bytes
 from ..verify import catalog
 from .count import COUNT, FIRST, VALUES, Count, Sample, Tally, place_of, sample_of
-from .shards_to_count import index_bytes
+from .count_cost import is_large, sparse_measurements
 
 try:
     from typing import (  # noqa: F401 (read by type comments)
@@ -53,15 +53,6 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-KEYS_PER_QUERY = 40000
-QUERY_MEMORY = 128 << 20
-"""A query is split if it reads more keys, or takes more bytes of the server's memory."""
-KEY_BYTES = 2500
-POINT_BYTES = 16
-"""The server opens a cursor and decodes a block for each key and function, before it returns the first row."""
-SMALL_INDEX = 200 << 10
-SMALL_WAL = 2 << 20
-"""Bytes up to which a shard is queried without counting its keys first."""
 MAX_VALUES = 200000
 """So many strings and booleans are read one by one in a round."""
 SYSTEM_SOURCES = ("_fieldKeys", "_measurements", "_name", "_series", "_tagKey", "_tagKeys", "_tags")
@@ -119,6 +110,7 @@ class ValueCounter(object):
 
     skipped: what could not be counted and why, by shard or policy.
     without_checksums: the shards whose strings and booleans were only counted.
+    sparse: the shards with a measurement that was too costly for a routine count, in the last round.
     unnameable: the policies with fields that no query can name.
     """
 
@@ -126,6 +118,7 @@ class ValueCounter(object):
         # type: (Any, Dict[str, str], str, Dict[str, Selection]) -> None
         self.skipped = {}  # type: Dict[str, str]
         self.without_checksums = set()  # type: Set[str]
+        self.sparse = set()  # type: Set[str]
         self.unnameable = set()  # type: Set[str]
         self._values_left = MAX_VALUES
         self._cache_sizes = None  # type: Optional[Dict[str, int]]
@@ -141,10 +134,11 @@ class ValueCounter(object):
         # The shards that clients are writing to come last, close to the snapshot.
         shards = sorted(plan.shards(), key=lambda shard: (self._has_wal(shard), self._shards[shard].start))
         self._values_left = MAX_VALUES
+        self.sparse = set()
         for number, shard in enumerate(shards):
             report(number, len(shards))
             query = self._query(shard, plan, self._fields_of(self._api, shard))
-            for reading in self._count_shard(query):
+            for reading in self._count_shard(query, is_routine=shard in plan.routine):
                 yield reading
 
     def unlisted(self, plan, trial):
@@ -201,12 +195,16 @@ class ValueCounter(object):
             return Count(shard, self._shards[shard], fields, COUNT, sums=True)
         return Count(shard, self._shards[shard], fields, FIRST, sums=False)
 
-    def _count_shard(self, whole):
-        # type: (Count) -> Iterator[Reading]
-        """Yield the readings of the query for a shard."""
+    def _count_shard(self, whole, is_routine):
+        # type: (Count, bool) -> Iterator[Reading]
+        """Yield the readings of the query for a shard. A routine count leaves out the sparse measurements."""
         if not whole.fields:
             return
-        sample = None if self._is_small(whole.shard) else self._sample(whole.shard)
+        sample = self._sample(whole.shard)
+        sparse = sparse_measurements(whole, sample) if is_routine else []
+        if sparse:
+            self.sparse.add(whole.shard)
+            whole = whole._replace(fields=tuple(entry for entry in whole.fields if entry[0] not in sparse))
         # Cut at the present, so that points that arrive before the snapshot cannot make up for lost ones.
         now = int(time.time()) * BILLION
         parts = whole.of_each(whole.selection.cut(now))
@@ -230,7 +228,7 @@ class ValueCounter(object):
         return self._cache_sizes.get(os.path.basename(shard)) == 0
 
     def _read_values(self, whole, sample):
-        # type: (Count, Optional[Sample]) -> Iterator[Reading]
+        # type: (Count, Sample) -> Iterator[Reading]
         """Like _count, but with checksums of the values as far as MAX_VALUES allows."""
         for counted in self._count(whole, sample):
             yield self._with_checksums(counted)
@@ -254,25 +252,19 @@ class ValueCounter(object):
             return counted
 
     def _count(self, query, sample):
-        # type: (Count, Optional[Sample]) -> Iterator[Reading]
-        """Yield the reading of a query. If it is too large or fails, yield those of its parts.
-
-        sample: None for a small shard, which is sampled only if a query fails.
-        """
+        # type: (Count, Sample) -> Iterator[Reading]
+        """Yield the reading of a query. If it is too large or fails, yield those of its parts."""
         if not query.fields or query.shard in self.skipped:
             return
         parts = []  # type: List[Count]
-        if sample is not None:
-            sample = query.share(sample)
-            if _is_large(query, sample):
-                parts = query.split(sample.keys)
+        sample = query.share(sample)
+        if is_large(query, sample):
+            parts = query.split(sample.keys)
         if not parts:
             try:
                 yield Reading(query, query.read(self._api))
                 return
             except QueryFailed as failure:
-                if sample is None:
-                    sample = query.share(self._sample(query.shard))
                 parts = self._smaller(query, sample.keys, failure)
                 if not parts:
                     self.skip(query.shard, failure)
@@ -313,11 +305,6 @@ class ValueCounter(object):
             self.unnameable.add(policy_path)
         return selectable
 
-    def _is_small(self, shard):
-        # type: (str) -> bool
-        indexes = index_bytes(self._dirs, shard)
-        return indexes is not None and indexes <= SMALL_INDEX and wal_bytes(self._dirs, os_path(shard)) <= SMALL_WAL
-
     def _sample(self, shard):
         # type: (str) -> Sample
         """Return a sample of a shard's keys; an empty one if its files are damaged."""
@@ -325,7 +312,7 @@ class ValueCounter(object):
             with Shard(self._dirs, os_path(shard)) as files:
                 return sample_of(files)
         except Damaged:  # the files only suggest where to split, so that does not matter here
-            return Sample(keys=[], weight=1, points=0, latest=0)
+            return Sample(keys=[], weight=1, points=0, latest=0, sizes={})
 
 
 def _show_fields(api, database, policy):
@@ -350,14 +337,3 @@ def _can_select(measurement, field):
     # type: (str, str) -> bool
     """Return whether a query can name a field."""
     return measurement not in SYSTEM_SOURCES and not UNQUOTABLE.search(measurement + field)
-
-
-def _is_large(query, sample):
-    # type: (Count, Sample) -> bool
-    """Return whether a query would take too much of the server's memory."""
-    key_count = len(sample.keys) * sample.weight
-    # A range that begins after the last stored time decodes no block.
-    points = sample.points if sample.latest >= query.selection.start else 0
-    functions = 2 if query.sums else 1
-    memory = key_count * functions * (KEY_BYTES + POINT_BYTES * points)
-    return key_count > KEYS_PER_QUERY or memory > QUERY_MEMORY

@@ -118,7 +118,7 @@ def test_an_error_after_the_first_rows_is_not_skipped():
 
 def test_rows_of_all_pieces_are_joined_and_read_by_column_name():
     lines = [answer(["a", "b"], [[1, 2]], "one"), "", answer(["b", "a"], [[3, 4]], "two")]
-    rows = client_of(Transport({u"|Q": lines})).query(u"Q")
+    rows = client_of(Transport({u"|SHOW USERS": lines})).query(u"SHOW USERS")
     assert [(row["a"], row["b"], row["_name"]) for row in rows] == [(1, 2, "one"), (4, 3, "two")]
     assert rows[0].get("c") is None
     with pytest.raises(FleetError):
@@ -132,13 +132,13 @@ def test_a_response_may_be_split_anywhere(between, length):
     documents = [answer(["a"], [[number, u"}{\u20ac\n"]] * number, "m") for number in range(1, 40)]
     sent = between.join(documents + [""]).encode("utf-8")
     pieces = [sent[start : start + length] for start in range(0, len(sent), length)]
-    rows = influxdb_client.Client(Sent(pieces), "http://db:8086", None).query(u"Q")
+    rows = influxdb_client.Client(Sent(pieces), "http://db:8086", None).query(u"SHOW USERS")
     assert [row["a"] for row in rows] == [number for number in range(1, 40) for _row in range(number)]
 
 
 def test_a_response_that_ends_too_early_is_a_failure():
     whole = answer(["a"], [[1]]).encode("ascii")
-    stream = influxdb_client.Client(Sent([whole, whole[:-3]]), "http://db:8086", None).stream(u"Q")
+    stream = influxdb_client.Client(Sent([whole, whole[:-3]]), "http://db:8086", None).stream(u"SHOW USERS")
     assert next(stream)["a"] == 1
     with pytest.raises(FleetError) as caught:
         next(stream)

@@ -52,18 +52,18 @@ def client_of(*bodies):
 )
 def test_limits_are_recognized(text, is_limit, is_busy):
     with pytest.raises(query.QueryFailed) as caught:
-        list(query.parse_series([error(text).encode("ascii")], "Q"))
+        list(query.parse_series([error(text).encode("ascii")], "SHOW USERS"))
     assert (caught.value.is_limit, caught.value.is_busy) == (is_limit, is_busy)
 
 
 def test_the_library_client_waits_for_a_query_slot():
-    assert [row["a"] for row in client_of(error(BUSY), error(BUSY), ROW).query(u"Q")] == [1]
+    assert [row["a"] for row in client_of(error(BUSY), error(BUSY), ROW).query(u"SHOW USERS")] == [1]
     client_of(error(BUSY), "{}").execute(u"CREATE DATABASE a", "a statement")
 
 
 def test_a_query_is_not_retried_after_its_first_row():
     with pytest.raises(query.QueryFailed):
-        client_of(ROW + error(BUSY), ROW).query(u"Q")
+        client_of(ROW + error(BUSY), ROW).query(u"SHOW USERS")
 
 
 def test_waiting_for_a_query_slot_ends_with_the_name_of_the_setting():
@@ -78,17 +78,17 @@ def test_waiting_for_a_query_slot_ends_with_the_name_of_the_setting():
 
 
 def test_only_a_syntax_error_is_a_parse_error():
-    assert client_of(error("error parsing query: found dbfleet_end, expected SELECT")).parse_error(u"Q") == ""
-    assert client_of(error("error parsing query: found LIMIT")).parse_error(u"Q") == "found LIMIT"
+    assert client_of(error("error parsing query: found dbfleet_end, expected SELECT")).parse_error(u"SHOW USERS") == ""
+    assert client_of(error("error parsing query: found LIMIT")).parse_error(u"SHOW USERS") == "found LIMIT"
     with pytest.raises(query.QueryFailed):
-        client_of(error("timed out")).parse_error(u"Q")
+        client_of(error("timed out")).parse_error(u"SHOW USERS")
 
 
 def test_a_qualified_name_is_quoted_in_parts():
     assert query.quote(u"a.b", b"\xc3\xa9") == u'"a.b"."\xe9"'
 
 
-@pytest.mark.parametrize("statement", [u"SHOW DATABASES", u"SELECT * FROM m"])
+@pytest.mark.parametrize("statement", [u"SHOW DATABASES", u"SELECT * FROM m WHERE time = 0"])
 @pytest.mark.parametrize("body", ["", "\n", "{}", '{"status": "ok"}'])
 def test_a_response_without_results_is_not_an_empty_list(statement, body):
     assert client_of('{"results":[{}]}').query(statement) == []

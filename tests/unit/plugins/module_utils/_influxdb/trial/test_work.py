@@ -193,6 +193,7 @@ def test_a_response_that_never_ends_is_cut_off(monkeypatch):
     clock = itertools.count()
     monkeypatch.setattr(queries, "monotonic", lambda: next(clock))
     endless = Clone([])
+    endless.is_clone = True
     endless._response = lambda _params: itertools.repeat(ROWS)
     with pytest.raises(TimedOut):
         queries.read(endless, queries.Query("q", "SELECT v FROM m", "db", seconds=60))
