@@ -87,7 +87,7 @@ made_up:
   type: list
   elements: str
   returned: success
-  sample: ['task "downsample" (0f3a9c1d2b4e6000): 4 runs for 2026-11-21T06:00:00Z to 2026-11-21T06:00:30Z']
+  sample: ['task "downsample" (0f3a9c1d2b4e6000): 4 runs scheduled for 2026-11-21T06:00:00Z to 2026-11-21T06:00:30Z']
 missed:
   description: One sentence for each of which runs were not backfilled, with the reasons.
   type: list

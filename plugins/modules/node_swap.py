@@ -21,7 +21,8 @@ description:
   - All checks run before any change. The backup is taken before the first change and never overwritten.
   - Waits up to 300 seconds for the package manager's lock before any change, and holds it. Others cannot start the stopped service, or
     restart it while it starts. Symbolic links that the operator has put at the package's paths are kept.
-  - Stops InfluxDB 2 with SIGINT, and with SIGTERM after 3 seconds, or 30 if a deletion is unsaved. Units that stop with the service are started again.
+  - Stops InfluxDB 2 with SIGINT, and with SIGTERM after 3 seconds, or 30 if a deletion is unsaved.
+    Units that stop with the service are started again.
   - Downtime consists of stopping the service, copying O(keep), completing O(snapshot) and starting it.
   - Supports deb, rpm and InfluxDB archives, with systemd, upstart or sysv scripts.
 author:

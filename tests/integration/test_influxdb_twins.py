@@ -10,10 +10,12 @@ from contextlib import ExitStack
 from random import Random
 
 import pytest
+from change import Change
 from test_catch_up import needs_flux, options
+from test_influxdb2 import Change2
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.catch_up import catch_up
-from dbfleet_lab.influx_twins.trio import Trio, seeds
+from dbfleet_lab.influx_twins.trio import RANGES, Trio, seeds
 from dbfleet_lab.influx_twins.twin import Twin
 from dbfleet_lab.loopback.influxd2 import Influxd2
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
@@ -33,6 +35,9 @@ def play(servers, seed, tmp_path, *version):
         restarted.stop()
         stopped = time.time()
         ours.stop()
+        change = (Change2 if version else Change)(ours, tmp_path / "backup/change")
+        _changes, snapshots = change.hooks()
+        snapshots.take()
         trio.await_results(time.time() + random.choice((2, 4)), trio.undisturbed)
         ours.start(*version)
         up = time.time()
@@ -43,6 +48,8 @@ def play(servers, seed, tmp_path, *version):
         trio.ours.lead = trio.restarted.lead = FAR_AHEAD
         trio.resend()
         wait_until("the writer's lead", lambda: trio.ours.written_until > up + FAR_AHEAD)
+        if seed % 2:
+            ours.flush()  # this removes the deletes from the WAL
         trio.expire()
         until = time.time()
         trio.await_results(until + (20, 0, 10)[seed % 3] - 2)  # how late the backfill starts
@@ -53,6 +60,20 @@ def play(servers, seed, tmp_path, *version):
         faults = trio.faults(report, until, untouched)
         assert not faults, "\n".join(faults)
         assert any('"ordinary"' in sentence for sentence in report["made_up"])
+        if not version:
+            require_complete_range(trio, report, until)
+
+
+def require_complete_range(trio, report, until):
+    """Recompute a query that is never backfilled over its listed range, as the manual says."""
+    [sentence] = [sentence for sentence in report["missed"] if '"rate"' in sentence]
+    for start, end in RANGES.findall(sentence):
+        where = f"time >= '{start}' AND time < '{end}'"
+        trio.ours.query(f"SELECT derivative(sum(v)) AS v INTO out..rate FROM steady WHERE {where} GROUP BY time(2s), *")
+    right = {
+        point: value for point, value in trio.undisturbed.values("rate").items() if trio.since < point.time < until
+    }
+    assert right.items() <= trio.ours.values("rate").items()
 
 
 def test_continuous_queries(start_server, seed, tmp_path):

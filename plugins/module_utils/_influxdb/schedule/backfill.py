@@ -41,6 +41,8 @@ SCHEDULER_LAG = 2
 """Seconds by which the server may be late in starting a run."""
 OFFSET_WAIT = 120
 """The most seconds for which a run's offset prolongs the wait for the writers."""
+FEEDER_MARGIN = 300
+"""Seconds before the stop and from now in which another job's run may change the source of a backfill."""
 MAX_FAILURES = 3
 ROUNDING = 1e-12
 """The relative difference of two floats that were added up in another order."""
@@ -136,7 +138,10 @@ class Backfill(object):
 
     def _is_fed(self, job):
         # type: (Job) -> bool
-        return any(may_overlap(job.sources, other.targets) for other in self._jobs)
+        """Return whether work that writes a job's source was under way at the stop, or has been due since."""
+        feeders = [other for other in self._jobs if may_overlap(job.sources, other.targets)]
+        first = self._gap.since - FEEDER_MARGIN
+        return any(other.may_run(first, self._policy.now() + FEEDER_MARGIN) for other in feeders)
 
     def _due(self, job):
         # type: (Job) -> Set[int]
@@ -258,12 +263,12 @@ class Backfill(object):
         # type: (Job, Dict[int, str]) -> None
         for outage in self._gap.outages:
             if outage.up - outage.stopped > MAX_AGE:
-                self._account.missed_period(job.name, outage.stopped, outage.up - MAX_AGE)
+                self._account.missed_period(job, outage.stopped, outage.up - MAX_AGE)
         for outcome, times in itertools.groupby(sorted(outcomes), outcomes.get):
             if outcome == BACKFILLED:
-                self._account.backfilled(job.name, list(times))
+                self._account.backfilled(job, list(times))
             elif outcome:
-                self._account.missed(job.name, list(times), outcome)
+                self._account.missed(job, list(times), outcome)
 
 
 def _series_of(values):

@@ -23,7 +23,7 @@ from ..api import node_client
 from ..api.timestamps import BILLION, parse_time
 from .backfill import TIME_LIMIT, Backfill, Policy
 from .continuous import query_jobs
-from .losses import Losses
+from .losses import Losses, end_delete_logs
 from .outages import Account, Ledger
 from .task_runs import task_jobs
 from .tasks import TaskServer
@@ -81,6 +81,7 @@ def _close_gaps_under_lock(params, state_dir, account):
     try:
         # The ledger is read again, because that module may have added to it.
         _close_gaps(params, Ledger(state_dir), account)
+        end_delete_logs(state_dir)
     finally:
         lock.release()
 

@@ -43,6 +43,8 @@ INTO = re.compile(" INTO " + PLACE.pattern + "(?= FROM )")
 INTERVAL = re.compile(r"\btime\((\w+)(?:, (-?\w+))?\)")
 ZONE = re.compile(r" TZ\('([^']+)'\)$", re.IGNORECASE)
 TIME_CONDITION = re.compile(r"(?<![\w.])time [<>=!]+ (?:now\(\)|[^ ()]+)(?: [+-] (?:now\(\)|[^ ()]+))*")
+PLAIN_PATTERN = re.compile(r"/((?:[\w ^$|().*+?-]|\\\.)*)/$")
+"""Matches the regular expressions that Python reads as the server does, unless they have flags."""
 ZONE_FILES = "/usr/share/zoneinfo"
 AGGREGATES = ("count", "first", "last", "max", "mean", "median", "min", "mode", "percentile", "spread", "stddev", "sum")
 ARITHMETIC = ("abs", "ceil", "exp", "floor", "ln", "log", "log2", "log10", "pow", "round", "sqrt")
@@ -114,11 +116,8 @@ class ContinuousQuery(Job):
             raise FleetError("its INTO clause is not understood")
         self._head_without_into = self._head[: into.start()] + self._head[into.end() :]
         self._has_fill = " fill(" in masked[group_by:]
-        self.sources = [_place(select, match) for match in PLACE.finditer(masked, into.end(), len(self._head))]
+        self.sources, self.targets = _places(select, into)
         self._target = _place(select, into)
-        self.targets = [self._target]
-        if not self._target.measurements:  # each source is written under its own name
-            self.targets = [self._target._replace(measurements=source.measurements) for source in self.sources]
         self.obstacle = _obstacle(masked, has_overlap=self._span > max(self._every, self.interval))
 
     def times(self, first, last):
@@ -136,6 +135,16 @@ class ContinuousQuery(Job):
                     times.append(moment)
                 moment = following
         return times
+
+    def may_run(self, first, last):
+        # type: (float, float) -> bool
+        with _local_time(self._zone):
+            return self._floor(int(last), self._every) >= first
+
+    def recomputed_range(self, first, last):
+        # type: (int, int) -> Optional[TimeRange]
+        start = self.time_range(first).start
+        return TimeRange(start, max(self.time_range(last).end, start + self.interval))
 
     def time_range(self, moment):
         # type: (int) -> TimeRange
@@ -263,6 +272,31 @@ def _obstacle(masked, has_overlap):
     return ""
 
 
+def _places(select, into):
+    # type: (str, Any) -> Tuple[List[Place], List[Place]]
+    """Return the sources and the targets of a statement. into: the match of INTO in its masked copy."""
+    masked = _masked(select)
+    end = _outer_keyword(masked, " WHERE | GROUP BY ") or len(masked)
+    sources = [_place(select, match) for match in PLACE.finditer(masked, into.end(), end)]
+    target = _place(select, into)
+    if target.measurements or not sources:
+        return sources, [target]
+    # Each source is written under its own name.
+    return sources, [source._replace(database=target.database, policy=target.policy) for source in sources]
+
+
+def _pattern(measurement):
+    # type: (str) -> str
+    """Return the regular expression in a source, or "" if it is not a plain one."""
+    match = PLAIN_PATTERN.match(measurement)
+    if not match or "(?" in measurement:
+        return ""
+    try:
+        return re.compile(match.group(1)).pattern
+    except re.error:
+        return ""
+
+
 def _place(select, match):
     # type: (str, Any) -> Place
     """Return the place that PLACE has matched in a statement's masked copy."""
@@ -270,8 +304,8 @@ def _place(select, match):
     policy = _unquoted(_original(select, match, "policy"))
     measurement = _original(select, match, "measurement")
     if measurement.startswith(("/", ":")):  # a regular expression, or :MEASUREMENT
-        return Place(database, policy, ())
-    return Place(database, policy, (_unquoted(measurement),))
+        return Place(database, policy, (), _pattern(measurement))
+    return Place(database, policy, (_unquoted(measurement),), "")
 
 
 def _unquoted(identifier):
@@ -339,6 +373,6 @@ def query_jobs(api, account):
             unknown = Job(name)
             into = INTO.search(_masked(row["query"]))
             if into:
-                unknown.targets = [_place(row["query"], into)]
+                _sources, unknown.targets = _places(row["query"], into)
             jobs.append(unknown)
     return jobs

@@ -10,6 +10,9 @@ __metaclass__ = type
 
 import collections
 import itertools
+import re
+
+from ansible.module_utils.common.text.converters import to_text
 
 from ..._errors import FleetError
 
@@ -22,8 +25,11 @@ MAX_VALUES = 250000
 """The values of one run are compared in the memory of the database's host."""
 TOO_LARGE = "its result is too large to compare"
 
-Place = collections.namedtuple("Place", ["database", "policy", "measurements"])
-"""What a job reads or writes. In 2.x, database is a bucket's id. Each part is empty if it could be any."""
+Place = collections.namedtuple("Place", ["database", "policy", "measurements", "pattern"])
+"""What a job reads or writes. In 2.x, database is a bucket's id. Each part is empty if it could be any.
+
+pattern: a regular expression that is found in the name of each measurement.
+"""
 TimeRange = collections.namedtuple("TimeRange", ["start", "end"])
 """The end is not included."""
 Key = collections.namedtuple("Key", ["bucket", "measurement", "tags", "field", "time"])
@@ -39,7 +45,7 @@ class Job(object):
         self.offset = 0
         """The seconds by which a run starts after its scheduled time."""
         self.sources = []  # type: List[Place]
-        self.targets = [Place("", "", ())]
+        self.targets = [Place("", "", (), "")]
         self.obstacle = "its definition is not understood"
         """Why the definition permits no backfill. Such a job is only asked for times() and dry_run()."""
         self.fills_own_gaps = False
@@ -52,6 +58,16 @@ class Job(object):
         # type: (float, float) -> List[int]
         """Return the runs of a period, or none if the schedule is not understood."""
         return []
+
+    def may_run(self, first, last):
+        # type: (float, float) -> bool
+        """Return False only if no run starts in a period."""
+        return True
+
+    def recomputed_range(self, first, last):
+        # type: (int, int) -> Optional[TimeRange]
+        """Return the range over which an operator recomputes some runs, or None if that takes their scheduled times."""
+        return None  # noqa: RET501 (subclasses return values)
 
     def time_range(self, moment):
         # type: (int) -> TimeRange
@@ -107,6 +123,12 @@ def _may_be_same(first, second):
         return False
     if first.policy and second.policy and first.policy != second.policy:
         return False
-    if first.measurements and second.measurements:
-        return not set(first.measurements).isdisjoint(second.measurements)
-    return True
+    names = first.measurements or second.measurements
+    return not names or any(may_have(first, name) and may_have(second, name) for name in names)
+
+
+def may_have(place, measurement):
+    # type: (Place, str) -> bool
+    if place.measurements:
+        return measurement in place.measurements
+    return bool(re.search(place.pattern, to_text(measurement)))

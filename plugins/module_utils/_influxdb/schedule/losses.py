@@ -6,7 +6,8 @@
 
 A run on part of its source writes a wrong value, and one into a purged target brings deleted values back. The API does
 not report deletes, but each leaves its series and its time range in a shard's WAL or tombstones. Tags are not compared,
-so any series of a measurement counts. A compaction removes the trace, so a loss is possible after one.
+so any series of a measurement counts. A compaction removes the tombstones, so a loss is possible after one. A flush
+removes the WAL, whose deletes are then taken from storage/delete_log.py.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -20,20 +21,24 @@ import os
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError, problem_of
+from ..._host.files import remove_file
 from ..._host.paths import matches, os_path, path_text, status
 from ..._host.store import read_json
 from ..api.timestamps import BILLION, parse_time
-from ..formats import keys, shard, tombstones, tsm_file, wal
-from ..formats.errors import parsing
-from ..formats.snappy import decompress
-from .job import Job, Place  # noqa: F401 (read by type comments)
+from ..formats import shard, tombstones, tsm_file, wal
+from ..storage import delete_log
+from ..storage.delete_log import Delete  # noqa: F401 (read by type comments)
+from .job import Job, Place, may_have  # noqa: F401 (Job and Place are read by type comments)
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-MANIFESTS = os.path.join("backup", "*", "snapshots", "*", "manifest.json")
+SNAPSHOTS = os.path.join("backup", "*", "snapshots", "*")
+DELETE_LOG = os.path.join("activity", delete_log.NAME)
+FLUSHED = "-000000001" + tsm_file.SUFFIX
+"""The end of the name of a file that no compaction has rewritten (WriteSnapshot in tsm1/compact.go)."""
 EXPIRY_MARGIN = 60
 """Seconds for which a source must outlast the check."""
 NO_SHARD = "its source has no shard for a part of its time range"
@@ -43,8 +48,6 @@ Loss = collections.namedtuple("Loss", ["certain", "possible"])
 """Each is a reason, or empty."""
 Shard = collections.namedtuple("Shard", ["start", "end", "retention", "path"])
 """In seconds. A retention of 0 is infinite."""
-Delete = collections.namedtuple("Delete", ["measurement", "first", "last"])
-"""The times are nanoseconds, and inclusive."""
 
 
 class Losses(object):
@@ -56,13 +59,18 @@ class Losses(object):
         self._shards = {}  # type: Dict[Any, List[Shard]]
         self._data_dir = os_path(params["data_dir"] or "")
         self._wal_dir = os_path(params["wal_dir"] or "")
-        self._state_dir = os_path(params["state_dir"])
         self._outage = outage
         self._by_shard = collections.defaultdict(set)  # type: Dict[str, Set[Delete]]
         self._positions = {}  # type: Dict[str, int]
         """By path, the bytes that were read. A file only grows."""
-        self._files_at_stop = None  # type: Optional[Dict[str, Any]]
-        """By shard, the files in the swap's snapshot. None until it is first needed."""
+        self._files_at_stop = {}  # type: Dict[str, Any]
+        """By shard, the files in the swap's snapshot."""
+        self._log = delete_log.DeleteLog("")
+        for snapshot_dir in matches(os_path(params["state_dir"]), SNAPSHOTS):
+            manifest = read_json(os.path.join(snapshot_dir, "manifest.json"))
+            if outage.stopped <= manifest.get("taken", 0) <= outage.up:
+                self._files_at_stop = manifest.get("shards", {})
+                self._log = delete_log.DeleteLog(os.path.join(snapshot_dir, DELETE_LOG))
 
     def find(self, job, moment, now):
         # type: (Job, int, float) -> Loss
@@ -102,76 +110,61 @@ class Losses(object):
         data_dir = os.path.join(self._data_dir, candidate.path)
         if not os.path.isdir(self._data_dir) or not os.path.isdir(self._wal_dir):
             raise FleetError("the server's data and WAL directories were not found")
-        for delete in self._deletes_in(candidate.path):
-            if place.measurements and delete.measurement not in place.measurements:
+        name = path_text(candidate.path)
+        deletes = self._deletes_in(candidate.path)
+        new_files = _modified(data_dir, tsm_file.SUFFIX, self._outage.up)
+        is_wal_known = not new_files or self._log.covers(name, max(os.path.getmtime(path) for path in new_files))
+        for delete in deletes | self._log.deletes[name]:
+            if not may_have(place, delete.measurement):
                 continue
             if delete.first < end * BILLION and delete.last >= start * BILLION:
                 return True
-        if _modified(data_dir, tsm_file.SUFFIX, self._outage.up):
+        if not all(path.endswith(FLUSHED) for path in new_files):
             raise FleetError("the server has compacted the shard since its start")
+        if not is_wal_known:
+            raise FleetError("the server has removed WAL segments before they were read")
         return False
 
     def _deletes_in(self, shard_path):
         # type: (str) -> Set[Delete]
         """Return the deletes that a shard's files show, or have shown in an earlier call."""
         deletes = self._by_shard[shard_path]
-
-        def add(key, packed_range):
-            # type: (bytes, bytes) -> None
-            series = key.partition(keys.SEPARATOR)[0]
-            measurement, _tags = keys.parse_series(series)
-            first, last = tombstones.RANGE.unpack(packed_range)
-            deletes.add(Delete(keys.printable(measurement), first, last))
-
         data_dir = os.path.join(self._data_dir, shard_path)
         segments = _modified(os.path.join(self._wal_dir, shard_path), wal.SUFFIX, self._outage.stopped)
         for path in segments:
-            with shard.unless_removed():
-                self._read_segment(path, self._size_at_stop(shard_path, path), add)
+            size_at_stop = self._size_at_stop(shard_path, path)
+            position = self._positions.get(path, 0)
+            with shard.unless_removed(), io.open(path, "rb") as stream:
+                self._positions[path] = delete_log.read_segment(stream, position, size_at_stop, deletes)
         for path in _modified(data_dir, tombstones.SUFFIX, self._outage.stopped):
             with shard.unless_removed():
-                self._read_tombstones(path, shard_path, add)
+                self._read_tombstones(path, shard_path, deletes)
         return deletes
 
-    def _read_tombstones(self, path, shard_path, add):
-        # type: (str, str, Callable[[bytes, bytes], None]) -> None
-        """Call add(key, packed range) for all entries of a file that has grown since it was read, or since the stop."""
+    def _read_tombstones(self, path, shard_path, deletes):
+        # type: (str, str, Set[Delete]) -> None
+        """Add all entries of a file that has grown since it was read, or since the stop."""
         size = os.path.getsize(path)
         known_size = self._positions.get(path, self._size_at_stop(shard_path, path))
         if size == known_size:
             return
         for key, packed_range in tombstones.read(path):
-            add(key, packed_range)
+            deletes.add(delete_log.delete_of(key, packed_range))
         self._positions[path] = size
-
-    def _read_segment(self, path, size_at_stop, add):
-        # type: (str, int, Callable[[bytes, bytes], None]) -> None
-        """Call add(key, packed range) for each new delete in a WAL segment."""
-
-        def add_operation(key, operation):
-            # type: (bytes, bytes) -> None
-            add(key, operation[len(wal.DELETION) :])
-
-        with io.open(path, "rb") as stream, parsing(path):
-            for kind, content, end in wal.entries(stream, self._positions.get(path, 0)):
-                # After a start, the server appends to the last segment.
-                if kind != wal.WRITE and end > size_at_stop:
-                    parse = wal.PARSERS[kind]
-                    parse(decompress(bytearray(content)), add_operation)
-                self._positions[path] = end
 
     def _size_at_stop(self, shard_path, path):
         # type: (str, str) -> int
         """Return the size of a file in the swap's snapshot, or 0, with which earlier deletes in the file count too."""
-        if self._files_at_stop is None:
-            self._files_at_stop = {}
-            for manifest_path in matches(self._state_dir, MANIFESTS):
-                manifest = read_json(manifest_path)
-                if self._outage.stopped <= manifest.get("taken", 0) <= self._outage.up:
-                    self._files_at_stop = manifest.get("shards", {})
         shard_files = self._files_at_stop.get(path_text(shard_path), {})
         entry = shard_files.get(os.path.basename(path), {})
         return int(entry.get("size", 0))
+
+
+def end_delete_logs(state_dir):
+    # type: (str) -> None
+    """Remove the logs of deletes, which ends the processes that write them."""
+    for path in matches(state_dir, os.path.join(SNAPSHOTS, DELETE_LOG)):
+        remove_file(path)
 
 
 def _shard(listed):

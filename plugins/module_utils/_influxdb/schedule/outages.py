@@ -23,6 +23,7 @@ import os
 from ..._errors import FleetError
 from ..._evidence import not_checked
 from ..._host.store import read_json, write_json
+from .job import Job  # noqa: F401 (read by type comments)
 from .tasks import rfc3339
 
 try:
@@ -126,18 +127,19 @@ class Account(object):
         """A task has failed since the last start."""
         self.changed = False
 
-    def backfilled(self, name, times):
-        # type: (str, List[int]) -> None
-        self._backfilled[name].append(_describe_runs(times))
+    def backfilled(self, job, times):
+        # type: (Job, List[int]) -> None
+        self._backfilled[job.name].append(_describe_runs(job, times))
 
-    def missed(self, name, times, reason):
-        # type: (str, List[int], str) -> None
-        self._missed[name].append("{0} ({1})".format(_describe_runs(times), reason))
+    def missed(self, job, times, reason):
+        # type: (Job, List[int], str) -> None
+        self._missed[job.name].append("{0} ({1})".format(_describe_runs(job, times), reason))
 
-    def missed_period(self, name, start, end):
-        # type: (str, float, float) -> None
+    def missed_period(self, job, start, end):
+        # type: (Job, float, float) -> None
         """Name the runs of a period that is too long to count them."""
-        self._missed[name].append("any runs from {0} to {1} (more than a day ago)".format(rfc3339(start), rfc3339(end)))
+        period = _describe_period(job, int(start - job.offset), int(end))
+        self._missed[job.name].append("any runs {0} (more than a day ago)".format(period))
 
     def not_checked(self, question, cause):
         # type: (str, str) -> None
@@ -153,9 +155,18 @@ def _sentences(parts_by_name):
     return ["{0}: {1}".format(name, "; ".join(parts)) for name, parts in sorted(parts_by_name.items())]
 
 
-def _describe_runs(times):
-    # type: (List[int]) -> str
+def _describe_runs(job, times):
+    # type: (Job, List[int]) -> str
     """Describe consecutive runs."""
-    if len(times) == 1:
-        return "1 run for " + rfc3339(times[0])
-    return "{0} runs for {1} to {2}".format(len(times), rfc3339(times[0]), rfc3339(times[-1]))
+    noun = "run" if len(times) == 1 else "runs"
+    return "{0} {1} {2}".format(len(times), noun, _describe_period(job, times[0], times[-1]))
+
+
+def _describe_period(job, first, last):
+    # type: (Job, int, int) -> str
+    data = job.recomputed_range(first, last)
+    if data:
+        return "for the data from {0} to {1}".format(rfc3339(data.start), rfc3339(data.end))
+    if first == last:
+        return "scheduled for " + rfc3339(first)
+    return "scheduled for {0} to {1}".format(rfc3339(first), rfc3339(last))

@@ -16,8 +16,11 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
+
 from ..._errors import FleetError
 from .script import WRITERS, Script, arguments_of, called, key_of, nodes_of  # noqa: F401 (read by type comments)
+from .strings import pattern_of
 from .timetable import duration
 
 try:
@@ -39,6 +42,13 @@ PARAMETERS = {
 LONGEST_RANGE = 31 * 86400
 """Seconds. The check for overlaps lists all runs within this time."""
 NOT_DOWNSAMPLING = "it is not a plain downsampling task"
+EXPORTERS = ("experimental/mqtt", "kafka", "sql")
+"""The packages whose to() writes to no bucket."""
+KEEP_MEASUREMENT = ("group", "keep", "pivot", "sort")
+"""The steps that can mention _measurement without changing it."""
+
+Target = collections.namedtuple("Target", ["organization", "bucket", "measurements"])
+"""The first two are patterns (strings.py) for a name or an id; "" is the task's own organization, and no bucket."""
 
 
 class Pipeline(object):
@@ -132,29 +142,47 @@ def pipelines_of(script):
     if {"now", "location"}.intersection(script.definitions) or nodes_of(script.statements, "MemberAssignment"):
         raise FleetError("it sets an option such as now or location")
     expressions = [statement["expression"] for statement in script.statements if "expression" in statement]
-    if not expressions or len(expressions) != len(targets_of(script)):
+    if not expressions or len(expressions) != len(_writes(script)):
         raise FleetError(NOT_DOWNSAMPLING)
     return [Pipeline(script, expression) for expression in expressions]
 
 
 def targets_of(script):
-    # type: (Script) -> List[Tuple[str, Set[str]]]
-    """Return the bucket and the measurements of each write. Each is empty if it could be any."""
+    # type: (Script) -> List[Target]
+    """Return what each write may reach. Its measurements are empty if they could be any."""
+    pipes = {id(pipe["call"]): pipe for pipe in nodes_of(script.statements, "PipeExpression")}
     targets = []
-    for pipe in nodes_of(script.statements, "PipeExpression"):
-        if called(pipe["call"]) in WRITERS:
-            _read, written = _measurements(script, _calls(script, pipe))
-            targets.append((script.bucket(pipe["call"]), written))
-    if not targets and _words(script.statements).intersection(WRITERS):  # under another name, or without a pipe
-        buckets = {script.bucket(call) for call in nodes_of(script.statements, "CallExpression")}
-        return [(bucket, set()) for bucket in buckets if bucket]
+    for call in _writes(script):
+        if script.package(call["callee"]) in EXPORTERS:
+            targets.append(Target("", "", set()))
+            continue
+        arguments = arguments_of(call)
+        bucket = pattern_of(script, arguments.get("bucket") or arguments.get("bucketID") or {})
+        organization = arguments.get("org") or arguments.get("orgID")
+        written = set()  # type: Set[str]
+        if id(call) in pipes and called(call) in WRITERS and "measurementColumn" not in arguments:
+            _read, written = _measurements(script, _calls(script, pipes[id(call)]))
+        targets.append(Target(pattern_of(script, organization) if organization else "", bucket, written))
     return targets
+
+
+def _writes(script):
+    # type: (Script) -> List[Dict[str, Any]]
+    """Return the calls of to(), and those that may be to() under another name."""
+    writes = []
+    for call in nodes_of(script.statements, "CallExpression"):
+        is_own_function = script.resolved(call["callee"]).get("type") == "FunctionExpression"
+        is_known = called(call) == "from" or script.package(call["callee"]) or is_own_function
+        has_bucket = {"bucket", "bucketID"}.intersection(arguments_of(call))
+        if called(call) in WRITERS or (has_bucket and not is_known):
+            writes.append(call)
+    return writes
 
 
 def fills_own_gaps(script):
     # type: (Script) -> bool
     """Return whether a range starts at the task's last success or output, so that its next run covers an outage."""
-    targets = {bucket for bucket, _written in targets_of(script)}
+    targets = {script.bucket(call) for call in _writes(script)}
     ranges = [call for call in nodes_of(script.statements, "CallExpression") if called(call) == "range"]
     starts = [arguments_of(call).get("start", {}) for call in ranges]
     for call in nodes_of([starts, script.dependencies(starts)], "CallExpression"):
@@ -196,7 +224,7 @@ def _measurements(script, calls):
                 read = _selected(script, arguments.get("fn", {}).get("body", {}))
         elif called(call) == "set" and script.text(arguments["key"]) == "_measurement":
             renamed = {script.text(arguments["value"])} - {""}
-        elif called(call) != "group" and "_measurement" in _words([call, script.dependencies(call)]):
+        elif called(call) not in KEEP_MEASUREMENT and "_measurement" in _words([call, script.dependencies(call)]):
             fields = [field for field in nodes_of(call, "Property") if key_of(field["key"]) == "_measurement"]
             names = {script.text(field.get("value") or {}) for field in fields}
             renamed = names if all(names) else set()

@@ -20,9 +20,10 @@ from ..v2.store import POLICY
 from .backfill import SCHEDULER_LAG, Policy  # noqa: F401 (Policy is read by type comments)
 from .job import Job, Key, Place, TimeRange, collect
 from .outages import Account, Gap  # noqa: F401 (read by type comments)
-from .pipelines import Pipeline, fills_own_gaps, pipelines_of, targets_of  # noqa: F401 (read by type comments)
+from .pipelines import Pipeline, Target, fills_own_gaps, pipelines_of, targets_of  # noqa: F401 (read by type comments)
 from .script import MONITORING
-from .tasks import Task, TaskServer, rfc3339  # noqa: F401 (Task and TaskServer are read by type comments)
+from .strings import ANY, matches
+from .tasks import Organization, Task, TaskServer, rfc3339  # noqa: F401 (the classes are read by type comments)
 
 try:
     from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
@@ -31,19 +32,24 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 STORED = 'from(bucketID: "{0}") |> range(start: {1}, stop: {2}) |> filter(fn: (r) => {3})'
 POINT_COLUMNS = ("_measurement", "_field", "_time", "_value")
+ELSEWHERE = Place("no bucket of this server", "", (), "")
 RESUME_WITHIN = 600
 """Seconds after the start. Later, a run would no longer see the data that it sees after a plain restart."""
 
 
 class TaskJob(Job):
-    """buckets: the ids in the task's organization, by name and by id."""
+    """organizations: all of the server, by id."""
 
-    def __init__(self, server, task, buckets):
-        # type: (TaskServer, Task, Dict[str, str]) -> None
+    def __init__(self, server, task, organizations):
+        # type: (TaskServer, Task, Dict[str, Organization]) -> None
         super(TaskJob, self).__init__(task.name)
         self._server = server
         self._task = task
-        self._buckets = buckets
+        self._organizations = organizations
+        self._own = organizations[task.organization]
+        self._buckets = self._own.buckets
+        # Only the parameters org and orgID let a script write to another organization.
+        self.targets = self._places(Target(ANY if "org" in task.flux else "", ANY, ()))
         self._timetable = None  # type: Any
         self._script = None  # type: Any
         self._pipelines = []  # type: List[Pipeline]
@@ -58,7 +64,10 @@ class TaskJob(Job):
         # type: (Gap) -> None
         """Inspect the script, and clear the obstacle. Raises FleetError with the reason if the task is not allowed."""
         self._script = self._server.script(self._task)
-        self.targets = [self._place(bucket, written) for bucket, written in targets_of(self._script)]
+        targets = []  # type: List[Place]
+        for target in targets_of(self._script):
+            targets += self._places(target)
+        self.targets = targets
         self.fills_own_gaps = fills_own_gaps(self._script)
         self._pipelines = pipelines_of(self._script)
         if self._task.updated > gap.outages[0].stopped:
@@ -68,14 +77,14 @@ class TaskJob(Job):
             raise FleetError("the task's own runs fail")
         for pipeline in self._pipelines:
             self._admit_pipeline(pipeline, gap)
-            self.sources.append(self._place(pipeline.source, pipeline.measurements))
+            self.sources.append(Place(self._buckets[pipeline.source], POLICY, pipeline.measurements, ""))
         self.obstacle = ""
 
     def _admit_pipeline(self, pipeline, gap):
         # type: (Pipeline, Gap) -> None
         if pipeline.source not in self._buckets or pipeline.target not in self._buckets:
             raise FleetError("one of its buckets is computed, or is not in its organization")
-        if pipeline.organizations - self._server.organization_names(self._task.organization):
+        if pipeline.organizations - self._own.names:
             raise FleetError("it writes to another organization")
         if self._buckets[pipeline.source] in (self._buckets.get(MONITORING), self._buckets.get("_tasks")):
             raise FleetError("it reads the output of other scheduled work")
@@ -106,11 +115,26 @@ class TaskJob(Job):
             self._server.start_run(self._task, moment)
             account.changed = True
         self.resumed = moment
-        account.missed(self.name, [moment], "canceled by the stop, and started again as after a plain restart")
+        account.missed(self, [moment], "canceled by the stop, and started again as after a plain restart")
 
-    def _place(self, bucket, measurements):
-        # type: (str, Set[str]) -> Place
-        return Place(self._buckets.get(bucket, bucket), POLICY, measurements)
+    def _places(self, target):
+        # type: (Target) -> List[Place]
+        """Return the buckets that a write may reach. A host that it names may be this server."""
+        ids = set()  # type: Set[str]
+        for organization in self._organizations.values():
+            if target.organization:
+                is_reached = any(matches(target.organization, name) for name in organization.names)
+            else:
+                is_reached = organization is self._own
+            if is_reached:
+                ids.update(key for name, key in organization.buckets.items() if matches(target.bucket, name))
+        return [Place(key, POLICY, target.measurements, "") for key in sorted(ids)] or [ELSEWHERE]
+
+    def may_run(self, first, last):
+        # type: (float, float) -> bool
+        if not self._timetable or self.outcomes or self._task.updated > max(first, self._task.created):
+            return True
+        return bool(self.times(first - self.offset, last))
 
     def times(self, first, last):
         # type: (float, float) -> List[int]
@@ -180,9 +204,9 @@ def task_jobs(server, gap, policy, account):
     tasks = server.tasks()
     if not tasks or not server.runs_tasks():
         return []
+    organizations = server.organizations()
     jobs = []  # type: List[Job]
     for organization in sorted({task.organization for task in tasks}):
-        buckets = server.bucket_ids(organization)
         try:
             history = server.history(organization, gap.since - 1)
         except FleetError as error:
@@ -190,7 +214,7 @@ def task_jobs(server, gap, policy, account):
             history = {}
         for task in tasks:
             if task.organization == organization:
-                job = TaskJob(server, task, buckets)
+                job = TaskJob(server, task, organizations)
                 runs = history.get(task.id, [])
                 job.outcomes = {run.scheduled: run.succeeded for run in runs if run.scheduled < gap.resent}
                 _prepare(job, gap, policy, account)
@@ -208,6 +232,8 @@ def _prepare(job, gap, policy, account):
         job.admit(gap)
     except FleetError as error:
         job.obstacle = problem_of(error)
+    except (LookupError, TypeError, RuntimeError):  # the server also stores scripts that lack arguments, or nest deeply
+        job.obstacle = "its script is not understood"
     try:
         job.resume_canceled(gap, policy, account)
     except FleetError as error:

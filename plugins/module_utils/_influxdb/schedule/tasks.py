@@ -61,6 +61,8 @@ HISTORY = """from(bucket: "_tasks")
     |> keep(columns: ["_time", "taskID", "status", "runID", "scheduledFor", "requestedAt", "finishedAt"])
 """
 
+Organization = collections.namedtuple("Organization", ["names", "buckets"])
+"""names: its name and its id. buckets: their ids, by name and by id."""
 Run = collections.namedtuple("Run", ["id", "scheduled", "started", "finished", "succeeded", "is_manual"])
 """scheduled is the time that the script gets as now()."""
 
@@ -154,20 +156,16 @@ class TaskServer(Api2):
         # type: () -> List[Task]
         return active_tasks(self._bolt_path)
 
-    def bucket_ids(self, organization):
-        # type: (str) -> Dict[str, str]
-        """Return the ids of an organization's buckets, by name and by id."""
-        ids = {}
-        for key, record in store.Store(self._bolt_path, only=[store.BUCKETS]).each(store.BUCKETS):
-            if record.get("orgID") == organization:
-                ids[key] = key
-                ids[record["name"]] = key
-        return ids
-
-    def organization_names(self, organization):
-        # type: (str) -> Set[str]
-        """Return the id and the name of an organization."""
-        return {organization, self.get("/api/v2/orgs/" + organization).get("name", organization)}
+    def organizations(self):
+        # type: () -> Dict[str, Organization]
+        """Return the organizations by id."""
+        metadata = store.Store(self._bolt_path, only=[store.ORGANIZATIONS, store.BUCKETS])
+        organizations = collections.defaultdict(lambda: Organization(set(), {}))  # type: Dict[str, Organization]
+        for key, record in metadata.each(store.ORGANIZATIONS):
+            organizations[key].names.update((key, record["name"]))
+        for key, record in metadata.each(store.BUCKETS):
+            organizations[record.get("orgID", "")].buckets.update({key: key, record["name"]: key})
+        return organizations
 
     def runs_tasks(self):
         # type: () -> bool

@@ -12,6 +12,7 @@ disturb it. A background process waits for that moment, writes to the snapshot's
     meta.db       the metadata then; for InfluxDB 2, bolt and sqlite
     data/, wal/   the other TSM files, the tombstones and the WAL
     lock          held while the process runs
+    deletes.jsonl for the backfill, by a second process (storage/delete_log.py)
     complete      the server never accepted connections
 
 The process polls the port, so the capture is a little late and may have what the first clients did. activity.py tells
@@ -35,10 +36,11 @@ from ..._host.job import Lock, detach
 from ..._host.paths import os_path, status
 from ..._host.store import make_dir, replace, write_json
 from ..._runtime.current import runtime
-from ..formats import bolt, integrity, tombstones, tsm_file, wal
+from ..formats import bolt, integrity, meta_file, tombstones, tsm_file, wal
 from ..formats.shard import ATTEMPTS, names, unless_removed
 from ..snapshot import mirror
 from ..snapshot.snapshot import VERDICTS, Snapshot, is_same_file
+from ..storage import delete_log
 from ..v2 import store
 from . import catalog
 
@@ -70,9 +72,23 @@ def watch(snapshot, address):
         # type: () -> None
         _release_inherited_files()
         Lock(os.path.join(snapshot.activity, "lock")).take({"pid": os.getpid()}, LIFETIME)
+        detach(lambda: _log_deletes(snapshot), os.devnull)
         _wait_and_capture(snapshot, address, metadata)
 
     detach(work, os.path.join(snapshot.activity, "log"))
+
+
+def _log_deletes(snapshot):
+    # type: (Snapshot) -> None
+    """Log the deletes of clients, if the server has scheduled work that may be backfilled."""
+    _release_inherited_files()
+    if "bolt" in snapshot.manifest["dirs"]:
+        has_work = any(store.Store(snapshot.dirs["bolt"], only=[store.TASKS]).each(store.TASKS))
+    else:
+        databases = meta_file.load(os.path.join(snapshot.dirs["meta"], "meta.db"))["databases"]
+        has_work = any(database["continuous_queries"] for database in databases)
+    if has_work:
+        delete_log.Recorder(os.path.join(snapshot.activity, delete_log.NAME), snapshot.manifest).run()
 
 
 def _release_inherited_files():

@@ -20,7 +20,8 @@ from dbfleet_lab.influx_twins import work
 from dbfleet_lab.influx_twins.twin import Point, Twin
 from dbfleet_lab.shell import wait_until
 
-RUNS = re.compile(r"runs? for (\S+Z)(?: to (\S+Z))?")
+RUNS = re.compile(r"runs? scheduled for (\S+Z)(?: to (\S+Z))?")
+RANGES = re.compile(r"for the data from (\S+Z) to (\S+Z)")
 
 
 def seeds() -> range:
@@ -140,6 +141,8 @@ class Trio:
                 for first, last in RUNS.findall(sentence):
                     period = range(_seconds(first) + named.stamps.start, _seconds(last or first) + named.stamps.stop)
                     stamps.update((named.name, moment) for moment in period)
+                for start, end in RANGES.findall(sentence):
+                    stamps.update((named.name, moment) for moment in range(_seconds(start), _seconds(end)))
         return stamps
 
 

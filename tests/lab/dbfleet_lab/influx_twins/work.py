@@ -27,8 +27,8 @@ class Work:
 
     name: str
     text: str
-    stamps: range
-    """The timestamps of the values that a run finishes, relative to its scheduled time."""
+    stamps: range = range(0)
+    """The timestamps of the values that a task's run finishes, relative to its scheduled time."""
 
     @property
     def depends_on_pace(self) -> bool:
@@ -53,7 +53,7 @@ def query(
     resample = f"RESAMPLE EVERY {every or window}s FOR {span}s" if every or span > step else ""
     statement = f"SELECT {select} AS v INTO out..{name} FROM {source} GROUP BY time({window}s, {shift}s){rest}"
     text = f"CREATE CONTINUOUS QUERY {name} ON raw {resample} BEGIN {statement} END"
-    return Work(name, text, range(-span, step - span))
+    return Work(name, text)
 
 
 def queries(random: Random, daily_at: range) -> list[Work]:
@@ -64,6 +64,7 @@ def queries(random: Random, daily_at: range) -> list[Work]:
         query("purged", "raw..purged"),
         query("resent", "raw..live"),
         query("chained", "out..resent", window=4),
+        query("rate", select="derivative(sum(v))"),
         query("running", window=8, every=2),
         query("cumulative", select="cumulative_sum(sum(v))", span=6),
     ]

@@ -67,11 +67,11 @@ class Server(object):
     def tasks(self):
         return list(self.own)
 
-    def bucket_ids(self, _organization):
-        return {"raw": "id of raw", "out": "id of out"}
-
-    def organization_names(self, organization):
-        return {organization}
+    def organizations(self):
+        return {
+            "org": tasks.Organization({"org"}, {"raw": "id of raw", "out": "id of out"}),
+            "other": tasks.Organization({"other"}, {"raw": "other raw", "out": "other out"}),
+        }
 
     def runs_tasks(self):
         return True

@@ -40,7 +40,7 @@ class Sum(Job):
     def __init__(self, name="a", held=None, every=10, source="raw", **attributes):
         super(Sum, self).__init__(name)
         self.every, self.obstacle, self.executed = every, "", []
-        self.sources, self.targets = [Place("db", "rp", [source])], [Place("db", "rp", [name])]
+        self.sources, self.targets = [Place("db", "rp", [source], "")], [Place("db", "rp", [name], "")]
         self.held = {key(name, seconds): value for seconds, value in (held or {}).items()}
         vars(self).update(attributes)
 
@@ -71,7 +71,8 @@ def backfill(tmpdir, jobs, losses=None, outage=(8, 13), clock=None, **policy):
     account = Account()
     [gap] = ledger(tmpdir, outage).gaps(30, 0)
     Backfill(jobs, gap, (clock or Clock(NOON + 15)).policy(**policy), losses or Losses(), account).run()
-    return tuple(" ".join(account.sentences()[name]).replace("2026-12-29T12:", "") for name in ("made_up", "missed"))
+    texts = [" ".join(account.sentences()[name]) for name in ("made_up", "missed")]
+    return tuple(text.replace("2026-12-29T12:", "").replace("scheduled for", "for") for text in texts)
 
 
 def test_holes_are_filled_once_after_the_writers_have_resent(tmpdir):
@@ -137,6 +138,14 @@ def test_only_the_first_job_of_a_chain_is_backfilled(tmpdir):
     )
 
 
+@pytest.mark.parametrize("was_due", [False, True])
+def test_a_job_that_may_write_anything_matters_only_if_it_was_due(tmpdir, was_due):
+    unknown = Job("unknown")
+    unknown.may_run = lambda _first, _last: was_due
+    backfilled, _missed = backfill(tmpdir, [Sum(), unknown])
+    assert bool(backfilled) != was_due
+
+
 def test_two_jobs_that_write_one_series_are_left_alone(tmpdir):
     backfilled, missed = backfill(tmpdir, [Sum(), Sum(every=20)])
     assert not backfilled and "the same series" in missed
@@ -153,7 +162,7 @@ def test_a_long_outage_is_bounded_and_the_rest_is_listed(tmpdir):
     job = Sum(every=3600)
     missed = backfill(tmpdir, [job], outage=(-720 * 3600, 13), limit=2)[1]
     assert job.executed == [0, -3600]
-    assert missed.startswith("a: any runs from 2026-11-29T12:00:00Z") and "; 22 runs" in missed
+    assert missed.startswith("a: any runs for 2026-11-29T12:00:00Z") and "; 22 runs" in missed
 
 
 def test_a_run_counts_only_if_the_target_holds_its_values(tmpdir):

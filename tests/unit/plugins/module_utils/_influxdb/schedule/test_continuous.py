@@ -88,6 +88,19 @@ def test_a_day_on_which_the_clock_changes_has_its_local_length():
     assert [(end - start) // HOUR for start, end in days] == [24, 25, 24] and days[2][1] % (24 * HOUR) == 11 * HOUR
 
 
+@pytest.mark.parametrize("resample,start,end", [("", "05:30", "07:00"), ("RESAMPLE FOR 2m ", "04:00", "05:30")])
+def test_the_report_names_the_range_of_the_data(resample, start, end):
+    account = outages.Account()
+    account.missed(parsed(grouped("time(30s)", resample)), [NOON + 360, NOON + 390, NOON + 420], "why")
+    expected = "q: 3 runs for the data from 2026-12-29T12:{0}Z to 2026-12-29T12:{1}Z (why)".format(start, end)
+    assert account.sentences()["missed"] == [expected]
+
+
+@pytest.mark.parametrize("resample,expected", [("", False), ("RESAMPLE EVERY 1m ", True)])
+def test_each_execution_can_feed_another_query(resample, expected):
+    assert parsed(grouped("time(1h)", resample)).may_run(NOON + 10, NOON + 70) == expected
+
+
 def test_quoted_text_stays_text_and_conditions_on_the_time_are_dropped():
     head = u"""SELECT count(v) / 2, mean(/a'b/) INTO d.a.:MEASUREMENT FROM d.a./m WHERE "/, (SELECT v FROM "ü END" WHERE a = 'x')"""
     condition = u"""(a =~ / it's\\/ GROUP BY/ OR b = 'time > q\\'')"""
@@ -120,6 +133,9 @@ def test_a_definition_that_is_not_understood_is_an_error(text):
         (u'INTO db."r p"."ü.m" FROM db.rp.x, db."r p"."ü.m"', True),
         (u"INTO db.rp.o FROM db.rp./.*/", True),
         (u"INTO db.rp.:MEASUREMENT FROM db.rp.m", True),
+        (u"INTO db.rp.o FROM db.rp./^(cpu|mem)$/", False),
+        (u"INTO db.rp.cpu_1h FROM db.rp./^cpu/", True),
+        (u"INTO db.rp.o FROM db.rp./[[:alpha:]]/", True),
         (u"INTO db.rp.m FROM db.rp.m_raw", False),
         (u"INTO db.year.m FROM db.rp.m", False),
         (u"INTO db.year.:MEASUREMENT FROM db.rp./.*/", False),
@@ -134,9 +150,9 @@ def test_a_query_may_read_its_own_output(clauses, expected):
 def test_the_sources_of_a_query_include_its_subqueries():
     select = u"""SELECT sum(v) INTO a.b.o FROM "d b".rp."m.\\"x", e.rp./a.b.c/, (SELECT v FROM f..n WHERE a = 'x.y.z') GROUP BY time(1s)"""
     assert parsed(definition(select)).sources == [
-        ("d b", "rp", ('m."x',)),
-        ("e", "rp", ()),
-        ("f", "", ("n",)),
+        ("d b", "rp", ('m."x',), ""),
+        ("e", "rp", (), "a.b.c"),
+        ("f", "", ("n",), ""),
     ]
 
 
@@ -158,9 +174,9 @@ def test_only_a_result_that_depends_on_its_own_interval_is_allowed(text, obstacl
 
 def test_a_query_that_is_not_understood_is_not_checked_and_can_still_feed_others():
     account = outages.Account()
-    api = Api([{"name": "q", "_name": "db", "query": grouped("time(500ms)")}])
+    api = Api([{"name": "q", "_name": "db", "query": grouped("time(500ms)").replace(".o ", ".:MEASUREMENT ")}])
     [unknown] = continuous.query_jobs(api, account)
-    assert (unknown.targets, unknown.times(0, 9), len(account.unchecked)) == ([("db", "rp", ("o",))], [], 1)
+    assert (unknown.targets, unknown.times(0, 9), len(account.unchecked)) == ([("db", "rp", ("m",), "")], [], 1)
 
 
 def test_the_time_under_2x_is_one_outage_and_a_killed_swap_ends_with_the_start(tmpdir):

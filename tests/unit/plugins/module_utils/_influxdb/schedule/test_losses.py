@@ -9,21 +9,24 @@ __metaclass__ = type
 
 import json
 import struct
+import time
 
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import tombstones, wal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.job import Job, Place
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.losses import Losses
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.losses import Losses, end_delete_logs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.outages import Outage
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.tasks import rfc3339
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import delete_log
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils import evidence
 
 KEY = b"m\\ 1,host=a#!~#v"
 DELETED = tombstones.RANGE.pack(10 * 10**9, 20 * 10**9 - 1)
-ANY = Place("db", ".rp", ())
+ANY = Place("db", ".rp", (), "")
 NONE = ("", "")
 SEGMENT = "wal/db/.rp/1/_00001.wal"
+FLUSHED = "data/db/.rp/1/000000002-000000001.tsm"
 OUTAGE = Outage(stopped=100, up=105, resent=135)
 
 
@@ -69,12 +72,12 @@ def losses_in(tmpdir, files):
 @pytest.mark.parametrize(
     "source,start,end,expected",
     [
-        (Place("db", ".rp", ("m 1",)), 19, 30, True),
+        (Place("db", ".rp", ("m 1",), ""), 19, 30, True),
         (ANY, 0, 11, True),
         (ANY, 0, 10, False),
         (ANY, 20, 30, False),
-        (Place("db", ".rp", ("m",)), 0, 30, False),
-        (Place("db", "other", ()), 0, 30, False),
+        (Place("db", ".rp", ("m",), ""), 0, 30, False),
+        (Place("db", "other", (), ""), 0, 30, False),
     ],
 )
 def test_a_delete_affects_only_its_measurement_and_its_time(tmpdir, files, source, start, end, expected):
@@ -99,10 +102,10 @@ def test_only_deletes_after_the_stop_count_and_they_are_remembered(tmpdir):
     [
         ({SEGMENT: evidence.garbled(b"")}, None),
         ({"data/db/.rp/1/1-1.tombstone": evidence.garbled(b"")}, None),
-        ({"data/db/.rp/1/2-1.tsm": b"flushed"}, None),
+        ({FLUSHED: b"points"}, None),
         ({}, "wal"),
     ],
-    ids=["garbled WAL", "garbled tombstone", "compacted", "no directory"],
+    ids=["garbled WAL", "garbled tombstone", "flushed without a log", "no directory"],
 )
 def test_a_delete_that_could_have_been_missed_is_possible(tmpdir, files, removed):
     losses = losses_in(tmpdir, files)
@@ -121,3 +124,42 @@ def test_the_whole_range_must_be_within_the_retention_period_and_have_shards(tmp
     assert "retention" in find(losses, now=3590).certain
     assert "no shard" in find(losses, start=-1).possible
     assert find(losses, start=-1, role="targets") == NONE
+
+
+def recorded(tmpdir):
+    """Return the losses and the recorder of a server whose WAL has a delete from before the stop."""
+    shards = {"db/.rp/1": {"_00001.wal": {"size": len(delete_entry())}}}
+    manifest = {"taken": 101, "dirs": {"wal": str(tmpdir / "wal")}, "shards": shards}
+    files = {SEGMENT: delete_entry(), "backup/id/snapshots/1/manifest.json": json.dumps(manifest).encode()}
+    activity = tmpdir.ensure("backup/id/snapshots/1/activity", dir=True)
+    recorder = delete_log.Recorder(str(activity / delete_log.NAME), dict(manifest, taken=time.time()))
+    return losses_in(tmpdir, files), recorder
+
+
+@pytest.mark.parametrize(
+    "appended,next_segment,new_file,expected",
+    [
+        (b"", "00002", FLUSHED, (False, False)),
+        (delete_entry(), "00002", FLUSHED, (True, False)),
+        (b"", "00003", FLUSHED, (False, True)),
+        (b"", "00001", FLUSHED, (False, True)),
+        (b"", "00002", FLUSHED.replace("1.tsm", "2.tsm"), (False, True)),
+    ],
+    ids=["flushed", "deleted and flushed", "segment missed", "restored", "compacted"],
+)
+def test_a_flush_is_no_loss_if_the_whole_wal_was_read(tmpdir, appended, next_segment, new_file, expected):
+    losses, recorder = recorded(tmpdir)
+    recorder.record()
+    tmpdir.join(SEGMENT).write(appended, "ab")
+    tmpdir.join(SEGMENT).remove()
+    tmpdir.ensure(SEGMENT.replace("00001", next_segment))
+    tmpdir.join(new_file).write("points")
+    recorder.record()
+    assert tuple(bool(reason) for reason in find(losses)) == expected
+
+
+def test_the_recorder_ends_with_its_log(tmpdir, monkeypatch):
+    _losses, recorder = recorded(tmpdir)
+    monkeypatch.setattr(time, "sleep", lambda _seconds: end_delete_logs(str(tmpdir)))
+    recorder.run()
+    assert not list(tmpdir.visit(delete_log.NAME))

@@ -8,6 +8,7 @@ __metaclass__ = type
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.job import may_overlap
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.outages import Account
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.script import Script
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.task_runs import task_jobs
@@ -63,8 +64,8 @@ def test_an_allowed_script_is_not_enough(tmpdir, script, record, obstacle):
 )
 def test_the_measurements_follow_filters_and_new_names(tmpdir, script, read, written):
     job = job_of(server_of(script), tmpdir)
-    assert job.sources == [("id of raw", "autogen", names) for names in read]
-    assert job.targets == [("id of out", "autogen", names) for names in written]
+    assert job.sources == [("id of raw", "autogen", names, "") for names in read]
+    assert job.targets == [("id of out", "autogen", names, "") for names in written]
 
 
 def test_a_preview_writes_nothing_and_has_the_keys_that_would_be_stored(tmpdir):
@@ -116,8 +117,21 @@ def test_an_unknown_schedule_or_history_is_not_checked(tmpdir, record, unreadabl
     assert [finding["id"] for finding in account.unchecked] == ["not-checked"]
 
 
-def test_a_task_without_its_script_may_write_anything(tmpdir):
+def test_a_task_without_its_script_may_write_anything_in_its_organization(tmpdir):
     server = server_of("overlap")
     server.unreadable = {"script"}
     job = job_of(server, tmpdir)
-    assert (job.obstacle, job.targets) == ("no script", [("", "", ())])
+    assert (job.obstacle, [place.database for place in job.targets]) == ("no script", ["id of out", "id of raw"])
+
+
+@pytest.mark.parametrize("script", [name for name in sorted(TREES) if name.startswith(("feeds", "spares"))])
+def test_a_task_that_is_not_understood_feeds_only_what_it_can_reach(tmpdir, script):
+    reader = job_of(server_of("allowed, two aggregates"), tmpdir)
+    assert may_overlap(reader.sources, job_of(server_of(script), tmpdir).targets) == script.startswith("feeds")
+
+
+@pytest.mark.parametrize("every,expected", [("1h", True), ("24h", False), ("1mo", True)])
+def test_a_task_may_run_unless_its_schedule_rules_that_out(tmpdir, every, expected):
+    server = server_of("overlap", every=every)
+    server.unreadable = {"empty history"}
+    assert job_of(server, tmpdir).may_run(NOON - 300, NOON + 300) == expected
