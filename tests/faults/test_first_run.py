@@ -46,7 +46,6 @@ def test_a_healthy_server_prints_little(fleet, monkeypatch, source, target, most
         assert {finding["severity"] for finding in run.nodes[NODE]["findings"]} == {"info"}, run.text
 
 
-@needs_real_servers
 @needs_influxdb
 def test_one_past_write_is_only_in_the_report(fleet, monkeypatch):
     one = fleet("--version", V1, "--nodes", "1", "--data", "none")

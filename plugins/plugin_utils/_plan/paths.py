@@ -205,7 +205,7 @@ PATHS: tuple[Path, ...] = (
         notes=(
             Note(
                 "Jobs that run influxd backup fail on 2.x. After the upgrade, install influxdb2-cli, and run "
-                "influx backup DIR with influxdb_token in INFLUX_TOKEN.",
+                "influx backup --host URL DIR with influxdb_token in INFLUX_TOKEN.",
                 is_caution=True,
             ),
             Note("2.x has no backup port 8088."),

@@ -99,5 +99,5 @@ def test_a_rollback_that_loses_writes_is_no_routine_side_effect():
 
 def test_every_conversion_names_the_new_backup_command():
     shown = console(version="1.8.10", target_version="2.9.1")
-    assert "influx backup DIR" in shown
+    assert "influx backup --host URL DIR" in shown
     assert "influxdb2-cli" in shown
