@@ -110,7 +110,7 @@ def test_an_error_or_invalid_response_is_a_failure(lines, reason):
 
 def test_an_error_after_the_first_rows_is_not_skipped():
     lines = [answer(["key"], [["cpu"]]), '{"results":[{"error":"not executed"}]}']
-    stream = client_of(Transport({u"m|SHOW SERIES": lines})).stream(u"SHOW SERIES", database="m")
+    stream = client_of(Transport({u"m|SHOW SERIES FROM cpu": lines})).stream(u"SHOW SERIES FROM cpu", database="m")
     assert next(stream)["key"] == "cpu"
     with pytest.raises(FleetError):
         next(stream)
