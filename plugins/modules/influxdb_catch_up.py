@@ -26,7 +26,7 @@ options:
   username:
     description: An administrator of 1.x.
   timeout:
-    description: Seconds to wait for a response. Because a run can take long, at least 600 are granted.
+    description: Seconds to wait for one run, but at least 600. The server is then left to finish it.
     type: int
     default: 30
   data_dir:

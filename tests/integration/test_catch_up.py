@@ -6,6 +6,7 @@
 
 import getpass
 import json
+import multiprocessing
 import os
 import signal
 import threading
@@ -15,6 +16,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node_client import Api
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.timestamps import BILLION
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule import catch_up, forecast, health
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.tasks import TaskServer
@@ -80,6 +82,14 @@ def options(server, tmp_path, **own):
     return {**defaults, "url": server.url, "state_dir": str(tmp_path), "delay": DELAY, **own}
 
 
+def task_health(server, started):
+    def dry_run_errors(candidates):
+        with forecast.EmptyServer(str(server.binary), getpass.getuser()) as empty:
+            return empty.errors(candidates, 30)
+
+    return health.TaskHealth(TaskServer(options(server, server.directory)), started, dry_run_errors)
+
+
 def record_outage(tmp_path, stopped, up):
     (tmp_path / "swap.json").write_text(json.dumps({"outages": [{"stopped": stopped, "up": up}]}))
 
@@ -134,19 +144,62 @@ def test_the_usual_forms_of_tasks_are_backfilled(server2, tmp_path, version):
     backfill_twice(server2, tmp_path, len(scripts))
 
 
-def test_a_query_that_is_never_backfilled_is_listed_only_if_values_are_missing(server, tmp_path):
+def test_a_query_that_is_never_backfilled_is_listed_only_if_it_has_input(server, tmp_path):
     server.query("CREATE DATABASE db")
     stopped = int(time.time()) - 100
     server.write("db", odd_points(range(stopped - 20, stopped + 20, 2)))
     select = "SELECT derivative(mean(v)) INTO {0} FROM {1} WHERE time > now() - 1h GROUP BY time(2s)"
-    server.query(select.format("db..complete", "db..m"))
-    for name, source in (("complete", "m"), ("idle", "nothing"), ("lacking", "m")):
+    server.write("db", "old v=1 1")
+    for name, source in (("ended", "old"), ("idle", "nothing"), ("lacking", "m")):
         server.query(f"CREATE CONTINUOUS QUERY {name} ON db BEGIN {select.format(name, source)} END")
     server.query("CREATE CONTINUOUS QUERY plain ON db BEGIN SELECT sum(v) INTO o FROM nothing GROUP BY time(2s) END")
     record_outage(tmp_path, stopped, stopped + 4)
     result = catch_up.catch_up(options(server, tmp_path), False)
     [missed] = result["missed"]
     assert "lacking" in missed and not result["changed"]
+
+
+@pytest.mark.parametrize("killed", ["module", "worker"])
+def test_a_killed_backfill_of_a_wide_query_spares_the_server_and_is_continued(server, tmp_path, killed):
+    server.query("CREATE DATABASE db")
+    moment = int(time.time()) // 60 * 60 - 600
+    for number in range(10):
+        fields = ",".join(f"f{number}_{field}={field}" for field in range(20)) + ",shared=1" + "i" * (number % 2)
+        server.write("db", [f"m{number},host={host} {fields} {(moment - 30) * BILLION}" for host in range(100)])
+    select = "SELECT mean(*) INTO {0}.:MEASUREMENT FROM /.*/ WHERE time > now() - 1h GROUP BY time(1m), *"
+    for policy in ("long", "whole"):
+        server.query(f"CREATE RETENTION POLICY {policy} ON db DURATION 1d REPLICATION 1")
+    server.query(select.format("whole"), "db")
+    server.query(f"CREATE CONTINUOUS QUERY q ON db BEGIN {select.format('long')} END")
+    record_outage(tmp_path, moment - 2, moment + 2)
+
+    def start_backfill(pids):
+        exchange = Api._exchange
+
+        def announce(client, method, path, body):
+            if b"mean" in body:
+                pids.put(os.getpid())
+            return exchange(client, method, path, body)
+
+        Api._exchange = announce
+        catch_up.catch_up(options(server, tmp_path), False)
+
+    context = multiprocessing.get_context("fork")
+    pids = context.SimpleQueue()
+    module = context.Process(target=start_backfill, args=[pids])
+    module.start()
+    wait_until("the first statement", lambda: not pids.empty())
+    while module.is_alive() and "mean(" not in str(server.query("SHOW QUERIES")):
+        continue
+    if module.is_alive():
+        os.kill(module.pid if killed == "module" else pids.get(), signal.SIGKILL)
+    module.join()
+
+    assert catch_up.catch_up(options(server, tmp_path), False)["missed"] == []
+    assert server.process.poll() is None
+    for number in range(10):
+        whole = server.query(f"SELECT * FROM whole.m{number}", "db")
+        assert whole and server.query(f"SELECT * FROM long.m{number}", "db") == whole
 
 
 def test_continuous_queries_that_are_turned_off_stay_off(start_server, tmp_path):
@@ -199,12 +252,12 @@ def test_a_dry_run_finds_what_the_new_version_breaks_and_has_no_effect(server2, 
     add_alert(server2, sink.url)
     params = options(server2, server2.directory)
     wait_until("two runs", lambda: sum(bool(task.latest_success) for task in TaskServer(params).tasks()) == 2)
-    before = health.TaskHealth(TaskServer(params), 0).before(with_dry_runs=True)
-    assert [known["name"] for known in before["tasks"].values() if not known["dry_run"]] == []
+    before = task_health(server2, 0).before(with_dry_runs=True)
+    assert [known["name"] for known in before["tasks"].values() if not known["empty_run"]] == []
     assert len(before["jobs"]) == 2 * len(SCRIPTS) + 2
 
     server2.restart(NEW)
-    after = health.TaskHealth(TaskServer(params), time.time()).after(before)
+    after = task_health(server2, time.time()).after(before)
     broken = {name.split('"')[1]: state for name, state in after["jobs"].items() if state != "runs"}
     assert set(broken) == {f"{name} -1" for name in SCRIPTS}
     assert all("limit offset cannot be negative" in state for state in broken.values())
@@ -236,13 +289,13 @@ def test_a_destination_that_is_refused_after_the_start_is_a_difference(server2, 
     create(server2, "tasks", flux=WEBHOOK.format(schedule="every: 1s", url=sink.url + "/secret"))
     params = options(server2, server2.directory)
     wait_until("a run", lambda: TaskServer(params).tasks()[0].latest_success)
-    before = health.TaskHealth(TaskServer(params), 0).before(with_dry_runs=True)
+    before = task_health(server2, 0).before(with_dry_runs=True)
     server2.stop()
     started = time.time()
     server2.config["hardening-enabled"] = True
     server2.start(NEW)
     wait_until("a failed run", lambda: TaskServer(params).tasks()[0].latest_failure > started + 1)
-    [state] = health.TaskHealth(TaskServer(params), started).after(before)["jobs"].values()
+    [state] = task_health(server2, started).after(before)["jobs"].values()
     assert state.startswith("fails: ") and "secret" not in state
     assert len(health.failing(str(server2.bolt_file), before)) == 1
 
@@ -256,7 +309,7 @@ def test_a_task_whose_points_are_refused_after_the_start_is_a_difference(server2
     )
     live = TaskServer(options(server2, server2.directory))
     wait_until("a run", lambda: live.tasks()[0].latest_success)
-    before = health.TaskHealth(live, 0).before(with_dry_runs=True)
+    before = task_health(server2, 0).before(with_dry_runs=True)
     started = time.time()
 
     def retype():
@@ -267,7 +320,7 @@ def test_a_task_whose_points_are_refused_after_the_start_is_a_difference(server2
     wait_until("another type", retype)
     retyped = time.time()
     wait_until("two failed runs", lambda: live.tasks()[0].latest_failure > retyped + 2)
-    [state] = health.TaskHealth(live, started).after(before)["jobs"].values()
+    [state] = task_health(server2, started).after(before)["jobs"].values()
     assert state.startswith("fails: ")
 
 
@@ -279,7 +332,7 @@ def test_a_run_that_a_clean_stop_cancels_is_resumed_and_is_no_difference(server2
     live = TaskServer(options(server2, tmp_path))
     api.call(server2.client(), "POST", f"tasks/{task['id']}/runs", {})
     wait_until("a run", lambda: 0 < live.tasks()[0].latest_success < time.time() - 2)
-    before = health.TaskHealth(live, 0).before(with_dry_runs=True)
+    before = task_health(server2, 0).before(with_dry_runs=True)
     sink.is_open.clear()
     api.call(server2.client(), "POST", f"tasks/{task['id']}/runs", {})
     wait_until("a run under way", lambda: len(sink.received) == 2)
@@ -290,7 +343,7 @@ def test_a_run_that_a_clean_stop_cancels_is_resumed_and_is_no_difference(server2
     started = time.time()
     server2.restart(versions[1])
     record_outage(tmp_path, stopped, time.time())
-    assert health.TaskHealth(live, started).after(before)["jobs"] == before["jobs"]
+    assert task_health(server2, started).after(before)["jobs"] == before["jobs"]
     catch_up.catch_up(options(server2, tmp_path), False)
     wait_until("the resumed run", lambda: not live.unfinished())
     assert sink.received[2:] == [sink.received[1]] and not live.tasks()[0].last_run_failed

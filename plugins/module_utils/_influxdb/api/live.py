@@ -92,7 +92,12 @@ STATEMENTS = (
         "the length of the text, because no shard is in its range",
         FINISHES,
     ),
-    Kind("backfill", r"SELECT .* INTO ", "one run of a continuous query", "see schedule/continuous.py"),
+    Kind(
+        "backfill",
+        r"SELECT ((?! FROM ).)+ FROM {name} {in_range}\d+ AND time < \d+ GROUP BY .*\btime\(".format(**_PARTS),
+        "one measurement of one run of a continuous query; no check sends it",
+        STOPS + "; but schedule/worker.py never hangs up",
+    ),
     Kind(
         "definition",
         r"(CREATE|ALTER|GRANT|REVOKE|SET PASSWORD|DROP CONTINUOUS QUERY) ",
@@ -108,7 +113,16 @@ PATHS = (
         "the objects of one kind in the bolt file, in pages where the API has them",
         FINISHES,
     ),
-    Kind("flux", r"POST /api/v2/query\?", "one field in a time range, which is read series by series", STOPS),
+    Kind("script", r"POST /api/v2/query/ast$", "the length of the text, which is only parsed", FINISHES),
+    Kind(
+        "resumed run", r"POST /api/v2/tasks/\w+/runs$", "one run that the stop has canceled, which is queued", FINISHES
+    ),
+    Kind(
+        "flux",
+        r"POST /api/v2/query\?",
+        "a time range: of one field, of the tasks' history, or of one run in the backfill",
+        STOPS,
+    ),
 )
 """The other requests to 2.x. The probes of /ping and of anonymous access read no data, and do not pass here."""
 

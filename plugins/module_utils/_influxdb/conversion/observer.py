@@ -61,10 +61,16 @@ class Influxdb2Observer(Observer):
             return {kind: {} for kind in V1_KINDS}
         if not self._bolt_path:
             raise FleetError("The tasks cannot be read, because the server's bolt-path is unknown")
-        tasks = TaskHealth(self._task_server(), self.processes[0]["started"])
+        tasks = TaskHealth(self._task_server(), self.processes[0]["started"], self._dry_run_errors)
         if self.baseline:
             return tasks.after(self.baseline)
         return tasks.before(with_dry_runs=self.params["state"] == "recorded")
+
+    def _dry_run_errors(self, candidates):
+        # type: (List[forecast.Candidate]) -> Dict[str, str]
+        server = forecast.EmptyServer(self.params["program"], self.processes[0]["user"], self.params["service"])
+        with server:
+            return server.errors(candidates, self.params["timeout"])
 
     def _task_server(self):
         # type: () -> TaskServer

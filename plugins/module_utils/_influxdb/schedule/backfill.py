@@ -53,14 +53,18 @@ NOT_MISSING = ""
 
 
 class Policy(object):
-    """The settings and the clock. limit: the most runs to backfill for one job."""
+    """The settings and the clock. limit: the most runs to backfill for one job.
 
-    def __init__(self, enabled, limit, now=time.time, sleep=time.sleep):
-        # type: (bool, int, Callable[[], float], Callable[[float], None]) -> None
+    checkpoint: called before each run and each write. It raises FleetError if the backfill must end.
+    """
+
+    def __init__(self, enabled, limit, now=time.time, sleep=time.sleep, checkpoint=lambda: None):
+        # type: (bool, int, Callable[[], float], Callable[[float], None], Callable[[], None]) -> None
         self.enabled = enabled
         self.limit = limit
         self.now = now
         self.sleep = sleep
+        self.checkpoint = checkpoint
 
 
 class Backfill(object):
@@ -85,19 +89,20 @@ class Backfill(object):
         # A job that reads another's output is compared once that is backfilled.
         jobs = [job for job in sorted(self._jobs, key=self._is_fed) if not job.fills_own_gaps]
         outcomes = {job: self._outcomes(job) for job in jobs}
-        # The dry runs come last, so that they take no time from a backfill.
+        # These reads come last, so that they take no time from a backfill.
         for job in jobs:
             if self._policy.enabled and (job.obstacle or may_overlap(job.sources, job.targets)):
-                self._clear_complete_runs(job, outcomes[job])
+                self._clear_idle_runs(job, outcomes[job])
             self._report(job, outcomes[job])
 
-    def _clear_complete_runs(self, job, outcomes):
+    def _clear_idle_runs(self, job, outcomes):
         # type: (Job, Dict[int, str]) -> None
-        """For a job that is never backfilled, take the latest runs off the list if they would add nothing."""
+        """For a job that is never backfilled, take the latest runs off the list if they have nothing to read."""
         listed = [moment for moment in sorted(outcomes, reverse=True) if outcomes[moment]]
         for moment in listed[: self._policy.limit]:
             if self._policy.now() > self._deadline:
                 return
+            self._policy.checkpoint()
             try:
                 if self._adds_nothing(job, moment):
                     outcomes[moment] = NOT_MISSING
@@ -106,12 +111,9 @@ class Backfill(object):
 
     def _adds_nothing(self, job, moment):
         # type: (Job, int) -> bool
-        """Return whether a run is known to have no result, or one that the target holds."""
-        result = job.dry_run(moment)
-        if result is None:
+        """Return whether a run has no input, and has lost none."""
+        if job.may_have_input(moment):
             return False
-        if result:
-            return _holds(job.stored(moment, set(result)), result)
         loss = self._losses.find(job, moment, self._policy.now())
         return not loss.certain and self._without_result(job, moment, loss) == NOT_MISSING
 
@@ -177,6 +179,7 @@ class Backfill(object):
             if obstacle:
                 outcomes[moment] = self._uncompared(job, moment, obstacle)
                 continue
+            self._policy.checkpoint()
             try:
                 outcomes[moment] = self._fill(job, moment)
             except FleetError as error:
@@ -237,6 +240,7 @@ class Backfill(object):
         stored = job.stored(moment, set(result))
         if any(key in stored and not _is_same(stored[key], result[key]) for key in result):
             return "it would replace stored values, which may lack resent points or be a client's"
+        self._policy.checkpoint()
         self._account.changed = True
         job.execute(moment)
         if not _holds(job.stored(moment, set(result)), result):

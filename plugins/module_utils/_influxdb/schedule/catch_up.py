@@ -21,19 +21,22 @@ from ..._host.paths import os_path
 from ..._host.store import read_json
 from ..api import node_client
 from ..api.timestamps import BILLION, parse_time
-from .backfill import TIME_LIMIT, Backfill, Policy
+from .backfill import OFFSET_WAIT, TIME_LIMIT, Backfill, Policy
 from .continuous import query_jobs
 from .losses import Losses, end_delete_logs
 from .outages import Account, Ledger
 from .task_runs import task_jobs
 from .tasks import TaskServer
+from .worker import run_detached
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 LOCK = "catch_up.lock"
+REQUEST_LIFETIME = 24 * 3600
+"""Seconds. This only ends the process of a server that hangs for good."""
 ARGUMENTS = dict(
     node_client.ARGUMENTS,
     state_dir={"type": "path", "default": "/var/lib/dbfleet"},
@@ -65,45 +68,65 @@ def catch_up(params, check_mode):
         if check_mode:
             account.changed = params["enabled"]
         else:
-            _close_gaps_under_lock(params, state_dir, account)
+            return _close_gaps_under_lock(params, state_dir, account)
+    return _result(account)
+
+
+def _result(account):
+    # type: (Account) -> Dict[str, Any]
     return dict(
         account.sentences(), changed=account.changed, findings=account.unchecked, has_failures=account.has_failures
     )
 
 
 def _close_gaps_under_lock(params, state_dir, account):
-    # type: (Dict[str, Any], str, Account) -> None
+    # type: (Dict[str, Any], str, Account) -> Dict[str, Any]
     # The module of a killed run can still be at work on the node.
     lock = Lock(os.path.join(state_dir, LOCK))
     patience = params["delay"] + 2 * TIME_LIMIT
     if not lock.take({"pid": os.getpid()}, patience):
         raise FleetError("Another catch-up is still running, in process {0}".format(lock.holder().get("pid")))
-    try:
+
+    def work(require_module):
+        # type: (Callable[[], None]) -> Dict[str, Any]
         # The ledger is read again, because that module may have added to it.
-        _close_gaps(params, Ledger(state_dir), account)
+        _close_gaps(params, Ledger(state_dir), account, require_module)
         end_delete_logs(state_dir)
+        return _result(account)
+
+    try:
+        return run_detached(work, params["delay"] + OFFSET_WAIT + max(params["timeout"], TIME_LIMIT))
     finally:
         lock.release()
 
 
-def _close_gaps(params, ledger, account):
-    # type: (Dict[str, Any], Ledger, Account) -> None
+def _close_gaps(params, ledger, account, require_module):
+    # type: (Dict[str, Any], Ledger, Account, Callable[[], None]) -> None
     """Backfill the work of each open gap, oldest first, and record it as dealt with."""
-    policy = Policy(params["enabled"], params["limit"])
+    outages = ledger.recorded_outages()
+
+    def checkpoint():
+        # type: () -> None
+        require_module()
+        if ledger.recorded_outages() != outages:
+            raise FleetError("A rollback or a cleanup has ended the backfill")
+
+    policy = Policy(params["enabled"], params["limit"], checkpoint=checkpoint)
     is_v2 = bool(params["bolt_path"])
-    connection = dict(params, timeout=max(params["timeout"], TIME_LIMIT))  # a run can take long
+    connection = dict(params, timeout=REQUEST_LIFETIME)
     server = TaskServer(connection) if is_v2 else node_client.Api(connection)  # type: Any
     gaps = ledger.gaps(params["delay"], _start_time(server, policy))
     if gaps and params["conversion"]:
         # After the rollback of a conversion, continuous queries have not run since 1.x was stopped for it.
         converted_at = read_json(params["conversion"]).get("time", policy.now())
-        gaps[-1].extend_back(converted_at, ledger.recorded_outages())
+        gaps[-1].extend_back(converted_at, outages)
     for gap in gaps:
         if is_v2:
             jobs = task_jobs(server, gap, policy, account)
         else:
             jobs = query_jobs(server, account)
         Backfill(jobs, gap, policy, Losses(server, params, gap.outages[0]), account).run()
+        checkpoint()
         ledger.close(gap)
     if is_v2:
         account.has_failures = any(task.last_run_failed for task in server.tasks())

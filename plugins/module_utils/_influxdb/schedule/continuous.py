@@ -6,7 +6,8 @@
 
 The server keeps the time of a query's last execution only in memory, so it never computes an interval that has ended
 while it was down. A run is the SELECT INTO for the intervals that no later execution computes again. A query is on the
-allow-list if the result for an interval depends only on the points in that interval.
+allow-list if the result for an interval depends only on the points in that interval. It is sent for one
+measurement at a time (measurements.py). Any other query is never sent.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -14,7 +15,9 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import calendar
+import collections
 import contextlib
+import itertools
 import os
 import re
 import time
@@ -23,15 +26,17 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError, problem_of
 from ..._version_rules.influxdb import IDLE_CQ_STATISTICS
-from ..api.query import QUOTED, quote
+from ..api.live import QUOTED
+from ..api.query import quote
 from ..api.timestamps import BILLION
 from ..server.settings import query_name
+from . import measurements
 from .job import Job, Key, Place, TimeRange, collect
 from .outages import Account  # noqa: F401 (read by type comments)
 from .timetable import duration
 
 try:
-    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -45,6 +50,7 @@ ZONE = re.compile(r" TZ\('([^']+)'\)$", re.IGNORECASE)
 TIME_CONDITION = re.compile(r"(?<![\w.])time [<>=!]+ (?:now\(\)|[^ ()]+)(?: [+-] (?:now\(\)|[^ ()]+))*")
 PLAIN_PATTERN = re.compile(r"/((?:[\w ^$|().*+?-]|\\\.)*)/$")
 """Matches the regular expressions that Python reads as the server does, unless they have flags."""
+WILDCARD = re.compile(r"(?:\(|SELECT |, )[*/]")
 ZONE_FILES = "/usr/share/zoneinfo"
 AGGREGATES = ("count", "first", "last", "max", "mean", "median", "min", "mode", "percentile", "spread", "stddev", "sum")
 ARITHMETIC = ("abs", "ceil", "exp", "floor", "ln", "log", "log2", "log10", "pow", "round", "sqrt")
@@ -104,20 +110,32 @@ class ContinuousQuery(Job):
         where = _outer_keyword(masked, " WHERE ")
         if where:
             condition_start = where + len(" WHERE ")
-            self._head = select[:where]
+            head = select[:where]
             self._condition = _without_time(select[condition_start:group_by], masked[condition_start:group_by])
         else:
-            self._head = select[:group_by]
+            head = select[:group_by]
             self._condition = u""
         self._tail = select[group_by:]
 
         into = INTO.search(masked)
         if not into:
             raise FleetError("its INTO clause is not understood")
-        self._head_without_into = self._head[: into.start()] + self._head[into.end() :]
+        self._select = select[: into.start()]
+        self._into = select[into.start() : into.end()]
         self._has_fill = " fill(" in masked[group_by:]
         self.sources, self.targets = _places(select, into)
         self._target = _place(select, into)
+        matches = PLACE.finditer(masked, into.end(), len(head))
+        self._source_texts = [select[match.start() : match.end()] for match in matches]
+        self._has_subquery = "(SELECT " in masked
+        self._usage = measurements.Usage(
+            selection=head if self._has_subquery else self._select,
+            condition=self._condition,
+            has_wildcard=bool(WILDCARD.search(head)),
+            functions=set(re.findall(r"(\w+)\(", masked[: into.start()])) - set(ARITHMETIC),
+            fills=self._has_fill and " fill(none)" not in masked[group_by:],
+        )
+        self._found = []  # type: List[measurements.Measurement]
         self.obstacle = _obstacle(masked, has_overlap=self._span > max(self._every, self.interval))
 
     def times(self, first, last):
@@ -153,43 +171,61 @@ class ContinuousQuery(Job):
             following = self._range(self._next_execution(moment))
         return TimeRange(start, min(end, following.start))
 
-    def preview(self, moment):
-        # type: (int) -> Dict[Key, Any]
-        return self._result(self.time_range(moment))
-
-    def dry_run(self, moment):
-        # type: (int) -> Optional[Dict[Key, Any]]
-        if "now()" in _masked(self._head):  # the subquery would read another period than it did
-            return None
+    def may_have_input(self, moment):
+        # type: (int) -> bool
         with _local_time(self._zone):
             period = self._range(moment)
-        return self._result(period)
+        where = _where(period, u"" if self._has_subquery else self._condition)
+        for each in self._measurements():
+            if self._api.query(_select(each.fields, each.source) + where + u" LIMIT 1", self._database):
+                return True
+        return False
 
-    def _result(self, period):
-        # type: (TimeRange) -> Dict[Key, Any]
-        """Return the values that the statement computes for a period."""
+    def preview(self, moment):
+        # type: (int) -> Dict[Key, Any]
         tail = self._tail
         if not self._has_fill:
             # INTO implies it (query/iterator.go). Otherwise count() would return 0 for an empty interval.
             zone = ZONE.search(tail)
             position = zone.start() if zone else len(tail)
             tail = tail[:position] + u" fill(none)" + tail[position:]
-        return collect(self._values(self._head_without_into + _where(period, self._condition) + tail))
+        return self._collect(self._statements(self._select, moment, tail))
 
     def stored(self, moment, keys):
         # type: (int, Set[Key]) -> Dict[Key, Any]
-        fields = sorted({quote(key.field) for key in keys})
-        measurements = sorted({quote(self._target.database, self._target.policy, key.measurement) for key in keys})
-        select = u"SELECT {0} FROM {1}".format(u", ".join(fields), u", ".join(measurements))
-        start, end = self.time_range(moment)
-        # With RESAMPLE FOR, a dry run also has the intervals that the next run computes again.
-        last_second = max(key.time for key in keys) // BILLION
-        period = TimeRange(start, max(end, last_second + 1))
-        return collect(self._values(select + _where(period) + u" GROUP BY *"))
+        fields_by_name = collections.defaultdict(set)  # type: Dict[str, Set[str]]
+        for key in keys:
+            fields_by_name[key.measurement].add(key.field)
+        where = _where(self.time_range(moment))
+        statements = []
+        for name, fields in fields_by_name.items():
+            target = quote(self._target.database, self._target.policy, name)
+            statements.append(_select(fields, target) + where + u" GROUP BY *")
+        return self._collect(statements)
 
     def execute(self, moment):
         # type: (int) -> None
-        self._api.query(self._head + _where(self.time_range(moment), self._condition) + self._tail, self._database)
+        for statement in self._statements(self._select + self._into, moment, self._tail):
+            self._api.query(statement, self._database)
+
+    def _measurements(self):
+        # type: () -> List[measurements.Measurement]
+        if not self._found:
+            self._found = measurements.find(self._api, list(zip(self._source_texts, self.sources)), self._usage)
+        return self._found
+
+    def _statements(self, head, moment, tail):
+        # type: (str, int, str) -> List[str]
+        """Return the statements of a run, one for each measurement."""
+        sources = self._source_texts
+        if len(sources) != 1 or not self.sources[0].measurements:
+            sources = measurements.parts(self._measurements(), self._usage)
+        where = _where(self.time_range(moment), self._condition)
+        return [head + u" FROM " + source + where + tail for source in sources]
+
+    def _collect(self, statements):
+        # type: (List[str]) -> Dict[Key, Any]
+        return collect(itertools.chain.from_iterable(self._values(statement) for statement in statements))
 
     def _values(self, statement):
         # type: (str) -> Iterator[Tuple[Key, Any]]
@@ -230,6 +266,11 @@ class ContinuousQuery(Job):
         if abs(clock_change) < step:
             floor += clock_change
         return floor + self._shift
+
+
+def _select(fields, source):
+    # type: (Iterable[str], str) -> str
+    return u"SELECT {0} FROM {1}".format(u", ".join(quote(field) for field in sorted(fields)), source)
 
 
 def _where(period, condition=u""):

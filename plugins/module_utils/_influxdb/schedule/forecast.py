@@ -7,8 +7,8 @@
 Each task's dry run goes to a test server of that version, which has empty buckets and nothing else. A task that fails
 there is broken only if it passes on the same test server of the running version. Only tasks that work today are tried.
 
-So a failure that depends on the data is not seen, nor one in a script that needs a secret or a bucket's id. Those are
-left to the comparison after the start.
+So a failure that depends on the data is not seen, nor one in a script that needs a secret or a bucket's id. Only a run
+after the start shows those.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -21,6 +21,7 @@ import uuid
 
 from ..._errors import FleetError
 from ..._host.command import PATH
+from ..._host.job import monotonic
 from ..._runtime.host import Limits
 from ..server import rehearsal
 from ..v2 import settings
@@ -42,8 +43,8 @@ SETTINGS = {
     "store": "memory",
 }
 
-Candidate = collections.namedtuple("Candidate", ["task", "script"])
-"""A task that works today, and whose Script has a dry run."""
+Candidate = collections.namedtuple("Candidate", ["task", "script", "moment"])
+"""A task whose Script has a dry run, and the scheduled time for that."""
 
 
 class EmptyServer(rehearsal.Sandbox):
@@ -53,17 +54,24 @@ class EmptyServer(rehearsal.Sandbox):
 
     def errors(self, candidates, timeout):
         # type: (List[Candidate], int) -> Dict[str, str]
-        """Start the server, and return by task name the error of each dry run, or ""."""
+        """Start the server, and return by task name the error of each dry run, or "". One without an answer is left out."""
         self._start_empty()
         connection = {"url": "http://" + self.address, "certificate": None, "username": None, "password": None}
         server = TaskServer(dict(connection, token=uuid.uuid4().hex, timeout=timeout, bolt_path=""))
+        server.is_clone = True
         buckets = set()  # type: Set[str]
         for candidate in candidates:
             buckets.update(candidate.script.reads)
         organization = server.set_up(buckets)
         errors = {}
-        for task, script in candidates:
-            errors[task.name] = server.query_error(organization, script.dry_run(), task.latest_success)
+        deadline = monotonic() + 2 * timeout
+        for task, script, moment in candidates:
+            if monotonic() > deadline:
+                break
+            try:
+                errors[task.name] = server.query_error(organization, script.dry_run(), moment)
+            except FleetError:
+                self.ensure_running(0)
         return errors
 
     def _is_starting(self, timeout):
@@ -93,12 +101,12 @@ def broken_tasks(server, target, running, timeout):
         if task.latest_success and not task.last_run_failed:
             script = server.script(task)
             if script.dry_run():
-                candidates.append(Candidate(task, script))
+                candidates.append(Candidate(task, script, task.latest_success))
     if not candidates:
         return {}
     with target() as test_server:
         target_errors = test_server.errors(candidates, timeout)
-    failed = [candidate for candidate in candidates if target_errors[candidate.task.name]]
+    failed = [candidate for candidate in candidates if target_errors.get(candidate.task.name)]
     if not failed:
         return {}
     with running() as test_server:

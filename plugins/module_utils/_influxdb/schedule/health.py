@@ -6,9 +6,10 @@
 
 A run from before the start says nothing about the version that runs now, and the next one may be a day away. So each
 task also has a dry run before and after the change: its script without writes and notifications, for the same time. It
-cannot show that a destination accepts what the task sends.
+goes to an empty test server of the running version (forecast.py), because nothing bounds its cost on the live one. So it
+cannot show a failure that depends on the data, or that a destination accepts what the task sends.
 
-Only a task that worked before the change is judged, and only by a run or a dry run on the running process. A task
+Only a task that worked before the change is judged, and only by a run or a dry run on the running version. A task
 without such evidence keeps its state, and is listed as unchecked.
 """
 
@@ -23,6 +24,7 @@ from ..._errors import FleetError, name_list, problem_of
 from ..._evidence import not_checked
 from ..._service.observer import digest
 from ..._service.rule import RUNS
+from .forecast import Candidate
 from .tasks import Run, Task, TaskServer, active_tasks  # noqa: F401 (read by type comments)
 
 try:
@@ -32,8 +34,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 FAILS = "fails: "
 NO_RUN_YET = "it had not run again when the service was compared"
-DRY_RUN_SECONDS = 30
-"""No further dry run of one observation starts after this time."""
+HISTORY_SECONDS = 3600
+PARSING_SECONDS = 30
+"""No further script of one observation is sent to the parser after this time."""
 UNSTEADY = 3600
 """A task that has failed within this many seconds before a change is judged only by its dry run."""
 RESEND = 120
@@ -49,14 +52,17 @@ class NoEvidence(Exception):
 
 
 class TaskHealth(object):
-    """Observes the tasks of a running server. started: when its process began."""
+    """Observes the tasks of a running server. started: when its process began.
 
-    def __init__(self, server, started, now=time.time):
-        # type: (TaskServer, float, Callable[[], float]) -> None
+    dry_run_errors: does what EmptyServer.errors() does, with the running version.
+    """
+
+    def __init__(self, server, started, dry_run_errors, now=time.time):
+        # type: (TaskServer, float, Callable[[List[Candidate]], Dict[str, str]], Callable[[], float]) -> None
         self._server = server
+        self._dry_run_errors = dry_run_errors
         self._started = started
         self._now = now
-        self._deadline = now() + DRY_RUN_SECONDS
         self._histories = {}  # type: Dict[str, Dict[str, List[Run]]]
 
     def before(self, with_dry_runs):
@@ -68,11 +74,11 @@ class TaskHealth(object):
         """
         jobs = {}
         records = {}
-        for task in self._server.tasks():
-            moment = task.latest_success or int(self._now())
-            dry_run = NO_DRY_RUN
-            if with_dry_runs and not task.last_run_failed:
-                dry_run = self._dry_run(task, moment)
+        tasks = self._server.tasks()
+        moments = {task: task.latest_success or int(self._now()) for task in tasks if not task.last_run_failed}
+        dry_runs = self._dry_runs(moments) if with_dry_runs else {}
+        for task in tasks:
+            dry_run = dry_runs.get(task.name, NO_DRY_RUN)
             if task.last_run_failed:
                 jobs[task.name] = FAILS + task.error
             elif task.latest_success or dry_run.has_passed:
@@ -83,7 +89,7 @@ class TaskHealth(object):
             records[task.id] = {
                 "name": task.name,
                 "script": digest(task.flux),
-                "dry_run": moment if dry_run.has_passed else None,
+                "empty_run": moments[task] if dry_run.has_passed else None,
                 "is_steady": is_steady,
             }
         return {"jobs": jobs, "tasks": records}
@@ -99,6 +105,13 @@ class TaskHealth(object):
             if not tasks:
                 return {"unchecked": []}
             return {"unchecked": [_sentence("the tasks", "they were not recorded before the change")]}
+        moments = {}
+        for task in tasks.values():
+            # Earlier releases have recorded "dry_run" instead, which had the live data.
+            moment = baseline["tasks"].get(task.id, {}).get("empty_run")
+            if moment and not self._has_succeeded(task):
+                moments[task] = moment
+        dry_runs = self._dry_runs(moments)
         jobs = dict(baseline["jobs"])
         names_by_cause = collections.defaultdict(list)  # type: Dict[str, List[str]]
         for task_id, recorded in sorted(baseline["tasks"].items()):
@@ -106,7 +119,7 @@ class TaskHealth(object):
             if jobs[name] != RUNS:
                 continue
             try:
-                error = self._error(tasks.get(task_id), recorded)
+                error = self._error(tasks.get(task_id), recorded, dry_runs)
             except NoEvidence as no_evidence:
                 names_by_cause[str(no_evidence)].append(name)
                 continue
@@ -115,17 +128,19 @@ class TaskHealth(object):
         unchecked = [_sentence(name_list(names), cause) for cause, names in sorted(names_by_cause.items())]
         return {"jobs": jobs, "unchecked": unchecked}
 
-    def _error(self, task, recorded):
-        # type: (Optional[Task], Dict[str, Any]) -> str
+    def _has_succeeded(self, task):
+        # type: (Task) -> bool
+        return not task.last_run_failed and task.latest_success > self._started
+
+    def _error(self, task, recorded, dry_runs):
+        # type: (Optional[Task], Dict[str, Any], Dict[str, DryRun]) -> str
         """Return why a task that worked fails now, or "" if it works. Raises NoEvidence."""
         if not task or digest(task.flux) != recorded["script"]:
             raise NoEvidence("edited, deactivated or deleted during the change")
-        if not task.last_run_failed and task.latest_success > self._started:
+        if self._has_succeeded(task):
             return ""
 
-        dry_run = NO_DRY_RUN
-        if recorded["dry_run"]:
-            dry_run = self._dry_run(task, recorded["dry_run"])
+        dry_run = dry_runs.get(task.name, NO_DRY_RUN)
         if dry_run.error:
             return str(dry_run.error)
         if task.last_run_failed and self._has_failed_here(task, recorded, dry_run.has_passed):
@@ -143,10 +158,11 @@ class TaskHealth(object):
 
     def _runs(self, task):
         # type: (Task) -> List[Run]
-        """Return the runs that have finished since the start, or none if the history cannot be read."""
+        """Return the recent runs since the start, or none if the history cannot be read."""
         if task.organization not in self._histories:
+            since = max(self._started, self._now() - HISTORY_SECONDS)
             try:
-                self._histories[task.organization] = self._server.history(task.organization, self._started)
+                self._histories[task.organization] = self._server.history(task.organization, since, self._now())
             except FleetError:
                 self._histories[task.organization] = {}
         return self._histories[task.organization].get(task.id, [])
@@ -156,7 +172,7 @@ class TaskHealth(object):
         """Return whether the last run, which has failed, is one of this process, and not one that the stop cancelled.
 
         Raises NoEvidence if the failure may have another cause than the change.
-        passes_dry_run: whether the dry run on the data from before the change still passes.
+        passes_dry_run: whether the script works without points.
         """
         if not recorded["is_steady"]:
             raise NoEvidence("the last run has failed, but the task was not reliable before the change either")
@@ -166,14 +182,12 @@ class TaskHealth(object):
         last = runs[-1]
         if last.started < self._started or last.succeeded:
             return False
-        if not passes_dry_run:
-            return True
 
         if last.is_manual or last.started < self._started + RESEND:
             # A task can fail on a window without points in any version. Writers may have resent them since.
-            has_other_cause = self._sends(task) or self._server.failed_to_write(task, last)
-            if not has_other_cause or self._dry_run(task, last.scheduled).error:
-                raise NoEvidence("a run has failed before writers had resent, but a dry run on earlier data succeeds")
+            has_failed_to_send = passes_dry_run and self._sends(task)
+            if not has_failed_to_send and not self._server.failed_to_write(task, last):
+                raise NoEvidence("a run has failed, but before writers had resent")
         return True
 
     def _sends(self, task):
@@ -184,19 +198,25 @@ class TaskHealth(object):
         except FleetError as error:
             raise NoEvidence(problem_of(error))
 
-    def _dry_run(self, task, moment):
-        # type: (Task, int) -> DryRun
-        """Run a task without its effects, for a scheduled time."""
-        if self._now() > self._deadline:
-            return NO_DRY_RUN
+    def _dry_runs(self, moments):
+        # type: (Dict[Task, int]) -> Dict[str, DryRun]
+        """Run tasks without their effects, each for a scheduled time. Return by name those that were possible."""
+        candidates = []
+        deadline = self._now() + PARSING_SECONDS
+        for task, moment in moments.items():
+            if self._now() > deadline:
+                break
+            try:
+                script = self._server.script(task)
+            except FleetError:
+                continue
+            if script.dry_run():
+                candidates.append(Candidate(task, script, moment))
         try:
-            tree = self._server.script(task).dry_run()
-            if not tree:
-                return NO_DRY_RUN
-            error = self._server.query_error(task.organization, tree, moment)
-        except FleetError:
-            return NO_DRY_RUN
-        return DryRun(has_passed=not error, error=error)
+            errors = self._dry_run_errors(candidates) if candidates else {}
+        except (FleetError, EnvironmentError):
+            return {}
+        return {name: DryRun(has_passed=not error, error=error) for name, error in errors.items()}
 
 
 def _sentence(subject, cause):

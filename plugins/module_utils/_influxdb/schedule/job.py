@@ -47,7 +47,7 @@ class Job(object):
         self.sources = []  # type: List[Place]
         self.targets = [Place("", "", (), "")]
         self.obstacle = "its definition is not understood"
-        """Why the definition permits no backfill. Such a job is only asked for times() and dry_run()."""
+        """Why the definition permits no backfill. Such a job is never previewed or executed."""
         self.fills_own_gaps = False
         self.resumed = 0
         """The run that the server is executing again, if any."""
@@ -79,13 +79,10 @@ class Job(object):
         """Return the values that a run would write now."""
         raise NotImplementedError
 
-    def dry_run(self, moment):
-        # type: (int) -> Optional[Dict[Key, Any]]
-        """Return all that the server's own run would write now, despite an obstacle; None if that is unknown.
-
-        A job that knows this also has time_range() and stored().
-        """
-        return None  # noqa: RET501 (subclasses return values)
+    def may_have_input(self, moment):
+        # type: (int) -> bool
+        """Return False only if the sources have no point for a run. A job that can know this also has time_range()."""
+        return True
 
     def stored(self, moment, keys):
         # type: (int, Set[Key]) -> Dict[Key, Any]

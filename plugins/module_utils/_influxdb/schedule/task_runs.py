@@ -16,6 +16,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ..._errors import FleetError, problem_of
+from ..v2.flux import literal
 from ..v2.store import POLICY
 from .backfill import SCHEDULER_LAG, Policy  # noqa: F401 (Policy is read by type comments)
 from .job import Job, Key, Place, TimeRange, collect
@@ -30,7 +31,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-STORED = 'from(bucketID: "{0}") |> range(start: {1}, stop: {2}) |> filter(fn: (r) => {3})'
+STORED = u'from(bucketID: "{0}") |> range(start: {1}, stop: {2}) |> filter(fn: (r) => {3})'
 POINT_COLUMNS = ("_measurement", "_field", "_time", "_value")
 ELSEWHERE = Place("no bucket of this server", "", (), "")
 RESUME_WITHIN = 600
@@ -102,7 +103,7 @@ class TaskJob(Job):
         if not outages or self.outcomes.get(moment):
             return
         stopped, up, _resent = outages[0]
-        runs = self._server.history(self._task.organization, moment).get(self._task.id, [])
+        runs = self._server.history(self._task.organization, moment, up + RESUME_WITHIN).get(self._task.id, [])
         if any(run.scheduled == moment and not stopped <= run.finished <= up for run in runs):
             return  # it has failed by itself, or was started again
         self.outcomes[moment] = False
@@ -163,7 +164,7 @@ class TaskJob(Job):
         pairs = []  # type: List[Tuple[Key, Any]]
         for bucket, measurement in {(key.bucket, key.measurement) for key in keys}:
             # A window is usually stamped with its end.
-            query = STORED.format(bucket, rfc3339(start), rfc3339(end + 1), "r._measurement == " + _string(measurement))
+            query = STORED.format(bucket, rfc3339(start), rfc3339(end + 1), "r._measurement == " + literal(measurement))
             pairs.extend(pair for pair in self._values(bucket, {"query": query}) if pair[0] in keys)
         return collect(pairs)
 
@@ -190,14 +191,6 @@ class TaskJob(Job):
             yield Key(bucket, row["_measurement"], tags, row["_field"], row["_time"]), value
 
 
-def _string(text):
-    # type: (str) -> str
-    """Return a string literal of Flux."""
-    for special in ("\\", '"', "${"):
-        text = text.replace(special, "\\" + special)
-    return '"' + text + '"'
-
-
 def task_jobs(server, gap, policy, account):
     # type: (TaskServer, Gap, Policy, Account) -> List[Job]
     """Return the tasks that the server runs, after resuming their canceled runs."""
@@ -208,7 +201,7 @@ def task_jobs(server, gap, policy, account):
     jobs = []  # type: List[Job]
     for organization in sorted({task.organization for task in tasks}):
         try:
-            history = server.history(organization, gap.since - 1)
+            history = server.history(organization, gap.since - 1, gap.resent)
         except FleetError as error:
             account.not_checked("whether task runs have failed around the restart", problem_of(error))
             history = {}

@@ -27,6 +27,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 from ..._errors import FleetError
 from ..._host.procfs import mask_logins
 from ..._host.store import native
+from ..api import live
 from ..api.timestamps import BILLION, format_time, parse_time
 from ..v2 import store
 from ..v2.api2 import Api2
@@ -52,7 +53,7 @@ UNRELATED_STATUSES = (401, 403, 429, 502, 503, 504)
 """These say nothing about the query that was sent."""
 
 HISTORY = """from(bucket: "_tasks")
-    |> range(start: {start})
+    |> range(start: {start}, stop: {stop})
     |> filter(fn: (r) => r._measurement == "runs")
     |> filter(fn: (r) => r._field == "runID" or r._field == "scheduledFor" or r._field == "requestedAt" or r._field == "finishedAt")
     |> pivot(rowKey: ["_time"], columnKey: ["_field"], valueColumn: "_value")
@@ -180,10 +181,12 @@ class TaskServer(Api2):
         # type: () -> Set[Tuple[str, int]]
         return unfinished_runs(self._bolt_path)
 
-    def history(self, organization, since):
-        # type: (str, float) -> Dict[str, List[Run]]
-        """Return by task id the runs that have finished since a time, in the order of their starts."""
-        query = HISTORY.format(start=rfc3339(since - HISTORY_MARGIN), since=rfc3339(since))
+    def history(self, organization, since, until):
+        # type: (str, float, float) -> Dict[str, List[Run]]
+        """Return by task id the runs that were under way in a period or soon after it, in the order of their starts."""
+        query = HISTORY.format(
+            start=rfc3339(since - HISTORY_MARGIN), stop=rfc3339(until + HISTORY_MARGIN), since=rfc3339(since)
+        )
         runs = collections.defaultdict(list)  # type: Dict[str, List[Run]]
         try:
             for row, _types in self.rows(organization, {"query": query}):
@@ -287,6 +290,8 @@ class TaskServer(Api2):
     def _send(self, method, path, document=None, prefer=""):
         # type: (str, str, Optional[Dict[str, Any]], str) -> Tuple[int, bytes]
         """Send a request, and return the response's status and body, whatever the status."""
+        if not self.is_clone:
+            live.admit_path(method, path)
         headers = dict(self._headers)
         headers["Content-Type"] = "application/json"
         if prefer:

@@ -84,8 +84,8 @@ class Server(object):
             raise FleetError("no script")
         return each.script
 
-    def query_error(self, _organization, script, now):
-        return self.errors.get(now - NOON, "")
+    def dry_run_errors(self, candidates):
+        return {each.task.name: self.errors.get(each.moment - NOON, "") for each in candidates}
 
     def failed_to_write(self, _task, _run):
         return "write" in self.failing
@@ -96,7 +96,7 @@ class Server(object):
             if not any(NOON + stopped < start and moment <= NOON + up for stopped, up in self.periods):
                 yield tasks.Run("own", moment, start, start + 0.1, moment - NOON not in self.failing, False)
 
-    def history(self, organization, since):
+    def history(self, organization, since, _until):
         if organization in self.unreadable:
             raise FleetError("no history")
         if "empty history" in self.unreadable:

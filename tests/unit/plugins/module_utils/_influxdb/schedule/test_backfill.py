@@ -103,9 +103,9 @@ def test_no_stored_value_is_replaced(tmpdir):
             "a: 2 runs for 00:00Z to 00:10Z (it sends); " + EARLY,
         ),
         ({"obstacle": "it sends", "outcomes": {NOON + 10: True}}, {}, "a: " + EARLY),
-        ({"obstacle": "unusual", "dry_run": lambda _moment: {}}, {}, ""),
+        ({"obstacle": "unusual", "may_have_input": lambda _moment: False}, {}, ""),
         (
-            {"obstacle": "unusual", "dry_run": lambda _moment: {}},
+            {"obstacle": "unusual", "may_have_input": lambda _moment: False},
             {"losses": Losses(certain="expired")},
             "a: 1 run for 00:10Z (unusual); " + EARLY,
         ),
@@ -114,7 +114,7 @@ def test_no_stored_value_is_replaced(tmpdir):
         ({"preview": lambda _moment: {}}, {"losses": Losses(possible=NO_SHARD)}, ""),
         ({"preview": lambda _moment: {}}, {"losses": Losses(possible="compacted")}, "a: 1 run for 00:10Z (compacted)"),
         (
-            {"obstacle": "unusual", "dry_run": lambda _moment: {}},
+            {"obstacle": "unusual", "may_have_input": lambda _moment: False},
             {"losses": Losses(possible="compacted")},
             "a: 1 run for 00:10Z (unusual)",
         ),

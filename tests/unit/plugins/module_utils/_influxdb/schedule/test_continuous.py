@@ -8,11 +8,11 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import os
-import re
 
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api import live
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule import (
     catch_up,
     continuous,
@@ -41,7 +41,11 @@ class Api(object):
         self.rows, self.executed = rows, []
 
     def query(self, text, _database=None):
+        live.admit(text)
         self.executed.append(text)
+        return self.rows
+
+    def stream(self, _text, _database):
         return self.rows
 
 
@@ -102,7 +106,7 @@ def test_each_execution_can_feed_another_query(resample, expected):
 
 
 def test_quoted_text_stays_text_and_conditions_on_the_time_are_dropped():
-    head = u"""SELECT count(v) / 2, mean(/a'b/) INTO d.a.:MEASUREMENT FROM d.a./m WHERE "/, (SELECT v FROM "ü END" WHERE a = 'x')"""
+    head = u"""SELECT count(v) / 2, mean(/a'b/) INTO d.a.:MEASUREMENT FROM d."ü END".\"m WHERE /\""""
     condition = u"""(a =~ / it's\\/ GROUP BY/ OR b = 'time > q\\'')"""
     text = definition(u"{0} WHERE time > now() - 1h AND {1} GROUP BY time(1s) fill(0)".format(head, condition))
     expected = u"{0} WHERE (true AND {1}) AND time >= 0 AND time < 1000000000 GROUP BY time(1s) fill(0)".format(
@@ -194,15 +198,39 @@ def test_a_stop_without_its_record_is_not_checked(tmpdir, way):
         assert [finding["id"] for finding in catch_up.catch_up(params, False)["findings"]] == ["not-checked"]
 
 
-class EveryMinute(object):
-    def series(self, text, _database):
-        start, end = re.search(r"time >= (\d+) AND time < (\d+)", text).groups()
-        rows = [[moment, 1.5] for moment in range(int(start), int(end), 60 * 10**9)]
-        return [{"name": "m", "columns": ["time", "mean"], "values": rows}]
+def wide(selection, where="", fill=""):
+    """Return what a run over three measurements sends."""
+    fields = ["a v float", "a w float", "b v integer", "c s string"]
+    api = Api([dict(zip(("_name", "fieldKey", "fieldType"), field.split())) for field in fields])
+    select = "SELECT {0} INTO d.long.:MEASUREMENT FROM d.r./.*/{1} GROUP BY time(1m), *{2}"
+    parsed(definition(select.format(selection, where, fill)), api).execute(NOON)
+    return api.executed
 
 
-def test_the_target_is_read_for_every_interval_of_a_dry_run():
-    query = parsed(grouped("time(1m)", "RESAMPLE FOR 2m "), EveryMinute())
-    result = query.dry_run(NOON)
-    assert len(result) == 2
-    assert query.stored(NOON, set(result)) == result
+@pytest.mark.parametrize("selection,names", [("mean(*)", "ab"), ("count(*)", "abc"), ("max(w), last(s)", "ac")])
+def test_a_statement_reads_one_measurement(selection, names):
+    sources = [text.partition(" FROM ")[2].split()[0] for text in wide(selection)]
+    assert sources == ['"d"."r"."{0}"'.format(name) for name in names]
+
+
+@pytest.mark.parametrize(
+    "clauses", [("max(*)",), ("sum(v)",), ("mean(v)", " WHERE w > 1"), ("mean(*)", "", " fill(0)")]
+)
+def test_a_statement_whose_parts_have_another_result_is_refused(clauses):
+    with pytest.raises(FleetError, match="its measurements"):
+        wide(*clauses)
+
+
+def test_a_further_stop_ends_the_backfill_and_leaves_its_gap_open(tmpdir, monkeypatch):
+    def roll_back(_api, _account):
+        ledger(tmpdir, (8, 13), (20, None))
+        return []
+
+    ledger(tmpdir, (8, 13))
+    monkeypatch.setattr(catch_up.node_client, "Api", Api)
+    monkeypatch.setattr(catch_up, "_start_time", lambda *_arguments: NOON)
+    monkeypatch.setattr(catch_up, "query_jobs", roll_back)
+    params = {name: spec.get("default") for name, spec in catch_up.ARGUMENTS.items()}
+    with pytest.raises(FleetError, match="has ended the backfill"):
+        catch_up.catch_up(dict(params, state_dir=str(tmpdir)), False)
+    assert not tmpdir.join(outages.NAME).exists()

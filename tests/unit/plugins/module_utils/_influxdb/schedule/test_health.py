@@ -29,15 +29,16 @@ FAILED = {"lastRunStatus": "failed", "lastRunError": "broken"}
 SENDS = Script(sends=True)
 
 
-def compared(after, before=None, script=None, now=25, **state):
+def compared(after, before=None, script=None, now=25, needs_points=False, **state):
     """Return "same", "differs" or "unchecked" for a task that had succeeded for the time 0. state: of the server afterwards."""
     clock = Clock(NOON + 5)
     old = Server(clock, [], task("a", script, **dict({"latestSuccess": 0}, **(before or {}))))
-    baseline = health.TaskHealth(old, 0, clock.now).before(with_dry_runs=True)
+    old.errors = {0: "no record"} if needs_points else {}
+    baseline = health.TaskHealth(old, 0, old.dry_run_errors, clock.now).before(with_dry_runs=True)
     clock.time = NOON + now
     new = Server(clock, [(8, STARTED)], task("a", script, **dict({"latestSuccess": 0}, **after)))
     vars(new).update(state)
-    observed = health.TaskHealth(new, NOON + STARTED, clock.now).after(baseline)
+    observed = health.TaskHealth(new, NOON + STARTED, new.dry_run_errors, clock.now).after(baseline)
     if rule.differences(baseline, observed):
         return "differs"
     return "unchecked" if observed["unchecked"] else "same"
@@ -62,10 +63,10 @@ def resumed(succeeded):
         ("differs", dict(FAILED, latestFailure=200), {"failing": {200}, "now": 205}),
         # Writers may not have resent yet.
         ("unchecked", dict(FAILED, latestFailure=20), {"failing": {20}}),
-        ("unchecked", dict(FAILED, latestFailure=20), {"script": SENDS, "failing": {20}, "errors": {20: "no record"}}),
+        ("unchecked", dict(FAILED, latestFailure=20), {"script": SENDS, "failing": {20}, "needs_points": True}),
         # A run that is resumed has a time before the start, for which writers that do not resend have left no points.
         ("same", {"latestSuccess": 10}, {"script": SENDS, "runs": resumed(True)}),
-        ("unchecked", dict(FAILED, latestFailure=10), {"runs": resumed(False), "errors": {10: "no record"}}),
+        ("unchecked", dict(FAILED, latestFailure=10), {"runs": resumed(False), "needs_points": True}),
         ("differs", dict(FAILED, latestFailure=10), {"script": SENDS, "runs": resumed(False)}),
         ("differs", dict(FAILED, latestFailure=20), {"failing": {20, "write"}}),
         # The stop has cancelled the run, or it ran on the version that was rolled back.
@@ -84,7 +85,7 @@ def test_only_evidence_from_the_running_version_counts(expected, after, options)
 
 
 def test_a_baseline_of_an_earlier_release_leaves_the_tasks_unchecked():
-    observed = health.TaskHealth(Server(Clock(NOON), [], task("a")), 0).after({"settings": {}})
+    observed = health.TaskHealth(Server(Clock(NOON), [], task("a")), 0, None).after({"settings": {}})
     assert "jobs" not in observed and len(observed["unchecked"]) == 1
 
 
@@ -122,7 +123,7 @@ class Responding(tasks.TaskServer):
 @pytest.mark.parametrize(
     "request_",
     [
-        lambda server: server.history("org", NOON),
+        lambda server: server.history("org", NOON, NOON),
         lambda server: server.script(task("a")),
         lambda server: server.start_run(task("a"), NOON),
     ],

@@ -1,0 +1,74 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Runs the backfill in a detached process, so that no timeout and no lost controller hangs up on its statement.
+
+An interrupted run can write aggregates of part of its points (NewInterruptIterator in query/iterator.go). If the module
+is killed or stops waiting, the process lets the server finish, and ends at its next checkpoint. It keeps the caller's lock.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import json
+import os
+import select
+
+from ..._errors import FleetError, problem_of
+from ..._host.job import detach
+from ..._host.store import native
+
+try:
+    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+READ_SIZE = 1 << 16
+
+
+def run_detached(work, patience):
+    # type: (Callable[[Callable[[], None]], Dict[str, Any]], float) -> Dict[str, Any]
+    """Return work(checkpoint). Raises FleetError if it fails, or reaches no checkpoint for patience seconds."""
+    reader, writer = os.pipe()
+
+    def checkpoint():
+        # type: () -> None
+        try:
+            os.write(writer, b" ")
+        except OSError:
+            raise FleetError("The backfill was interrupted")
+
+    def report():
+        # type: () -> None
+        os.close(reader)
+        try:
+            outcome = {"result": work(checkpoint)}  # type: Dict[str, Any]
+        except Exception as error:
+            outcome = {"error": problem_of(error)}
+        with os.fdopen(writer, "w") as pipe:
+            json.dump(outcome, pipe)
+
+    detach(report, os.devnull)
+    os.close(writer)
+    try:
+        outcome = native(json.loads(_read_all(reader, patience).decode("ascii")))
+    except ValueError:
+        raise FleetError("The process of the backfill was killed")
+    finally:
+        os.close(reader)
+    if "error" in outcome:
+        raise FleetError(outcome["error"])
+    return dict(outcome["result"])
+
+
+def _read_all(reader, patience):
+    # type: (int, float) -> bytes
+    received = b""
+    while select.select([reader], [], [], patience)[0]:
+        piece = os.read(reader, READ_SIZE)
+        if not piece:
+            return received
+        received += piece
+    raise FleetError("The server has not finished a run of the backfill in {0} seconds".format(patience))
