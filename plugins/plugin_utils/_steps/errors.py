@@ -26,8 +26,13 @@ _OLD_PYTHON = re.compile(
 _NO_PYTHON = re.compile(
     r"The module interpreter .* was not found\.?|The module failed to execute correctly, you probably need.*\n.*"
 )
+_REFUSED_PYTHON = re.compile(
+    r"(?:Ansible requires|ansible-core requires a minimum of) Python.* Current version: (?P<version>[\d.]+)"
+)
+"""Ansible's own check, on a Python that can still compile its wrapper."""
 _USE_ANOTHER_PYTHON = (
-    "What to do: set ansible_python_interpreter to a supported Python. For 2.7 or 3.6, use ansible-core 2.16"
+    "What to do: set ansible_python_interpreter to a supported Python."
+    " For 2.7, 3.6 or 3.7, use ansible-core 2.16, and for 3.8, ansible-core 2.19"
 )
 
 
@@ -44,6 +49,8 @@ def reason(result: Facts) -> str:
         message = _error_in_output(result) or message
     if not message:
         message = "no reason was given"
+    if refused := _REFUSED_PYTHON.search(message):
+        message = f"The node's Python {refused['version']} is too old for this ansible-core. {_USE_ANOTHER_PYTHON}"
     if _NO_PYTHON.fullmatch(message):
         first_line = message.splitlines()[0].rstrip(".")
         message = f"{first_line}. {_USE_ANOTHER_PYTHON}"

@@ -27,3 +27,14 @@ UNCOMPILED = '  File "{}", line 3\n    from __future__ import annotations\nSynta
 def test_a_python_that_ansible_no_longer_supports_is_named(stream, text, is_old):
     result = {"msg": "MODULE FAILURE", "module_stdout": "", "module_stderr": "Shared connection closed.", stream: text}
     assert ("ansible-core 2.16" in inspection_finding(result)["remedy"]) == is_old
+
+
+@pytest.mark.parametrize(
+    "refusal",
+    ["Ansible requires Python 3.9 or newer on the target", "ansible-core requires a minimum of Python version 3.9"],
+)
+def test_a_python_that_ansible_refuses_gets_a_core_that_works(refusal):
+    message = f"Task failed: Module failed: {refusal}. Current version: 3.8.10 (default, Mar 18 2025) [GCC 9.4.0]"
+    finding = inspection_finding({"msg": message}, "Detect")
+    assert finding["message"] == "Detect: The node's Python 3.8.10 is too old for this ansible-core."
+    assert "for 3.8, ansible-core 2.19" in finding["remedy"]
