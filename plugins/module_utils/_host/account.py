@@ -77,7 +77,8 @@ def _account_sources(binary, service):
 def has_access(account, mode, path):
     # type: (Any, str, str) -> bool
     """Return whether an account may read (r), write (w) or execute (x) a path."""
-    return not account.run(["test", "-" + mode, path]).rc
+    # The shell's own test asks the kernel. That of uutils judges by the mode, without supplementary groups and ACLs.
+    return not account.run(["sh", "-c", 'test "$@"', "sh", "-" + mode, path]).rc
 
 
 def unit_groups(name):
