@@ -30,7 +30,7 @@ options:
 attributes:
   check_mode:
     support: full
-    description: The same in check mode. Only a temporary directory is written to, and removed.
+    description: The same in check mode. The download is temporary, but C(dnf), C(yum) and C(zypper) may renew their expired caches.
 seealso:
   - module: dbfleet.upgrade.fleet_package
   - module: dbfleet.upgrade.node_package
@@ -78,7 +78,7 @@ size:
   type: int
   returned: success
 installed_size:
-  description: The declared installed size in bytes, or 0.
+  description: The installed size in bytes.
   type: int
   returned: success
 relations:
@@ -94,6 +94,24 @@ conffiles:
   description: The text of each configuration file in the package, by its path.
   type: dict
   returned: success
+manager:
+  description: V(dpkg) or V(rpm).
+  type: str
+  returned: success
+defaults:
+  description: The text of CouchDB's C(default.ini); empty for other products.
+  type: str
+  returned: success
+scripts:
+  description: The text of the C(config) and C(postinst) scripts of a Debian package of CouchDB; empty for others.
+  type: list
+  elements: str
+  returned: success
+rpm_traits:
+  description: What a node's settings may refuse an rpm for, V(unsigned) and V(md5) (its file digests).
+  type: list
+  elements: str
+  returned: success
 reason:
   description: V(package-repository) if the package is unavailable or damaged.
   type: str
@@ -101,10 +119,10 @@ reason:
 why:
   description: The cause of the failure.
   type: str
-  returned: failure
+  returned: failure, or with O(only_newer) if the repositories cannot be listed
 """
 
-from ..module_utils._errors import run_module
+from ..module_utils._errors import problem_of, run_module
 from ..module_utils._packages import repository, staging
 
 try:
@@ -124,8 +142,12 @@ def describe(options):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     """Describe the repository's candidate. With only_newer, return just the name unless it is a newer revision."""
     packages, wanted = staging.wanted_here(options["name"], options["version"], options["arch"])
-    if options.get("only_newer") and not repository.has_newer_revision(wanted, packages):
-        return {"changed": False, "source": "repository", "name": wanted.name}
+    undescribed = {"changed": False, "source": "repository", "name": wanted.name}
+    try:
+        if options.get("only_newer") and not repository.has_newer_revision(wanted, packages):
+            return undescribed
+    except staging.ListingError as error:
+        return dict(undescribed, why=problem_of(str(error)))
     return dict(repository.describe_candidate(wanted, packages), changed=False)
 
 

@@ -33,6 +33,8 @@ TIMED_OUT = 124
 NOT_FOUND = 127
 KILL_AFTER_SECONDS = 10
 """The time that a command gets to end after SIGTERM."""
+REPOSITORY_STALL_SECONDS = 300
+"""How long a package manager may make no progress. yum and dnf would wait for their locks forever."""
 
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 PROXIES = [
@@ -52,7 +54,8 @@ PROXIES = [
 def run_with_proxies(argv):
     # type: (List[str]) -> Result
     """Run a package manager, which may need the node's proxy settings to reach its repositories."""
-    return run_command(argv, {name: os.environ[name] for name in PROXIES if name in os.environ})
+    proxies = {name: os.environ[name] for name in PROXIES if name in os.environ}
+    return run_command(argv, proxies, stall_timeout=REPOSITORY_STALL_SECONDS)
 
 
 def run_command(argv, environ=None, data=None, account=None, stall_timeout=None):

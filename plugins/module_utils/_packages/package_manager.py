@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import collections
 import contextlib
+import os
 
 from .._errors import FleetError
 from .._host.command import run_command
@@ -31,10 +32,20 @@ LEFT_BESIDE = (".dpkg-dist", ".dpkg-new", ".dpkg-old", ".rpmnew", ".rpmsave", ".
 """Suffixes of the files that dpkg and rpm leave beside an edited configuration file."""
 DISPENSABLE = tuple("/usr/share/" + name for name in ("doc", "man", "info", "locale", "licenses", "lintian"))
 """Directories that minimal systems exclude (path-exclude in dpkg.cfg, tsflags=nodocs in yum)."""
+VARIABLE_DIRECTORIES = ("/var/lib/", "/var/log/", "/var/cache/", "/var/run/", "/run/")
+"""Operators mount, move and empty the directories below these."""
+PLACEHOLDERS = (".gitkeep", ".keepdir", ".keep", ".placeholder")
+"""Files that only keep their directory from being empty. InfluxData's packages have the first two."""
 TAIL = 30
 """Output lines to keep. Missing dependencies are listed before the error."""
 LOCK_PAUSE = 2.0
 """Seconds between attempts while another process holds the lock."""
+
+
+def may_be_missing(path):
+    # type: (str) -> bool
+    """Return whether a package can be rebuilt without one of its files."""
+    return path.startswith(DISPENSABLE + VARIABLE_DIRECTORIES) or os.path.basename(path) in PLACEHOLDERS
 
 
 class PackageManager(object):

@@ -11,7 +11,6 @@ __metaclass__ = type
 import shutil
 import tempfile
 
-from .. import _release
 from .._errors import FleetError, split_remedy
 from . import signing_keys, staging
 from .order import is_newer, without_epoch
@@ -24,10 +23,15 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def has_newer_revision(wanted, packages):
     # type: (staging.Wanted, Any) -> bool
-    """Return whether the repositories offer an update of the installed package within the wanted version."""
+    """Return whether the repositories offer an update of the installed package within the wanted version.
+
+    Raises ListingError if that is unknown.
+    """
     try:
         installed_version = packages.installed(wanted.name)["version"]
         available_version = staging.Repository(packages).locate(wanted, dest="")["version"]
+    except staging.ListingError:
+        raise
     except FleetError:
         return False
     manager = "rpm" if packages.ending == ".rpm" else "dpkg"
@@ -45,18 +49,11 @@ def describe_candidate(wanted, packages):
     try:
         path = staging.Repository(packages).fetch(wanted, directory).path
         record = staging.verify(path, wanted, packages)
-        return dict(
-            packages.describe(path),
-            source="repository",
-            name=record["name"],
-            version=_release.canonical(record["version"]),
-            package_version=record["version"],
-            arch=record["arch"],
-            sha256=record["sha256"],
-            size=record["size"],
-        )
+        return dict(packages.describe(path), source="repository", sha256=record["sha256"], size=record["size"])
     except FleetError as error:
         problem, remedy = split_remedy(error)
+        if isinstance(error, staging.ListingError):
+            remedy = "fix what the package manager reports, or give the package as a file"
         why = "The package {0} {1} for {2} is not available: {3}".format(
             wanted.name, wanted.version, wanted.arch, problem
         )

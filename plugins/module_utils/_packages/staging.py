@@ -381,6 +381,10 @@ class Cache(File):
         raise last_error
 
 
+class ListingError(FleetError):
+    """The package manager could not tell whether the repositories have a version."""
+
+
 class Repository(object):
     """The node's configured repositories."""
 
@@ -405,11 +409,16 @@ class Repository(object):
     def _newest_revision(self, wanted):
         # type: (Wanted) -> str
         """Return the newest package version in the repositories that is the requested one."""
-        versions = self.packages.available(wanted.name)
-        for version in versions:
+        listing = self.packages.available(wanted.name)
+        for version in listing.versions:
             if _is_wanted_version(version, wanted):
                 return version
-        raise FleetError("the node's repositories offer {0}".format(", ".join(versions) or "no version of it"))
+        offer = "the node's repositories offer {0}".format(", ".join(listing.versions) or "no version of it")
+        if not listing.error:
+            raise FleetError(offer)
+        if listing.versions:
+            raise ListingError("{0}, but {1}".format(offer, listing.error))
+        raise ListingError(listing.error)
 
 
 class Installed(object):

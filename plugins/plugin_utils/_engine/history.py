@@ -79,7 +79,7 @@ def _add(entry: Facts, attempt: Attempt) -> None:
 
 
 def package_id(package: PlanPackage | None) -> str:
-    """Return what tells two packages of one version apart, or "" for one from a repository."""
+    """Return what tells two packages of one version apart, or "" if that is unknown."""
     if not package:
         return ""
     return str(package.get("sha256") or package.get("image") or "")

@@ -19,6 +19,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from ...module_utils._errors import problem_of, split_remedy
+from ...module_utils._evidence import not_checked
+from ...module_utils._packages.rpm.rpm_file import UNSIGNED
 from .._records import Finding
 from .._records.packages import DisplacedPackage, Diversion, FixedPath, InstallInfo, Overlay, PackageInfo, UnmetRelation
 from .checks import finding, some
@@ -70,6 +72,9 @@ _MIB = 1024 * 1024
 
 def of_repositories(candidate: PackageInfo) -> list[Finding]:
     """Return an error if the node's repositories lack the package, given the result of node_package_info."""
+    has_succeeded = "source" in candidate and not candidate.get("failed")
+    if "why" in candidate and has_succeeded:  # the node has the target version
+        return [not_checked("whether the repositories have a newer revision", candidate["why"])]
     if "why" in candidate:
         _problem, remedy = split_remedy(candidate.get("msg", ""))
         if not remedy:
@@ -145,8 +150,10 @@ def without_package(survey: InstallInfo, name: str) -> InstallInfo:
 def _check_policy(package: str, survey: InstallInfo, candidate: PackageInfo) -> Iterator[Finding]:
     """Yield an error for each trait of an rpm package that the node refuses."""
     policies = survey.get("refused", {})
-    # A package from a repository has passed that repository's rule when it was downloaded.
     for trait in candidate.get("rpm_traits", ()):
+        # The node's rule for signatures is about files. A repository has its own, which the download has passed.
+        if trait == UNSIGNED and candidate.get("source") == "repository":
+            continue
         if trait in policies:
             problem = _REFUSED[trait]
             message = f"{package} {problem.description}, and {policies[trait]}"

@@ -20,7 +20,8 @@ from .._records import Facts, Result
 from .._records.change import Swap
 from .._records.packages import DisplacedPackage, PackageInfo, RollbackPackage, StagedPackage, SwapPackage
 from .._steps.errors import ModuleError
-from .._steps.modules import NODE_INSTALL_INFO, NODE_PACKAGE, NODE_SWAP
+from .._steps.modules import NODE_INSTALL_INFO, NODE_PACKAGE, NODE_PACKAGE_INFO, NODE_SWAP
+from .._versions import same
 from . import containers, images, outage
 from .changes import swaps
 from .fleet import Fleet
@@ -42,6 +43,28 @@ def rollback_summary(staged: StagedPackage, requested: Facts) -> RollbackPackage
 def _options(fleet: Fleet, name: str, version: str) -> Result:
     """Return the options of node_package that name a package and where it is staged."""
     return {"name": name, "binary": fleet.binary, "version": version, "dest": fleet.stage_dir}
+
+
+def describe_target(fleet: Fleet, installed: str = "", version: str = "") -> PackageInfo:
+    """Complete the target in fleet_packages if only the node's repositories have it, and return it.
+
+    Every product's detection calls this, so that no later step depends on the package's source. An error stays in the
+    record, and becomes a finding at the end of preflight.
+
+    installed: the node's version, of which only a newer revision is of interest. version: if not the run's target.
+    """
+    requested = fleet.packages["new"]
+    if requested.get("source") != "repository":
+        return requested
+    name = requested["name"]
+    version = version or fleet.target_version
+    result = fleet.host.attempt(NODE_PACKAGE_INFO, name=name, version=version, only_newer=same(installed, version))
+    # A node must not choose what the controller uploads or pulls.
+    result.pop("path", None)
+    result.pop("image", None)
+    described: PackageInfo = {**result, "source": "repository", "name": name}
+    fleet.packages = {**fleet.packages, "new": described}
+    return described
 
 
 def find_rollback_package(fleet: Fleet, name: str, version: str) -> PackageInfo | StagedPackage:

@@ -11,13 +11,13 @@ import posixpath
 import tarfile
 from collections.abc import Container, Iterator
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, BinaryIO, NamedTuple
 
 from ...module_utils._errors import FleetError
-from ...module_utils._packages.deb.rebuild import RELATIONS
-from ...module_utils._release import canonical
+from ...module_utils._packages import description
 from .compression import Payload
-from .model import DEFAULTS, Package, damaged
+from .model import Package, damaged
 
 MAGIC = b"!<arch>\n"
 # The header of an ar member, and its fields.
@@ -31,7 +31,6 @@ _MAX_MEMBERS = 100
 _METHODS = {"": "none", ".gz": "gzip", ".bz2": "bzip2", ".xz": "xz", ".lzma": "lzma", ".zst": "zstd"}
 # A tar archive ends with two blocks of zeros; tarfile takes an archive without them for complete.
 _TAR_END = bytes(1024)
-_CONTROL_FILES = ("/control", "/conffiles", "/config", "/postinst")
 
 
 def read(path: str, file: BinaryIO, digest: str, size: int) -> Package:
@@ -40,37 +39,12 @@ def read(path: str, file: BinaryIO, digest: str, size: int) -> Package:
     control_member = _archive(path, members, "control.tar")
     data_member = _archive(path, members, "data.tar")
     control = _read_control(path, file, control_member)
-
-    file_sizes = {}
-    texts = {}
-    for entry in _walk(path, file, data_member, control.conffiles | {DEFAULTS}):
-        if not entry.header.isdir():
-            file_sizes[entry.name] = entry.header.size
-        if entry.text is not None:
-            texts[entry.name] = entry.text
-
-    name = _required_field(path, control.fields, "Package")
-    package_version = _required_field(path, control.fields, "Version")
-    arch = _required_field(path, control.fields, "Architecture")
-    declared_kib = control.fields.get("Installed-Size", "")
-    installed_size = int(declared_kib) * 1024 if declared_kib.isdecimal() else sum(file_sizes.values())
-    return Package(
-        path=path,
-        sha256=digest,
-        size=size,
-        manager="dpkg",
-        name=name,
-        package_version=package_version,
-        version=canonical(package_version),
-        arch=arch,
-        installed_size=installed_size,
-        relations={field: control.fields[field] for field in RELATIONS if field in control.fields},
-        files=tuple(file_sizes),
-        conffiles={conffile: text for conffile, text in texts.items() if conffile in control.conffiles},
-        defaults=texts.get(DEFAULTS, ""),
-        scripts=control.scripts if DEFAULTS in texts else [],
-        deb_members=f"{control_member.name} {data_member.name}",
-    )
+    try:
+        fields = description.of_deb(control, partial(_read_payload, path, file, data_member))
+    except ValueError as error:
+        raise damaged(path, str(error)) from error
+    member_names = f"{control_member.name} {data_member.name}"
+    return Package(path=path, sha256=digest, size=size, deb_members=member_names, **fields)
 
 
 # The ar archive.
@@ -146,14 +120,6 @@ class _Entry(NamedTuple):
     text: str | None  # None unless it is a wanted regular file
 
 
-class _Control(NamedTuple):
-    """The content of control.tar."""
-
-    fields: dict[str, str]  # of the file control, each with its first line only
-    conffiles: set[str]  # the paths of the configuration files
-    scripts: list[str]  # the text of config and postinst
-
-
 def _archive(path: str, members: list[_Member], stem: str) -> _Member:
     """Return the first member with this name, with or without the suffix of a compression."""
     for member in members:
@@ -180,29 +146,21 @@ def _walk(path: str, file: BinaryIO, member: _Member, wanted: Container[str]) ->
         raise damaged(path, f"the archive {member.name} has no end")
 
 
-def _read_control(path: str, file: BinaryIO, member: _Member) -> _Control:
-    texts = dict.fromkeys(_CONTROL_FILES, "")
-    for entry in _walk(path, file, member, _CONTROL_FILES):
-        if entry.text:
+def _read_payload(
+    path: str, file: BinaryIO, member: _Member, wanted: Container[str]
+) -> tuple[dict[str, int], dict[str, str]]:
+    """Return the size of every file in an archive and the text of the wanted ones, both by path."""
+    sizes = {}
+    texts = {}
+    for entry in _walk(path, file, member, wanted):
+        if not entry.header.isdir():
+            sizes[entry.name] = entry.header.size
+        if entry.text is not None:
             texts[entry.name] = entry.text
-    return _Control(
-        fields=_parse_fields(texts["/control"]),
-        conffiles=set(texts["/conffiles"].split("\n")),
-        scripts=[texts["/config"], texts["/postinst"]],
-    )
+    return sizes, texts
 
 
-def _parse_fields(control: str) -> dict[str, str]:
-    fields = {}
-    for line in control.splitlines():
-        # A line that starts with white space continues a field.
-        if ":" in line and not line[0].isspace():
-            name, value = line.split(":", 1)
-            fields[name] = value.strip()
-    return fields
-
-
-def _required_field(path: str, fields: dict[str, str], name: str) -> str:
-    if not fields.get(name):
-        raise damaged(path, f"its control file has no field {name}")
-    return fields[name]
+def _read_control(path: str, file: BinaryIO, member: _Member) -> dict[str, str]:
+    wanted = [f"/{name}" for name in description.CONTROL_FILES]
+    _sizes, texts = _read_payload(path, file, member, wanted)
+    return {name: texts.get(f"/{name}", "") for name in description.CONTROL_FILES}

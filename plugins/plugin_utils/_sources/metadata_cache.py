@@ -14,12 +14,12 @@ from pathlib import Path
 
 from ...module_utils import _release
 from ...module_utils._host.store import read_json, write_json
+from ...module_utils._packages import description
 from ...module_utils._packages.archive import tar_file
-from ...module_utils._packages.deb import rebuild as deb_rebuild
 from ...module_utils._packages.rpm import rpm_file
 from . import archive, debian, installer, model, redhat
 
-_READERS = (_release, deb_rebuild, rpm_file, tar_file, archive, debian, installer, model, redhat)
+_READERS = (_release, description, rpm_file, tar_file, archive, debian, installer, model, redhat)
 
 
 def load(cache_dir: str, digest: str) -> model.Package | None:

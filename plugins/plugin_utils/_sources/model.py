@@ -10,8 +10,6 @@ from dataclasses import dataclass, field
 
 from ...module_utils._errors import FleetError
 
-DEFAULTS = "/opt/couchdb/etc/default.ini"
-"""CouchDB's defaults, which its packages do not declare as a configuration file."""
 DOWNLOAD_AGAIN = "Download the package again and compare its checksum with the vendor's"
 
 
@@ -43,9 +41,9 @@ class Package:
     rpm_traits: list[str] = field(default_factory=list)
     """What a node's rules may refuse an rpm for: unsigned, md5."""
     defaults: str = ""
-    """Text of DEFAULTS."""
+    """Text of CouchDB's default.ini."""
     scripts: list[str] = field(default_factory=list)
-    """Text of the config and postinst scripts of a .deb that has DEFAULTS."""
+    """Text of the config and postinst scripts of a .deb that has defaults."""
 
 
 def damaged(path: str, what: str) -> FleetError:

@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Mapping
+from functools import partial
 from typing import Any, BinaryIO
 
+from ...module_utils._packages import description
 from ...module_utils._packages.rpm import rpm_file
-from ...module_utils._release import canonical
 from .compression import Payload
-from .model import DEFAULTS, Package, damaged
+from .model import Package, damaged
 
 MAGIC = rpm_file.LEAD
 _MD5_TAG = rpm_file.SIGNATURE["MD5"][0]
@@ -28,25 +29,10 @@ def read(path: str, file: BinaryIO, digest: str, size: int) -> Package:
         _verify_payload(path, signature, header, header_bytes, file)
         file.seek(payload_offset)
         payload = Payload(path, file, header.get("PAYLOADCOMPRESSOR", "gzip"))
-        texts = _read_texts(payload, {*metadata.conffiles, DEFAULTS})
+        fields = description.of_rpm(metadata, rpm_file.traits(signature, header), partial(_read_texts, payload))
     except (ValueError, KeyError) as error:
         raise damaged(path, str(error)) from error
-    return Package(
-        path=path,
-        sha256=digest,
-        size=size,
-        manager="rpm",
-        name=metadata.name,
-        package_version=metadata.version,
-        version=canonical(metadata.version),
-        arch=metadata.arch,
-        installed_size=metadata.installed_size,
-        relations=metadata.relations,
-        files=tuple(metadata.files),
-        conffiles={name: text for name, text in texts.items() if name in metadata.conffiles},
-        rpm_traits=rpm_file.traits(signature, header),
-        defaults=texts.get(DEFAULTS, ""),
-    )
+    return Package(path=path, sha256=digest, size=size, **fields)
 
 
 def _verify_payload(

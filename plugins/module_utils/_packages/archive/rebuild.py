@@ -16,6 +16,7 @@ from ..._errors import FleetError
 from ..._host import links
 from ..._host.command import run_command
 from ..conffiles import NoConffiles
+from ..listing import Listing
 from . import installation, tar_file
 
 try:
@@ -82,8 +83,8 @@ class Archives(object):
         return []
 
     def available(self, _name):
-        # type: (str) -> List[str]
-        return []
+        # type: (str) -> Listing
+        return Listing([], error="")
 
     def installed(self, _name):
         # type: (str) -> Dict[str, str]

@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import hashlib
 import re
 import subprocess
@@ -17,7 +18,7 @@ from ..._errors import FleetError
 from ..._host.command import PATH
 
 try:
-    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -42,22 +43,22 @@ def members(path):
 
 
 def contents(path, wanted):
-    # type: (str, List[str]) -> Tuple[List[str], Dict[str, str]]
-    """Return the absolute paths of a package's files, and the text of the wanted regular files."""
-    paths = []  # type: List[str]
+    # type: (str, Set[str]) -> Tuple[Dict[str, int], Dict[str, str]]
+    """Return the size of each of a package's files and the text of the wanted regular ones, both by absolute path."""
+    sizes = collections.OrderedDict()  # type: Dict[str, int]
     texts = {}  # type: Dict[str, str]
 
     def visit(archive, member):
         # type: (tarfile.TarFile, tarfile.TarInfo) -> None
         name = _absolute(member.name)
         if not member.isdir():
-            paths.append(name)
+            sizes[name] = member.size
         if member.isfile() and name in wanted:
             stream = archive.extractfile(member)  # type: Any
             texts[name] = stream.read().decode("utf-8", "replace")
 
     _each_member(path, visit)
-    return paths, texts
+    return sizes, texts
 
 
 def _each_member(path, visit):

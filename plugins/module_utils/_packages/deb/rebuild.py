@@ -18,9 +18,10 @@ import stat
 from ..._errors import FleetError
 from ..._host import links
 from ..._host.command import run_command
-from .. import installed
+from .. import description, installed
+from ..listing import Listing, error_of
 from ..order import newest_first
-from ..package_manager import DISPENSABLE
+from ..package_manager import may_be_missing
 from . import deb_file
 from .conffiles import REBUILT, DebConffiles, listed_files
 
@@ -29,12 +30,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-KIB = 1024
 NAMED_FILES = 5
 """How many missing files an error names."""
 CACHE = "/var/cache/apt/archives"
-RELATIONS = ["Pre-Depends", "Depends", "Conflicts", "Breaks", "Replaces"]
-"""The relationship fields that can prevent an installation."""
 LEFT_OUT_OF_CONTROL = ("Status", "Conffiles", "Config-Version", "Triggers-Pending", "Triggers-Awaited", REBUILT)
 REBUILT_FIELD = REBUILT + ": dbfleet.upgrade\n"
 # At most four short attempts, so that unreachable repositories fail quickly.
@@ -62,7 +60,7 @@ class Debs(object):
         result = self.run(["dpkg-deb", "-f", path, "Package", "Version", "Architecture"])
         if result.rc != 0:
             raise FleetError("{0} is not a readable package: {1}".format(path, result.err.strip()))
-        fields = _parse_fields(result.out)
+        fields = description.parse_fields(result.out)
         return {
             "name": fields.get("Package", ""),
             "version": fields.get("Version", ""),
@@ -96,20 +94,9 @@ class Debs(object):
 
     def describe(self, path):
         # type: (str) -> Dict[str, Any]
-        """Return installed_size in bytes, relations, files and conffiles."""
-        conffile_list = self.run(["dpkg-deb", "-I", path, "conffiles"])
-        conffiles = []
-        if conffile_list.rc == 0:
-            conffiles = [line.strip() for line in conffile_list.out.splitlines() if line.startswith("/")]
-        files, texts = deb_file.contents(path, conffiles)
-        size = self.run(["dpkg-deb", "-f", path, "Installed-Size"]).out.strip()
-        relations = self.run(["dpkg-deb", "-f", path] + RELATIONS).out
-        return {
-            "installed_size": int(size) * KIB if size.isdigit() else 0,
-            "relations": _parse_fields(relations),
-            "files": files,
-            "conffiles": texts,
-        }
+        """Return the description of a package that was verified."""
+        control = {name: self.run(["dpkg-deb", "-I", path, name]).out for name in description.CONTROL_FILES}
+        return description.of_deb(control, lambda wanted: deb_file.contents(path, wanted))
 
     # Cache and repositories
 
@@ -119,17 +106,18 @@ class Debs(object):
         return sorted(glob.glob(os.path.join(self.cache, name + "_*.deb")), reverse=True)
 
     def available(self, name):
-        # type: (str) -> List[str]
-        """Return the versions available in the node's repositories, newest first."""
+        # type: (str) -> Listing
+        """Return the versions in the node's repositories."""
+        result = self.run(["apt-cache", "madison", name])
         versions = []
-        for line in self.run(["apt-cache", "madison", name]).out.splitlines():
+        for line in result.out.splitlines():
             cells = [cell.strip() for cell in line.split("|")]
             if len(cells) < 3:
                 continue
             _name, version, origin = cells[:3]
             if origin.endswith("Packages"):  # not a source package
                 versions.append(version)
-        return newest_first(versions, "dpkg")
+        return Listing(newest_first(versions, "dpkg"), error_of("apt-cache", result))
 
     def download(self, name, version, directory):
         # type: (str, str, str) -> str
@@ -138,7 +126,8 @@ class Debs(object):
         result = self.run(["sh", "-c", 'cd "$0" && exec apt-get "$@"', directory] + APT + ["download", package])
         downloaded = glob.glob(os.path.join(directory, "*.deb"))
         if result.rc != 0 or len(downloaded) != 1:
-            raise FleetError("apt-get download {0} failed: {1}".format(package, result.err.strip()))
+            command = "apt-get download " + package
+            raise FleetError(error_of(command, result) or command + " left no package file")
         return downloaded[0]
 
     # Rebuilding
@@ -172,7 +161,7 @@ class Debs(object):
             else:
                 missing.append(path)
 
-        lost = [path for path in missing if path not in conffiles and not path.startswith(DISPENSABLE)]
+        lost = [path for path in missing if path not in conffiles and not may_be_missing(path)]
         regular_files = self._paths_with_digest(name)
         if regular_files:  # the others are directories or links, which may be missing
             lost = [path for path in lost if path in regular_files]
@@ -237,17 +226,6 @@ class Debs(object):
         conffiles = [path for path in self._conffiles(name) if path in packed_paths]
         if conffiles:
             _write(os.path.join(directory, "conffiles"), "".join(path + "\n" for path in conffiles))
-
-
-def _parse_fields(text):
-    # type: (str) -> Dict[str, str]
-    """Parse the control fields that dpkg-deb -f prints."""
-    fields = {}
-    for line in text.splitlines():
-        name, separator, value = line.partition(": ")
-        if separator:
-            fields[name] = value
-    return fields
 
 
 def _read_lines(path):

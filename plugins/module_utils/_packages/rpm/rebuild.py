@@ -21,16 +21,17 @@ import subprocess
 from ..._errors import FleetError
 from ..._host import links
 from ..._host.command import PATH, run_command
-from .. import installed
+from .. import description, installed
 from ..layout import DIRECTORY, LINK, kind_of
+from ..listing import Listing, error_of
 from ..order import newest_first, without_epoch
-from ..package_manager import DISPENSABLE
+from ..package_manager import may_be_missing
 from . import rpm_file
 from .conffiles import RpmConffiles
 from .policy import Policy
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -47,6 +48,8 @@ LISTINGS = (
     ["yum", "-q", "list", "available", "--showduplicates"],
     ["zypper", "-q", "-n", "search", "--details", "--match-exact", "--type=package"],
 )
+ZYPPER_NO_MATCH = 104
+NO_TOOL = "dnf, yum and zypper are all missing"
 DOWNLOADS = (
     # dnf and yum need their download plugins.
     ["dnf", "-q", "download", "--destdir={directory}", "{package}"],
@@ -130,18 +133,17 @@ class Rpms(object):
 
     def describe(self, path):
         # type: (str) -> Dict[str, Any]
-        """Return installed_size in bytes, relations, files and conffiles."""
+        """Return the description of a package that was verified."""
         metadata = rpm_file.read_metadata(path)
+        return description.of_rpm(metadata, rpm_file.read_traits(path), lambda wanted: self._texts(path, wanted))
+
+    def _texts(self, path, wanted):
+        # type: (str, Set[str]) -> Dict[str, str]
         texts = {}
         for entry in self._entries(path):
-            if entry.path in metadata.conffiles:
+            if entry.path in wanted:
                 texts[entry.path] = entry.content.read().decode("utf-8", "replace")
-        return {
-            "installed_size": metadata.installed_size,
-            "relations": metadata.relations,
-            "files": metadata.files,
-            "conffiles": texts,
-        }
+        return texts
 
     def _entries(self, path):
         # type: (str) -> Iterator[rpm_file.Entry]
@@ -177,23 +179,28 @@ class Rpms(object):
         return sorted(paths, reverse=True)
 
     def available(self, name):
-        # type: (str) -> List[str]
-        """Return the versions in the node's repositories, newest first."""
-        return newest_first([available.version for available in self._list_available(name)], "rpm")
+        # type: (str) -> Listing
+        """Return the versions in the node's repositories."""
+        listed, error = self._list_available(name)
+        return Listing(newest_first([available.version for available in listed], "rpm"), error)
 
     def _list_available(self, name):
-        # type: (str) -> List[Available]
-        """Return each version with its repository, using the first tool that the node has."""
+        # type: (str) -> Tuple[List[Available], str]
+        """Return each version with its repository, and the errors or "", using the first tool that the node has."""
         for command in LISTINGS:
+            tool = command[0]
             result = self.run(command + [name])
-            if result.rc != installed.COMMAND_NOT_FOUND:
-                return versions(result.out, name)
-        return []
+            if result.rc == installed.COMMAND_NOT_FOUND:
+                continue
+            if tool == "zypper" and result.rc == ZYPPER_NO_MATCH:
+                result = result._replace(rc=0)
+            return versions(result.out, name), error_of(tool, result)
+        return [], NO_TOOL
 
     def download(self, name, version, directory):
         # type: (str, str, str) -> str
         """Download a version with the first tool that succeeds, apply the node's rules, and return its path."""
-        last_error = "dnf, yum and zypper are all missing"
+        errors = []
         values = {"directory": directory, "name": name, "version": version, "package": "{0}-{1}".format(name, version)}
         for command in DOWNLOADS:
             result = self.run([word.format(**values) for word in command])
@@ -202,17 +209,17 @@ class Rpms(object):
                 self.policy.require_download(downloaded[0], self._repositories_of(name, version))
                 return downloaded[0]
             if result.rc != installed.COMMAND_NOT_FOUND:
-                last_error = "{0}: {1}".format(command[0], (result.err or result.out).strip())
-        raise FleetError("{0} {1} could not be downloaded: {2}".format(name, version, last_error))
+                errors.append(error_of(command[0], result) or command[0] + " left no package file")
+        raise FleetError("{0} {1} could not be downloaded: {2}".format(name, version, "; ".join(errors) or NO_TOOL))
 
     def _repositories_of(self, name, version):
         # type: (str, str) -> List[str]
-        """Return the repositories that are known to have a version."""
-        repositories = []
-        for available in self._list_available(name):
-            if available.version == version and available.repository:
-                repositories.append(available.repository)
-        return repositories
+        """Return the repositories that are known to have a version. Their settings decide about its signature."""
+        listed, error = self._list_available(name)
+        repositories = [available.repository for available in listed if available.version == version]
+        if error and not repositories:
+            raise FleetError("the repository of {0} {1} is unknown: {2}".format(name, version, error))
+        return [repository for repository in repositories if repository]
 
     # Rebuilding
 
@@ -239,7 +246,7 @@ class Rpms(object):
             location = self.root + file.path
             is_conffile = file.flags & rpm_file.CONFIG
             if not os.path.lexists(location):
-                if not is_conffile and not file.path.startswith(DISPENSABLE):
+                if not is_conffile and not may_be_missing(file.path):
                     lost.append(file.path)
                 continue
             if not is_conffile and os.path.islink(location) and os.path.isfile(location):

@@ -20,7 +20,7 @@ from ....module_utils._errors import FleetError
 from ..._node import containers, lock_commands
 from ..._node.checks import blocker_messages, of_signatures, without_restart_advice
 from ..._node.fleet import Fleet
-from ..._node.installation import of_conffiles
+from ..._node.installation import of_conffiles, of_repositories
 from ..._node.sources import PLATFORM_PROBE, packages_of
 from ..._node.state import with_state
 from ..._plan.resolve import role_for
@@ -223,6 +223,9 @@ def finish_preflight(fleet: Fleet) -> None:
     fleet.findings = with_state(findings, fleet.state, fleet.direction)
     container.check(fleet)
     fleet.findings += of_conffiles(fleet.unprotected_conffiles)
+    for finding in of_repositories(fleet.packages["new"]):
+        if finding not in fleet.findings:  # a product may have added it earlier, to save its costly checks
+            fleet.findings += [finding]
     fleet.findings += of_signatures([fleet.packages["new"], fleet.packages["old"]])
     host_checks.check(fleet)
     handback.check(fleet)

@@ -28,7 +28,7 @@ from ....module_utils._influxdb.api.metadata import INTERNAL
 from ....module_utils._influxdb.cluster.survival import held_only_by
 from ....module_utils._influxdb.join import record
 from ..._node.checks import finding, of_restart, some
-from ..._node.installation import of_installation
+from ..._node.installation import of_installation, of_repositories
 from ..._records import Facts, Finding
 from ..._records.packages import InstallInfo, PackageInfo, StagedPackage, UnmetRelation
 from ..._report.formatting import size
@@ -57,7 +57,9 @@ def input_findings(node: InfluxNode, package: PackageInfo, config: Facts) -> lis
     """Return the findings about the installation, the package and the configuration. The other checks need these."""
     findings = [*check(node, node["version"], ("service", "process", "package")), *of_restart(node["service"])]
     manager = node["package"]["manager"]
-    if package.get("manager") not in ("archive", manager):
+    if package.get("failed"):
+        findings += of_repositories(package)
+    elif package.get("manager") not in ("archive", manager):
         message = f"A join of this server needs the data node as a file: {PACKAGE_KINDS.get(manager, 'tar archive')}"
         findings.append(finding("join-package", "error", message, "set fleet_package to its path or URL"))
     elif package["manager"] == "archive" and "/usr/bin/influxd" not in package["files"]:

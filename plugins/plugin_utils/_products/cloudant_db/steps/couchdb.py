@@ -169,7 +169,7 @@ def check_stopped_rollback(db: CloudantDb, change: Change) -> None:
 
 def stage(db: CloudantDb) -> None:
     """Stage the new and the old package, and require that a dry run of a new swap passes."""
-    packages.stage_packages(db.fleet, db.package, db.node["version"], db.candidate.get("sha256", ""))
+    packages.stage_packages(db.fleet, db.package, db.node["version"])
     if not db.node["resume"]:
         packages.call_swap(db.fleet, dry_run=True, **_swap_options(db), **packages.upgrade_options(db.fleet))
 

@@ -14,9 +14,9 @@ from .....module_utils._errors import FleetError
 from .....module_utils._evidence import is_gap
 from ...._node.changes import open_entry
 from ...._node.inventory import members, possible_peers
+from ...._node.packages import describe_target
 from ...._node.state import api_answer, node_state, record_state
 from ...._records import Facts, Finding
-from ...._steps.modules import NODE_PACKAGE_INFO
 from ...cloudant.local import cut_off, erlang_names
 from .. import formats
 from ..compatibility import start_findings
@@ -63,14 +63,12 @@ def detect(db: CloudantDb) -> None:
     db.configured_name = names[0] if names else ""
     response = db.query_node()
 
-    db.candidate = fleet.packages["new"]
-    if db.candidate.get("source") == "repository" and info["package"]["upstream"] == fleet.target_version:
-        # The target version is installed, but the repositories may have a newer revision of its package.
-        db.candidate = db.host.call(NODE_PACKAGE_INFO, name=db.package, version=fleet.target_version, only_newer=True)
-
     member_addresses = addresses(db.cluster_hosts, db.host.hostvars, db.port, names)
     node = node_record(info, response, maintenance_record, db.cluster_hosts, member_addresses, db.flavour)
     db.node = node
+    db.candidate = fleet.packages["new"]
+    if db.is_couchdb and not node["resume"]:
+        db.candidate = describe_target(fleet, node["version"])
     db.unverified = maintenance_record.get("unverified", False)
     fleet.unprotected_conffiles = info["unprotected_conffiles"]
     fleet.recovery = recovery_state(node)

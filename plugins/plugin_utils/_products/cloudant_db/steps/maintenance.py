@@ -136,8 +136,7 @@ def _record_service(db: CloudantDb) -> None:
     fleet = db.fleet
     prediction: Service = {}
     if db.is_couchdb:
-        # Predicted again: an automatic rollback has no preflight, and a package from a repository is known only once
-        # it is staged.
+        # Predicted again, because an automatic rollback has no preflight.
         prediction = predict_service(db, db.next_version, fleet.backup_dir)
     lost_logins = [finding for finding in prediction.get("findings", ()) if finding["id"] == "logins-lost"]
     require_no_blockers(fleet, lost_logins)

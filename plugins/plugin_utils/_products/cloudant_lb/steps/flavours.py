@@ -71,7 +71,7 @@ class HAProxy(Flavour):
     def stage(self) -> None:
         """Stage both packages. Unless the change is resumed, the new one must accept the configuration."""
         lb = self.lb
-        packages.stage_packages(self.fleet, lb.package, lb.node["version"], lb.candidate.get("sha256", ""))
+        packages.stage_packages(self.fleet, lb.package, lb.node["version"])
         if not lb.node["resume"]:
             self.validate_config(self.fleet.new_package)
 

@@ -9,10 +9,10 @@ from __future__ import annotations
 from ansible.errors import AnsibleUndefinedVariable
 
 from ...._node.inventory import name_for
+from ...._node.packages import describe_target
 from ...._node.readiness import PROBE_SECONDS
 from ...._node.state import node_state, record_state
 from ...._records import Facts, Result
-from ...._steps.modules import NODE_PACKAGE_INFO
 from ...cloudant_db.balancers import without_login
 from .. import detection, peers
 from ..preflight import CANDIDATE, resuming_balancers, upgrade_findings
@@ -41,10 +41,8 @@ def detect(lb: Balancer) -> None:
     lb.node = node
 
     lb.candidate = fleet.packages["new"]
-    if lb.candidate.get("source") == "repository" and not node["resume"]:
-        target = {"name": lb.candidate["name"], "version": fleet.target_version}
-        has_target_version = node["version"] == fleet.target_version  # then only a newer revision is of interest
-        lb.candidate = lb.host.attempt(NODE_PACKAGE_INFO, **target, only_newer=has_target_version)
+    if not node["resume"]:
+        lb.candidate = describe_target(fleet, node["version"])
 
     lb.mark = node["mark"]
     lb.is_out = node["mark"].get("keepalived", False)

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import posixpath
 
+from ...._node.packages import describe_target
 from ...._node.state import api_answer, node_state, record_state
 from ...._records import Facts, Result
-from ...._steps.modules import NODE_PACKAGE_INFO
 from ..node import OSS_PATHS, add_server_info, config_path, configured, served_from
 from ..records import InfluxNode
 from ..rollback import rollback_state, unverified_change
@@ -44,10 +44,11 @@ def detect(db: InfluxDB) -> None:
         shards = info["folders"] if served_from(db.node, info["folders"], server) else _inspect_shards(db)
 
     db.candidate = fleet.packages["new"]
-    if not db.node["resume"]:
-        is_at_target = server.get("version", db.node["version"]) == fleet.target_version
+    is_migration = fleet.role == "influxdb_to_enterprise"  # its target is the cluster's version, which is not known yet
+    if not db.node["resume"] and not is_migration:
         has_raft_db = shards.get("metastore", {}).get("raft")
-        read_repository_package(db, only_newer=is_at_target and not has_raft_db)
+        installed = "" if has_raft_db else server.get("version", db.node["version"])
+        db.candidate = describe_target(fleet, installed)
 
     rollback_version = fleet.packages["old"].get("version", "")
     options = {"backup_kind": db.backup, "convert_shards": db.convert_shards}
@@ -82,11 +83,3 @@ def _inspect_shards(db: InfluxDB) -> Result:
         user=service["user"] or None,
         process=service["pid"] or None,
     )
-
-
-def read_repository_package(db: InfluxDB, only_newer: bool = False) -> None:
-    """Describe the new package, if it comes from the node's repositories."""
-    if db.candidate.get("source") == "repository":
-        db.candidate = db.host.attempt(
-            NODE_PACKAGE_INFO, name=db.candidate["name"], version=db.fleet.target_version, only_newer=only_newer
-        )

@@ -14,6 +14,7 @@ from .....module_utils._evidence import not_checked
 from ...._ansible import console
 from ...._node import containers, images
 from ...._node.gates import fail_on, require_no_blockers
+from ...._node.packages import describe_target
 from ...._node.sources import PLATFORM_PROBE, packages_of
 from ...._node.state import with_state
 from ...._plan.resolve import role_for
@@ -29,7 +30,6 @@ from ..start import start_needs
 from ..trial import trial_lines, trial_outcome, trial_refusal, trial_report
 from ..trial_queries import input_findings
 from .clients import unknown_usage
-from .detection import read_repository_package
 from .trial import run_trial, trial_id
 
 PROBE = f"echo machine=reached; {PLATFORM_PROBE}"
@@ -64,7 +64,7 @@ def lock(db: InfluxDB) -> None:
     findings = with_state(input_findings(db.trial_queries), fleet.state, "upgrade")
     require_no_blockers(fleet, findings)
     if db.node["version"] == fleet.target_version:  # detection read only a newer package
-        read_repository_package(db)
+        db.candidate = describe_target(fleet)
     fail_on(trial_refusal(db.node, fleet.target_version, db.candidate))
     db.host.call(
         NODE_LOCK,

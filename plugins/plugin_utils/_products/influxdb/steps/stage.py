@@ -23,7 +23,7 @@ from .service import stage_merge
 def stage_packages(db: InfluxDB) -> None:
     """Write the verdict of an earlier change, and stage the new package and the rollback package."""
     data.save_earlier_verdict(db)
-    packages.stage_packages(db.fleet, db.package, db.node["version"], db.candidate.get("sha256", ""))
+    packages.stage_packages(db.fleet, db.package, db.node["version"])
 
 
 def start_old_version(db: InfluxDB) -> None:

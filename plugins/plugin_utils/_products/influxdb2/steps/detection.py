@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from ...._node.changes import unfinished
+from ...._node.packages import describe_target
 from ...._node.state import api_answer, node_state, record_state
 from ...influxdb.node import OSS_PATHS
 from ...influxdb.rollback import rollback_state, unverified_change
@@ -39,7 +40,7 @@ def detect(db: InfluxDB2) -> None:
         db.node = node_record(info, db.backup)
         db.candidate = fleet.packages["new"]
         if not db.node["resume"]:
-            v1.read_repository_package(db, only_newer=db.node["version"] == fleet.target_version)
+            db.candidate = describe_target(fleet, db.node["version"])
     else:
         v1.detect(db)
 

@@ -32,9 +32,7 @@ def _write(db: InfluxDB2, path: str, content: str) -> None:
 def stage_packages(db: InfluxDB2) -> None:
     """Write the verdict of an earlier change, and stage the new package and the rollback package."""
     data.save_earlier_verdict(db)
-    packages.stage_packages(
-        db.fleet, PACKAGE, db.node["version"], db.candidate.get("sha256", ""), db.servers["old"]["package"]
-    )
+    packages.stage_packages(db.fleet, PACKAGE, db.node["version"], old_name=db.servers["old"]["package"])
 
 
 def stage_config(db: InfluxDB2) -> None:

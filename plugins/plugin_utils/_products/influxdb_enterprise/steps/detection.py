@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import cast
 
+from ...._node.packages import describe_target
 from ...._node.state import node_state, record_state
 from ...influxdb.records import EnterpriseNode
 from ...influxdb.steps.restart import compare_edited_config
@@ -81,6 +82,8 @@ def inspect_cluster(db: ClusterNode) -> None:
     state = node_state(db.node, CLUSTER_PATHS, running_version(db.node))
     if state["running"] and not db.node["resume"]:
         db.node = {**db.node, "version": state["running"]}
+    if not db.node["resume"]:
+        describe_target(fleet, db.node["version"])
     fleet.recovery = rollback_state(db.node)
     fleet.node = summary(db.node, fleet.packages["new"], fleet.cluster, fleet.rank, fleet.direction)
     record_state(fleet, state)

@@ -41,6 +41,8 @@ def detect(db: InfluxLegacy) -> None:
     if db.node["settings"] is not None:
         query_server(db)
         db.ready_probe = ready(db.address, "", PROBE_SECONDS, db.ca_path)
+    if not db.node["resume"]:
+        packages.describe_target(fleet, db.node["version"])
     fleet.unprotected_conffiles = result["node"]["unprotected_conffiles"]
     fleet.recovery = rollback_state(db.node)
     fleet.node = summary(db.node, fleet.packages["new"], fleet.cluster, fleet.rank, db.backup)

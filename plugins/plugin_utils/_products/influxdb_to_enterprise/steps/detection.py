@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from .....module_utils._errors import FleetError
+from ...._node.packages import describe_target
 from ...._records import Facts, Result
 from ...influxdb.scope import InfluxDB
 from ...influxdb_enterprise.inventory import hosts_of
@@ -41,6 +42,8 @@ def detect(db: ToEnterprise) -> None:
 
     if db.joins:
         fleet.phases = ["upgrade", "copy", "compare", "finish"]
+        if move["release"] and not db.join:
+            describe_target(fleet, version=move["release"])
         fleet.node = join_node(fleet.node, db.join, fleet.packages["new"], db.hosts)
         fleet.recovery = join_changes(fleet.recovery, db.join)
         if db.join:

@@ -98,7 +98,7 @@ def _stage_package(db: ToEnterprise, package: Facts) -> StagedPackage:
         dest=db.fleet.stage_dir,
         src=package.get("path"),
         binary=package.get("binary") or None,
-        sources=["cache", "installed"],
+        sources=["repository"] if package.get("source") == "repository" else ["cache", "installed"],
     )
 
 

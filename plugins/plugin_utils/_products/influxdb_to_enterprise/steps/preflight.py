@@ -8,11 +8,12 @@ from __future__ import annotations
 
 import re
 
+from ...._node.packages import find_rollback_package
 from ...._node.readiness import PROBE_SECONDS, probe_findings
 from ...._plan.unknowns import can_inspect
 from ...._records import Facts
-from ...._records.packages import InstallInfo, PackageInfo, StagedPackage
-from ...._steps.modules import NODE_INSTALL_INFO, NODE_PACKAGE
+from ...._records.packages import InstallInfo
+from ...._steps.modules import NODE_INSTALL_INFO
 from ...influxdb.node import config_path
 from ...influxdb.scope import InfluxDB
 from ...influxdb.steps.restart import compare_edited_config
@@ -162,7 +163,7 @@ def check_join(db: ToEnterprise) -> None:
     displaced = [package for package in installation.get("displaced", ()) if package["name"] != oss_name]
     db.replaced_packages = [{**fleet.packages["old"], **installed}, *displaced]
     host_checks = _check_host(db, peers)
-    rollback_package = _find_rollback_package(db, installed)
+    rollback_package = find_rollback_package(fleet, oss_name, server["version"])
 
     ready = probe(server["settings"]["http"], "", PROBE_SECONDS)
     start_info = db.host.call("node_start_info", service=server["service"]["name"], ready=ready)
@@ -203,14 +204,6 @@ def _inspect_installation(db: ToEnterprise) -> InstallInfo:
         replaced=[db.server["config_path"]],
         directories=db.server["directories"],
     )
-
-
-def _find_rollback_package(db: ToEnterprise, installed: Facts) -> PackageInfo | StagedPackage:
-    """Return the OSS package that the operator has given, or else the result of a search on the host."""
-    given_package = db.fleet.packages["old"]
-    if "path" in given_package:
-        return given_package
-    return db.host.dry_run.attempt(NODE_PACKAGE, **installed, dest=db.fleet.stage_dir, sources=["cache", "installed"])
 
 
 def _check_host(db: ToEnterprise, peers: Facts) -> Facts:

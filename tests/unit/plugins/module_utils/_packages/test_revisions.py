@@ -18,6 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import run_s
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import repository, staging
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.policy import pins
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.listing import Listing
 
 WANTED = staging.Wanted("db", "1.3.9", "amd64", None, False)
 
@@ -35,7 +36,7 @@ class Packages(object):
         return {"version": self._installed}
 
     def available(self, _name):
-        return self._available
+        return Listing(self._available, error="")
 
     def file_name(self, _record):
         return "db.deb"

@@ -82,6 +82,13 @@ def test_only_configuration_may_be_missing(node, tmp_path, lost, why):
             obtain()
 
 
+def test_a_package_is_rebuilt_without_a_hidden_placeholder(node, tmp_path):
+    names = node.header["BASENAMES"]
+    names[names.index("same")] = ".keepdir"
+    result = staging.obtain([staging.Installed(node.packages())], WANTED, str(tmp_path / "d"), node.packages())
+    assert sorted(node.packages().members(result["path"])) == ["/etc/influxdb/influxdb.conf", "/usr/bin/influxd"]
+
+
 def test_a_missing_package_cannot_be_rebuilt(node, tmp_path):
     node.answers["rpm"] = Result(1, "package influxdb is not installed\n", "")
     with pytest.raises(FleetError, match="not installed"):

@@ -372,6 +372,13 @@ def test_a_directory_that_was_moved_away_is_no_lost_file(tmp_path, machine, know
 
 
 @needs_dpkg
+@pytest.mark.parametrize("hidden", ["/var/lib/influxdb/.gitkeep", "/var/log/influxdb/README", "/etc/influxdb/.keepdir"])
+def test_a_package_is_rebuilt_without_what_a_mount_hides(tmp_path, machine, hidden):
+    machine.listed += hidden + "\n"
+    assert staging.obtain([machine.source()], WANTED, str(tmp_path / "d"), Debs(machine))["source"] == "rebuilt"
+
+
+@needs_dpkg
 def test_owners_are_kept(tmp_path, machine):
     if os.geteuid() != 0:
         pytest.skip("needs root")

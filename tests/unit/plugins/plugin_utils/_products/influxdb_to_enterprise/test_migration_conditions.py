@@ -146,7 +146,7 @@ def test_a_join_searches_for_the_rollback_package_unless_one_is_given(monkeypatc
     directories = {**DIRECTORIES, "handoff_dir": "/hh"}
     facts = {"data_node": {**CONTEXT, "directories": directories, "files": [], "diff": "", "findings": []}}
     variables = {"fleet_packages": {"new": PACKAGE, "old": old}, "__influxdb_to_enterprise_peers": {"results": []}}
-    db, modules = scope(results, facts, influxdb_node=node, **variables)
+    db, modules = scope(results, facts, influxdb_node=node, fleet_rollback_package=old.get("path", {}), **variables)
     preflight.check_join(db)
     assert db.fleet.has_finding("ready-probe")
     assert checks.package_findings.call_args.args[-1] == checked
