@@ -7,3 +7,5 @@ bugfixes:
   - A rollback package is rebuilt although a mount hides a packaged file in the data or log directory, such as ``.gitkeep``.
   - With the coreutils of Ubuntu 26.04, a file that the service reads through a supplementary group no longer counts as unreadable.
   - The error for a node whose Python is too old names an ansible-core that supports it.
+  - A conversion from InfluxDB 1.13 writes sizes in bytes, because 2.x reads ``2g`` as a decimal unit or ignores it.
+  - A rollback of InfluxDB 1.x and a join rewrite a size or duration as a number if the next version cannot read its unit.

@@ -24,7 +24,7 @@ from ..module_utils._host.command import PATH
 from ..module_utils._runtime.layout import Layout
 from ..module_utils._version_rules.influxdb import V1_CONFIG
 from ..plugin_utils._ansible.action import Action
-from ..plugin_utils._products.influxdb import keys
+from ..plugin_utils._products.influxdb import keys, units
 from ..plugin_utils._products.influxdb.config import Merge, merge
 from ..plugin_utils._products.influxdb.config_rollback import CarryBack, carry_back
 from ..plugin_utils._records import Result
@@ -173,11 +173,13 @@ class ActionModule(Action):
         is_placed = hashlib.sha256(content).hexdigest() in placed_digests.values()
 
         old_version = options["to_version"]
+        units.require_readable_variables(old_version, options["environment"])
+        readable = units.readable_by(old_version, current)
         carried = carry_back(
-            current, saved, defaults, options["from_version"], old_version, options["environment"], is_placed
+            readable, saved, defaults, options["from_version"], old_version, options["environment"], is_placed
         )
         if _current_file_stays(old_version, is_placed, carried, before):
-            staged = Staged(current, link=path)
+            staged = Staged(readable, link=path if readable == current else "")
         elif carried.edits:
             staged = Staged(carried.text, link="")
         else:

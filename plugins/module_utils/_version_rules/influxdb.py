@@ -100,6 +100,7 @@ UNPADDED_FIELDS = V1_3.begins("The first version known not to have the fault PAD
 V1_4 = TABLE.row((1, 4), new_tsi1_format=True, misread_files=())
 REFUSES_FIRST_TSI1 = V1_4.begins("The server refuses the tsi1 index of FIRST_TSI1_SERIES (influxdata/influxdb#9106).")
 BUILDS_TSI1 = V1_4.begins("A tsi1 index can be built from existing data, at first with influx_inspect inmem2tsi.")
+SIZE_SUFFIXES = V1_4.begins("In the file, the sizes of the storage engine can end with k, m or g.")
 EXPLAIN = V1_4.begins("EXPLAIN plans a query without running it.")
 
 # Earlier versions mistake partitions 00 to 07 of a series file for shards 0 to 7, which hides those shards. A series
@@ -107,6 +108,7 @@ EXPLAIN = V1_4.begins("EXPLAIN plans a query without running it.")
 V1_5 = TABLE.row((1, 5), new_tsi1_format=True, misread_files=(("data_dir", "*/_series"), ("wal_dir", "*/_series")))
 # Earlier versions build inmem from the TSM files alone, so it cannot lack a series. They count only by database.
 SERIES_FILES = V1_5.begins("Each database has a series file, and each shard reports its number of series.")
+SIZE_SUFFIXES_IN_VARIABLES = V1_5.begins("Environment variables can have the SIZE_SUFFIXES too.")
 BUILDTSI = V1_5.begins("influx_inspect builds a tsi1 index with buildtsi instead of inmem2tsi.")
 SERVER_REBUILDS_TSI1 = V1_5.begins("The server rebuilds an emptied tsi1 index when it starts.")
 PORTABLE_BACKUPS = V1_5.begins("Backups have a portable format, which influxd-ctl also restores.")
@@ -141,6 +143,8 @@ CHECKS_TLS_MODES = V1_12.begins("influxd does not start if the mode of a TLS fil
 V1_13 = TABLE.row((1, 13), new_tsi1_format=False, misread_files=())
 # influxdata/influxdb, release v1.13.1; InfluxDB Enterprise v1, Configure HTTPS over TLS
 MUTUAL_TLS = V1_13.begins("With https-client-auth-type, a port can require a client certificate.")
+# influxdata/influxdb master-1.x, toml/toml.go and go.mod
+FREE_UNITS = V1_13.begins("More settings take a unit, and a size can have a fraction and units such as MB and GiB.")
 
 V2_0 = TABLE.row((2, 0), new_tsi1_format=False, misread_files=())
 V2_PREFIX = "2."  # Such a version has the package influxdb2.

@@ -24,9 +24,10 @@ from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ..._errors import FleetError
 from ..._service import listeners, rule
+from .units import nanoseconds, size_in_bytes
 
 try:
-    from typing import Any, Dict, Iterable, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterable, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -51,10 +52,6 @@ METRICS = "GET /metrics"
 _HEADER = re.compile(r"\s*\[\[?([\w.-]+)\]\]?\s*$")
 _ASSIGNMENT = re.compile(r'\s*"?([^\s=#"]+)"? *= *(.*?)\s*$')
 _QUOTED = re.compile(r'^"(.*)"$')
-_DURATION_PART = re.compile(u"(\\d+(?:\\.\\d+)?)(ns|us|\u00b5s|ms|s|m|h)")
-_NANOSECONDS = {"ns": 1, "us": 10**3, u"\u00b5s": 10**3, "ms": 10**6, "s": 10**9, "m": 60 * 10**9, "h": 3600 * 10**9}
-_SIZE = re.compile(r"(\d+)([kmg]?)$", re.IGNORECASE)
-_BYTES = {"": 1, "k": 2**10, "m": 2**20, "g": 2**30}
 
 Table = collections.namedtuple("Table", ["section", "values"])
 """A section of a configuration with its values by key, both in lower case. The section of the top level is ""."""
@@ -71,33 +68,11 @@ def same(left, right):
         return True
 
     # The text does not say whether it is a duration or a size, so either reading counts.
-    duration = _nanoseconds(left_text)
-    if duration is not None and duration == _nanoseconds(right_text):
+    duration = nanoseconds(left_text)
+    if duration is not None and duration == nanoseconds(right_text):
         return True
-    size = _bytes(left_text)
-    return size is not None and size == _bytes(right_text)
-
-
-def _nanoseconds(text):
-    # type: (str) -> Optional[float]
-    """Return the nanoseconds of a duration such as 1m30s or of a plain number, or None."""
-    if re.match(r"[0-9]+$", text):
-        return int(text)
-    parts = _DURATION_PART.findall(text)
-    matched_text = "".join(number + unit for number, unit in parts)
-    if not parts or matched_text != text:
-        return None
-    return float(sum(float(number) * _NANOSECONDS[unit] for number, unit in parts))
-
-
-def _bytes(text):
-    # type: (str) -> Optional[int]
-    """Return the bytes of a size such as 25m or of a plain number, or None."""
-    match = _SIZE.match(text)
-    if not match:
-        return None
-    number, unit = match.groups()
-    return int(number) * _BYTES[unit.lower()]
+    size = size_in_bytes(left_text)
+    return size is not None and size == size_in_bytes(right_text)
 
 
 def read(program, config, environ, account):

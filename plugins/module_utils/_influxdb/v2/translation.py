@@ -18,6 +18,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ..server.settings import same
+from ..server.units import size_in_bytes
 
 try:
     from typing import Dict, List, Set  # noqa: F401 (read by type comments)
@@ -43,7 +44,7 @@ COUNTERPARTS = {
     "[shard-precreation] advance-period": "storage-shard-precreator-advance-period",
     "[shard-precreation] check-interval": "storage-shard-precreator-check-interval",
 }
-"""The setting of 2.x that takes the value of a setting of 1.x as it is."""
+"""The setting of 2.x that takes the value of a setting of 1.x."""
 STORAGE = (
     "cache-max-memory-size",
     "cache-snapshot-memory-size",
@@ -60,6 +61,8 @@ STORAGE = (
 )
 """The settings in [data] whose counterpart has the same name, after "storage-"."""
 COUNTERPARTS.update(("[data] " + key, "storage-" + key) for key in STORAGE)
+SIZE_ENDINGS = ("-memory-size", "-memory-bytes", "-file-size", "-throughput-burst")
+"""How the names of the counterparts end that are sizes. "10m" alone could be a duration."""
 NEVER = "876000h0m0s"
 """An interval of 100 years."""
 SINCE_0_3 = (
@@ -107,7 +110,10 @@ def translate(settings, defaults):
     # type: (Dict[str, str], Dict[str, str]) -> Dict[str, str]
     """Return the settings that make 2.x serve like 1.x, apart from its paths."""
     customized = _customized(settings, defaults)
-    translated = {COUNTERPARTS[name]: value for name, value in customized.items() if name in COUNTERPARTS}
+    translated = {}
+    for name, value in customized.items():
+        if name in COUNTERPARTS:
+            translated[COUNTERPARTS[name]] = _value_for_2x(name, value)
     translated["http-bind-address"] = settings["[http] bind-address"]
 
     if settings.get("[http] https-enabled") == "true":
@@ -128,6 +134,13 @@ def translate(settings, defaults):
     if settings.get("[retention] enabled") == "false":
         translated["storage-retention-check-interval"] = NEVER
     return translated
+
+
+def _value_for_2x(name, value):
+    # type: (str, str) -> str
+    """Return a size in bytes, because 2.x reads its units differently, and any other value as it is."""
+    size = size_in_bytes(value) if name.endswith(SIZE_ENDINGS) else None
+    return value if size is None else str(size)
 
 
 def unused(settings, defaults):

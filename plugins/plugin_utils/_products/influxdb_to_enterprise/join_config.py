@@ -26,6 +26,7 @@ from ..._node.checks import finding
 from ..._records import Facts, Finding
 from ..._toml import MARK, TomlEditor, mask, parse, slurp_text, source_text
 from ..._versions import release
+from ..influxdb import units
 from ..influxdb.records import InfluxNode
 from ..influxdb.settings import Address, Lookup, settings
 from . import join_peering, service
@@ -56,7 +57,11 @@ def node_config(file: Facts, node: InfluxNode, options: Facts) -> str:
         if not is_plain_value or not _BARE_KEY.fullmatch(section + key):
             raise FleetError(f"influxdb_to_enterprise_config has no usable value for {section}.{key}")
         editor.put(section, key, source_text(value))
-    return str(editor)
+    if not options["version"]:  # preflight refuses a cluster without one version
+        return str(editor)
+    # The cluster's embedded InfluxDB may be older than the server.
+    units.require_readable_variables(options["version"], node["environment"])
+    return units.readable_by(options["version"], str(editor))
 
 
 def _changes(text: str, node: InfluxNode, options: Facts) -> dict[tuple[str, str], Any]:

@@ -26,7 +26,7 @@ from ..._node.checks import finding
 from ..._records import Facts, Finding
 from ..._toml import MARK, parse, unwrap
 from ..._versions import Release, dotted, release
-from ..influxdb import keys, restored_users
+from ..influxdb import keys, restored_users, units
 from ..influxdb.config_rollback import UNREAD_SETTINGS_REMEDY
 from ..influxdb.settings import settings
 from . import service
@@ -66,6 +66,7 @@ def plan(join: Facts, texts: Mapping[str, str], options: Facts) -> tuple[str, di
     context = join["context"]
     oss_version = context["source"]
     environment = options["environment"]
+    units.require_readable_variables(oss_version, environment)
     carried = carry(texts["saved"], texts["joined"], texts["current"], oss_version)
     carried.unread_settings += _variables_of_later_versions(environment, oss_version)
 
@@ -125,7 +126,7 @@ def carry(saved: str, joined: str, current: str, version: str) -> Carried:
             unread_settings.append(_label(path))
 
     text = _edit(current_document, current_values, wanted_values, saved_document)
-    return Carried(text, cluster_settings, unread_settings)
+    return Carried(units.readable_by(version, text), cluster_settings, unread_settings)
 
 
 def _parse(text: str) -> Any:

@@ -244,6 +244,19 @@ def test_a_rollback_stages_the_saved_file_only_if_nothing_was_edited(current, pl
     assert "hunter2" not in json.dumps(result)
 
 
+@pytest.mark.parametrize("old", ["0.13.0", "1.3.9"])
+def test_a_rollback_writes_a_size_as_the_old_version_reads_it(old):
+    before = {"files": [{"existed": True, "copy": "files/0"}], "tracks_edits": True}
+    current = b'[data]\ncache-max-memory-size = "2g"\n'
+    node = Node({PATH: current, SAVED: b"[data]\n", "/backup/swap/before.json": json.dumps(before).encode()})
+    options = {"path": PATH, "program": "/usr/bin/influxd", "backup_dir": "/backup", "dest": DEST}
+    options.update(from_version="1.8.10", to_version=old)
+    node._carry_back({**options, "environment": {}})
+    assert b"cache-max-memory-size = 2147483648" in node.files[DEST]
+    with pytest.raises(FleetError, match="SIZE=1024"):
+        node._carry_back({**options, "environment": {"INFLUXDB_DATA_CACHE_MAX_MEMORY_SIZE": "1k"}})
+
+
 def carry_back_from(backup_dir, **more_files):
     before = {"files": [{"existed": True, "copy": "files/0"}], "tracks_edits": True}
     files = {PATH: EDITED.encode(), SAVED: BEFORE.encode(), "/backup/swap/before.json": json.dumps(before).encode()}

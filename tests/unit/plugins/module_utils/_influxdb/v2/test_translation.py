@@ -72,3 +72,19 @@ def test_customized_settings_keep_their_effect(changed, expected):
 def test_a_setting_without_counterpart_is_either_dropped_or_unused(name, value, is_dropped):
     assert translation.dropped(dict(DEFAULTS, **{name: value}), DEFAULTS) == [name] * is_dropped
     assert translation.unused(dict(DEFAULTS, **{name: value}), DEFAULTS) == [name] * (not is_dropped)
+
+
+@pytest.mark.parametrize(
+    "name, printed, expected",
+    [
+        ("[data] cache-max-memory-size", "2g", "2147483648"),
+        ("[data] compact-throughput-burst", "10m", "10485760"),
+        ("[data] max-index-log-file-size", "1k", "1024"),
+        ("[flux-controller] total-max-memory-bytes", "1g", "1073741824"),
+        ("[data] cache-snapshot-write-cold-duration", "10m", "10m"),
+    ],
+)
+def test_a_size_is_carried_in_bytes(name, printed, expected):
+    """1.13 prints 2 GiB as 2g, which is 2 GB to 2.x."""
+    translated = translation.translate(dict(DEFAULTS, **{name: printed}), DEFAULTS)
+    assert translated[translation.COUNTERPARTS[name]] == expected
