@@ -21,7 +21,7 @@ def footprint(one):
 
 
 def leftovers(one):
-    return one.sh(NODE, "pgrep -x trial-influxd; find /var/lib -name trial -o -name '*.dbfleet-snapshots'")
+    return one.sh(NODE, "pgrep ^trial-; find /var/lib -name trial -o -name '*.dbfleet-snapshots'")
 
 
 def result(run):
