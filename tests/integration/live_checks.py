@@ -45,8 +45,8 @@ class LiveChecks:
         return defaults | self.options | options
 
     def data_check(self):
-        """Without a trial to follow, this sends the queries of the verification too."""
-        return Check(self._params(job.ARGUMENTS)).run()
+        """Query every series, as the verification does at most."""
+        return Check(self._params(job.ARGUMENTS, query_all=True)).run()
 
     def trial(self, **options):
         params = self._params(control.ARGUMENTS, run_id="live", verify_files=False, **options)

@@ -53,12 +53,14 @@ SIZES = {
 class Api(QueryReader):
     """The client for the server on this node. Creating it pings the server, and raises FleetError if that fails.
 
-    params: ARGUMENTS. With HTTPS the server must present the certificate that its configuration names.
+    params: ARGUMENTS, and is_clone for a test server.
+    With HTTPS the server must present the certificate that its configuration names.
     """
 
     def __init__(self, params):
         # type: (Dict[str, Any]) -> None
         super(Api, self).__init__(params["timeout"])
+        self.is_clone = bool(params.get("is_clone"))
         self._url = params["url"].rstrip("/")
         self._probe = Probe(self._url + "/ping", certificate=params["certificate"])
         self._timeout = params["timeout"]

@@ -30,7 +30,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native, to_
 
 from ..._errors import FleetError
 from . import live
-from .live import NOT_A_STATEMENT, QUOTED  # noqa: F401
+from .live import NOT_A_STATEMENT
 
 try:
     from typing import (  # noqa: F401 (read by type comments)

@@ -54,7 +54,6 @@ class QueryServer(object):
         begun = monotonic()
         try:
             api = connect(dict(self._options, timeout=query.seconds))
-            api.is_clone = True
             return read(api, query)
         except FleetError as error:
             return self._failed(error, monotonic() - begun)

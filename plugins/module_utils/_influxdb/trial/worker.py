@@ -193,7 +193,7 @@ class Worker(object):
     def _options_for(self, server, url):
         # type: (Server, str) -> Dict[str, Any]
         """Return the options that reach a trial server."""
-        params = dict(self._params, url=url, timeout=self._params["timeout"] * TIMEOUT_FACTOR)
+        params = dict(self._params, url=url, timeout=self._params["timeout"] * TIMEOUT_FACTOR, is_clone=True)
         params.update(options_of(server.dirs))
         return params
 

@@ -47,6 +47,8 @@ is_series, is_field: the server returned nothing of this series, or of this fiel
 _Digests = collections.namedtuple("_Digests", ["key", "series", "field"])
 
 PROBES_PER_REQUEST = 8000
+LIVE_PROBES_PER_REQUEST = 2000
+"""The server decodes a block of up to 16 kB for each. A clone may take more memory, and so needs fewer scans of tags."""
 CHARACTERS_PER_URL = 32000
 """Before 1.0, a query may have to fit into a URL, of which Go reads 1 MiB. An encoded character has up to 12 bytes."""
 NAMED_VALUES = 8
@@ -138,7 +140,7 @@ class ShardQueries(object):
         self._database = database
         self._policy = policy
         self._bounds = bounds
-        self._batch_size = PROBES_PER_REQUEST
+        self._batch_size = PROBES_PER_REQUEST if api.is_clone else LIVE_PROBES_PER_REQUEST
         self._is_chunked = False
         self._failure_counts = collections.Counter()  # type: Dict[str, int]  # by measurement
         self._served_fields = set()  # type: Set[Tuple[str, str]]  # each with its measurement

@@ -81,6 +81,7 @@ ANSWERS = {"shown": response("db", ["name", "query"], ["q", STORED]), "live": RO
 class Clone(QueryReader):
     """A trial server and its client. It gives its answers in turn, and repeats the last. ending: why it has exited."""
 
+    is_clone = True
     version = (1, 8, 10)
 
     def __init__(self, answers, ending=None):
@@ -193,7 +194,6 @@ def test_a_response_that_never_ends_is_cut_off(monkeypatch):
     clock = itertools.count()
     monkeypatch.setattr(queries, "monotonic", lambda: next(clock))
     endless = Clone([])
-    endless.is_clone = True
     endless._response = lambda _params: itertools.repeat(ROWS)
     with pytest.raises(TimedOut):
         queries.read(endless, queries.Query("q", "SELECT v FROM m", "db", seconds=60))

@@ -8,12 +8,16 @@ __metaclass__ = type
 
 import re
 
+import pytest
+
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import serving
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.probes import Probe
 
 
 class OldServer(object):
     """A server of 0.11 that returns the values of all probes to every request."""
+
+    is_clone = False
 
     def __init__(self, probes):
         self.version = [0, 11, 1]
@@ -38,7 +42,7 @@ def requests_for(names):
 
 
 def test_an_old_server_scans_a_large_tag_once_for_thousands_of_series():
-    assert len(requests_for((u"m", u"{0:05d}".format(number)) for number in range(5000))) == 1
+    assert len(requests_for((u"m", u"{0:05d}".format(number)) for number in range(2000))) == 1
 
 
 def test_small_measurements_share_statements():
@@ -64,7 +68,8 @@ def selected_by(wanted, stored):
     return {host for host in stored if re.search(pattern, host)}
 
 
-def test_a_value_that_begins_many_others_does_not_select_them():
+def test_a_value_that_begins_many_others_does_not_select_them(monkeypatch):
+    monkeypatch.setattr(OldServer, "is_clone", True)  # which gets them in one request
     hosts = sorted(u"h{0}".format(number) for number in range(20000))
     sample = hosts[:5] + hosts[1000::2000] + [u"h2"]
     assert set(sample) <= selected_by(sample, hosts)
@@ -72,3 +77,9 @@ def test_a_value_that_begins_many_others_does_not_select_them():
     batch = hosts[8000:13000]
     assert set(batch) <= selected_by(batch, hosts)
     assert len(selected_by(batch, hosts)) < 1.3 * len(batch)
+
+
+@pytest.mark.parametrize("is_clone, requests", [(False, 3), (True, 1)])
+def test_a_live_server_gets_smaller_requests_than_a_clone(monkeypatch, is_clone, requests):
+    monkeypatch.setattr(OldServer, "is_clone", is_clone)
+    assert len(requests_for([(u"m", u"{0:04}".format(host)) for host in range(5000)])) == requests

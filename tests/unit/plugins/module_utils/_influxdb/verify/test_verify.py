@@ -37,6 +37,8 @@ STOPPED, STARTING, OPENED, SERVING = 1000, 2000, 3000, 4000
 class Server(object):
     """A data node that returns all of its points for every query."""
 
+    is_clone = False
+
     def __init__(self):
         self.version = [1, 8, 10]
         self.points = dict(POINTS)
