@@ -103,7 +103,8 @@ def _different_work(before: PlannedNode, now: PlannedNode) -> Iterable[str]:
     yield from _different_hooks(before, now)
     if before.image and before.image != now.image:
         yield f"The image of {now.name} changed from {before.image} to {now.image or 'a package'}"
-    elif _digest(before) != _digest(now):
+    # For some products, a plan of 0.5.0 has no package if that comes from a repository.
+    elif before.package and _digest(before) != _digest(now):
         yield f"The package sha256 of {now.name} changed from {_digest(before)} to {_digest(now)}"
     if before.from_version != now.from_version:
         version_before = before.from_version or "an unknown version"

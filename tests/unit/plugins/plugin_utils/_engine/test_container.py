@@ -187,6 +187,12 @@ def test_a_saved_plan_approves_one_image():
     ]
 
 
+def test_a_saved_plan_that_names_no_package_still_matches():
+    node = test_planner.node("a")
+    saved = test_planner.plan(node, package=None)
+    assert plan_differences(saved, test_planner.plan(node, package=test_planner.PACKAGE)) == []
+
+
 def test_a_saved_plan_that_names_no_image_still_matches():
     assert plan_differences(planned("influxdb:1.4.3", image=""), planned("influxdb:1.4.3")) == []
 
