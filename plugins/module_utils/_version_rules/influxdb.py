@@ -102,6 +102,7 @@ REFUSES_FIRST_TSI1 = V1_4.begins("The server refuses the tsi1 index of FIRST_TSI
 BUILDS_TSI1 = V1_4.begins("A tsi1 index can be built from existing data, at first with influx_inspect inmem2tsi.")
 SIZE_SUFFIXES = V1_4.begins("In the file, the sizes of the storage engine can end with k, m or g.")
 EXPLAIN = V1_4.begins("EXPLAIN plans a query without running it.")
+EMPTY_NAME_MEANS_ALL = V1_4.begins("In SHOW FIELD KEYS and SHOW SERIES, the empty name stands for all measurements.")
 
 # Earlier versions mistake partitions 00 to 07 of a series file for shards 0 to 7, which hides those shards. A series
 # file can be moved aside, because it is rebuilt from the data.
@@ -113,7 +114,6 @@ BUILDTSI = V1_5.begins("influx_inspect builds a tsi1 index with buildtsi instead
 SERVER_REBUILDS_TSI1 = V1_5.begins("The server rebuilds an emptied tsi1 index when it starts.")
 PORTABLE_BACKUPS = V1_5.begins("Backups have a portable format, which influxd-ctl also restores.")
 ONLINE_RESTORE = V1_5.begins("A running server takes the files of a shard at its backup port.")
-EMPTY_NAME_MEANS_ALL = V1_5.begins("In SHOW FIELD KEYS, the empty name stands for all measurements.")
 
 V1_6 = TABLE.row((1, 6), new_tsi1_format=False, misread_files=())
 

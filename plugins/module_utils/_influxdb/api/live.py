@@ -14,7 +14,8 @@ The rules come from the vendor's source:
   The server recovers from that in a plain SELECT. From 1.8.1 on, each function runs in a goroutine of its own
   (query/select.go, buildCursor), where the panic ends the process. So a function reads one named measurement.
 - Before its first row, a SELECT opens a cursor for every selected series, field and shard, whatever its LIMIT
-  (tsm1/engine.go, createVarRefSeriesIterator). So it needs a time range, and its sender must limit the series.
+  (tsm1/engine.go, createVarRefSeriesIterator). So it needs a time range, and its sender must limit the series, as
+  splitter.py does.
 
 A statement's text does not show how many series it selects. tests/bench/live_memory.py measures that part.
 """
@@ -54,6 +55,7 @@ _PARTS = {
     "name": r"[\w?.]+",
     "fields": r"(?:[\w?*:,]| AS |(?<=,) )+",
     "counts": r"(?:(?:count|sum|first)\([\w?*:]+\)(?: AS \w+)?(?:, ?)?)+",
+    "tags": r"(?:[?#=~() ]|::tag|AND|OR)+",
     "in_range": r"WHERE (?:.* )?time (?:>|>=|=) ",
 }
 
@@ -81,11 +83,16 @@ STATEMENTS = (
     ),
     Kind(
         "counts",
-        r"SELECT {counts} FROM ({name}|\(SELECT \* FROM {name}( WHERE [^()]*)?\)) {in_range}".format(**_PARTS),
+        r"SELECT {counts} FROM ({name}|\(SELECT {fields} FROM {name}( WHERE {tags})?\)) {in_range}".format(**_PARTS),
         "one measurement in a time range, and the series that its sender selects",
         STOPS,
     ),
-    Kind("values by pattern", r"SELECT {fields} FROM {name}# ".format(**_PARTS), "one retention policy", STOPS),
+    Kind(
+        "values by pattern",
+        r"SELECT {fields} FROM {name}# ({in_range}.* GROUP BY \*|GROUP BY \* LIMIT 2)$".format(**_PARTS),
+        "one measurement that no identifier can name; or, before 1.0, a policy with few series",
+        STOPS,
+    ),
     Kind(
         "plan",
         r"EXPLAIN SELECT \* FROM \(.*\) WHERE {0}$".format(EMPTY_TIME),
@@ -100,7 +107,7 @@ STATEMENTS = (
     ),
     Kind(
         "definition",
-        r"(CREATE|ALTER|GRANT|REVOKE|SET PASSWORD|DROP CONTINUOUS QUERY) ",
+        r"(CREATE|ALTER|GRANT|REVOKE|SET PASSWORD|DROP CONTINUOUS QUERY|DROP RETENTION POLICY dbfleet_placeholder) ",
         "one change of the metastore; no check sends it",
         FINISHES,
     ),
@@ -134,17 +141,18 @@ def admit(text):
     if text.endswith(u"; " + NOT_A_STATEMENT):
         return [SYNTAX]
     outline = QUOTED.sub(lambda quoted: u"#" if quoted.group().startswith(u"/") else u"?", text)
-    return [_kind_of(statement.strip(), STATEMENTS) for statement in outline.split(u";")]
+    return [kind_of(statement.strip(), STATEMENTS) for statement in outline.split(u";")]
 
 
 def admit_path(method, path):
     # type: (str, str) -> Kind
     """Return the kind of a request that is not InfluxQL. Raises FleetError if it has none."""
-    return _kind_of("{0} {1}".format(method, path), PATHS)
+    return kind_of("{0} {1}".format(method, path), PATHS)
 
 
-def _kind_of(request, kinds):
+def kind_of(request, kinds):
     # type: (str, Sequence[Kind]) -> Kind
+    """Return the first of some kinds that a request has. Raises FleetError if it has none."""
     for kind in kinds:
         if re.match(kind.pattern, request, re.DOTALL):
             return kind

@@ -20,6 +20,7 @@ import itertools
 import re
 
 from ..._version_rules.influxdb import CASTS
+from .index import series_keys
 from .metadata import version_tuple
 from .query import UNQUOTABLE, QueryFailed, quote, read_in_parts  # noqa: F401 (read by type comments)
 
@@ -89,9 +90,15 @@ class Selection(
         cast = u"::tag" if self.casts else u""
         terms = []
         for tag, tests in itertools.groupby(sorted(self.tests), key=lambda test: test.tag):
-            expression = pattern([(test.position, test.characters, test.is_in) for test in tests])
-            # 0.11 needs the space before a regular expression.
-            terms.append(u"{0}{1}=~ /{2}/".format(quote(tag), cast, expression))
+            own_tests = [(test.position, test.characters, test.is_in) for test in tests]
+            name = quote(tag) + cast
+            needs_tag = any(is_in for _position, _characters, is_in in own_tests)
+            if needs_tag or not self.casts:
+                # 0.11 needs the space before a regular expression.
+                terms.append(u"{0}=~ /{1}/".format(name, pattern(own_tests)))
+            else:
+                # For a pattern that matches the empty value, tsi1 takes 3 kB for each value that does not match.
+                terms.append(u"({0}=~ /{1}/ OR {0} = '')".format(name, pattern(own_tests, may_be_empty=False)))
         return u" {0} {1}".format(keyword, u" AND ".join(terms))
 
     def select(self, what, source=None):
@@ -155,10 +162,10 @@ class Selection(
             return []
         return self.by_time()
 
-    def _new_sample(self, series_keys):
+    def _new_sample(self, listed_keys):
         # type: (Iterable[str]) -> List[Any]
         """Return the tags of evenly spaced series, as far as they are selected."""
-        keys, _weight = thinned(series_keys)
+        keys, _weight = thinned(listed_keys)
         tag_sets = (tuple(sorted(tags_of(key).items())) for key in keys)
         return [tags for tags in tag_sets if self.matches(tags)]
 
@@ -169,8 +176,7 @@ def within_limits(client, selection, read):
 
     def list_series(part):
         # type: (Selection) -> Iterable[str]
-        rows = client.stream(u"SHOW SERIES FROM " + part.source + part.condition(u"WHERE"), part.database)
-        return (row["_key"] if "_key" in row else row["key"] for row in rows)
+        return series_keys(client, part.database, part.source + part.condition(u"WHERE"))
 
     def split(part, failure):
         # type: (Selection, QueryFailed) -> List[Selection]
@@ -225,8 +231,8 @@ def _has(tags, tag, position, characters):
 # The regular expression for a tag
 
 
-def pattern(tests):
-    # type: (List[Tuple[int, str, bool]]) -> str
+def pattern(tests, may_be_empty=True):
+    # type: (List[Tuple[int, str, bool]], bool) -> str
     """Return a regular expression for the values that pass all tests of a tag, each (position, characters, is_in).
 
     It is a single one, because the server's work grows with the values that each expression matches.
@@ -248,9 +254,10 @@ def pattern(tests):
             may_end_early = False
         skipped = position - previous - 1
         expression = u".{{{0}}}[{1}{2}]{3}".format(skipped, negation, _escaped(listed), expression)
-        if may_end_early:
+        shortest = 0 if may_be_empty or previous >= 0 else 1
+        if may_end_early and shortest <= skipped:
             # From here on, characters are only excluded. A value that ends before this position has none of them.
-            expression = u"(?:.{{0,{0}}}$|{1})".format(skipped, expression)
+            expression = u"(?:.{{{0},{1}}}$|{2})".format(shortest, skipped, expression)
     return u"(?s)^" + expression
 
 

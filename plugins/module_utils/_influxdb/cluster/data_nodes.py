@@ -8,12 +8,17 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+try:
+    from urllib.parse import quote_plus
+except ImportError:  # Python 2.7
+    from urllib import quote_plus  # type: ignore[attr-defined, no-redef]
+
 from ansible.module_utils.common.text.converters import to_bytes
 
 from ..._errors import FleetError
 from ..._http import connection, session
 from ..._release import canonical, is_open_cluster
-from ..api import query
+from ..api import live, query
 from ..api.client import connect
 from . import backup_service
 from .local_reader import LocalReader
@@ -77,7 +82,9 @@ class DataNodes(object):
     def _query_databases(self, address):
         # type: (str) -> Optional[List[str]]
         # SHOW DATABASES alone would succeed for a user who is no administrator, and leave out databases.
-        response = self._get(address, "/query?q=SHOW+USERS%3BSHOW+DATABASES")
+        text = "SHOW USERS;SHOW DATABASES"
+        live.admit(text)
+        response = self._get(address, "/query?q=" + quote_plus(text))
         if response.status_code in LOGIN_REFUSED:
             if NO_USERS in response.text:
                 return []

@@ -8,8 +8,11 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..api.query import quote
+from ..._version_rules.influxdb import EMPTY_NAME_MEANS_ALL
+from ..api.index import ANY_NAME
+from ..api.query import Row, quote, rows_of  # noqa: F401 (read by type comments)
 from ..api.selection import Selection
+from ..api.splitter import Splitter
 from ..api.timestamps import parse_time
 from ..fingerprint.buckets import FIRST_TIME, LAST_TIME
 
@@ -50,6 +53,7 @@ class LocalReader(object):
         # type: (Any, int) -> None
         self.client = client
         self._node_id = str(node_id)
+        self._splitter = Splitter(self)
         self._columns = {}  # type: Dict[Tuple[str, str], Dict[str, Set[str]]]
 
     def columns(self, shard):
@@ -60,6 +64,19 @@ class LocalReader(object):
         if (database, policy) not in self._columns:
             self._columns[database, policy] = self._read_columns(database, policy)
         return self._columns[database, policy]
+
+    def parts(self, selection):
+        # type: (Selection) -> List[Selection]
+        """Divide a measurement into parts that the node can read in bounded memory."""
+        return self._splitter.parts(selection)
+
+    def ping(self):
+        # type: () -> Dict[str, Any]
+        return self.client.ping()
+
+    def stream(self, statement, database):
+        # type: (str, str) -> Iterator[Row]
+        return rows_of(self._tables(statement, database))
 
     def series(self, part, columns):
         # type: (Selection, List[str]) -> Iterator[Table]
@@ -74,7 +91,8 @@ class LocalReader(object):
     def _read_columns(self, database, policy):
         # type: (str, str) -> Dict[str, Set[str]]
         by_measurement = {}  # type: Dict[str, Set[str]]
-        for table in self._tables(u"SHOW FIELD KEYS FROM {0}./.*/".format(quote(policy)), database):
+        wildcard = u'""' if EMPTY_NAME_MEANS_ALL.applies_to(self._splitter.index.version()) else ANY_NAME
+        for table in self._tables(u"SHOW FIELD KEYS FROM {0}.{1}".format(quote(policy), wildcard), database):
             columns = by_measurement.setdefault(table["name"], set())
             # A field can have several types, and SELECT * would show only one of them.
             for name, field_type in table["values"]:

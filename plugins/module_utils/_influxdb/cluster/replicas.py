@@ -124,8 +124,15 @@ class Comparison(object):
             if self._period and _overlaps(shard, self._period):
                 start, end = self._period
                 selection = selection._replace(start=max(selection.start, start), end=min(selection.end, end))
-            for batch in batches(sorted(all_columns[measurement]), len, QUERY_LENGTH):
-                self._compare_scan(_Scan(selection, batch, routing), pairs)
+            for part in self._parts(selection, pairs):
+                for batch in batches(sorted(all_columns[measurement]), len, QUERY_LENGTH):
+                    self._compare_scan(_Scan(part, batch, routing), pairs)
+
+    def _parts(self, selection, pairs):
+        # type: (Selection, List[Pair]) -> List[Selection]
+        """Return the finest division that any of the nodes needs. Each one covers the series of all nodes."""
+        parts_by_node = self._read_nodes(pairs, lambda _address, reader: reader.parts(selection))
+        return max([[selection]] + list(parts_by_node.values()), key=len)
 
     def _compare_scan(self, scan, pairs):
         # type: (_Scan, List[Pair]) -> None
@@ -226,7 +233,7 @@ def _missing_values(pair, values_by_node):
 
 
 class _Scan(collections.namedtuple("_Scan", ["selection", "columns", "routing"])):
-    """Some columns of one measurement in a time range."""
+    """Some columns and series of one measurement in a time range."""
 
     def summarize(self, address, reader):
         # type: (str, LocalReader) -> _Summary

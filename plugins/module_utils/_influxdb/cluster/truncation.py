@@ -94,6 +94,8 @@ def _measurements_with_points_from(nodes, shards, cut):
             for measurement in reader.columns(shard):
                 whole = whole_shard(shard, measurement)
                 after_cut = whole._replace(start=max(cut, whole.start))
-                if any(within_limits(reader.client, after_cut, reader.has_points)):
-                    measurements.add(whole.source)
+                for part in reader.parts(after_cut):
+                    if any(within_limits(reader.client, part, reader.has_points)):
+                        measurements.add(whole.source)
+                        break
     return measurements

@@ -65,15 +65,16 @@ def tag_condition(tags):
     return u"".join(u" AND {0} = {1}".format(quote(tag), literal(tags[tag])) for tag in sorted(tags))
 
 
-def first_rows(client, selection, limits):
-    # type: (Any, Selection, str) -> Iterator[Dict[str, Any]]
+def first_rows(client, parts, limits):
+    # type: (Any, List[Selection], str) -> Iterator[Dict[str, Any]]
     """Iterate over the first rows of each series. limits: the LIMIT and SLIMIT clauses."""
 
     def query(part):
         # type: (Selection) -> List[Dict[str, Any]]
         return client.query(part.select(u"*") + u" GROUP BY * " + limits, part.database)
 
-    return itertools.chain.from_iterable(within_limits(client, selection, query))
+    results = (rows for part in parts for rows in within_limits(client, part, query))
+    return itertools.chain.from_iterable(results)
 
 
 def batches(items, size, enough):

@@ -19,22 +19,27 @@ import collections
 
 from ..._version_rules.influxdb import (
     COUNTS_ALL_FIELDS,
+    EMPTY_NAME_MEANS_ALL,
     INDEXES_SERIES_ONCE,
     LISTS_ALL_FIELDS,
     MAY_HIDE_FIELDS,
     MAY_REPEAT_SERIES,
     RANGES_BEFORE_1970,
 )
-from ..api.metadata import version_tuple
-from ..api.query import QueryFailed, quote
-from ..api.selection import Selection
+from ..api.metadata import read_shards, version_tuple
+from ..api.query import UNQUOTABLE, QueryFailed, quote
+from ..api.selection import Selection  # noqa: F401 (read by type comments)
+from ..api.splitter import CURSORS, Splitter
 from ..api.timestamps import parse_time
-from .buckets import FIRST_TIME, LAST_TIME, first_rows, tag_condition
+from .buckets import FIRST_TIME, first_rows, tag_condition
 
 try:
-    from typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterable, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+MOST_NAMED_FIELDS = 50
+"""Limits the length of a statement, which is sent in the URL."""
 
 RepeatedSeries = collections.namedtuple("RepeatedSeries", ["measurement", "condition", "multiplicity"])
 """A series that the server counts more than once. condition: the continuation of a WHERE clause that selects it."""
@@ -44,56 +49,102 @@ class Contents(object):
     """A cache of each database's measurements and the fields to count.
 
     earliest: the first time that the server can count.
+    needs_field_names: whether the server lacks count(*).
     may_omit_fields: whether counts may be incomplete.
+    splitter: divides the reads of wide measurements.
     """
 
     def __init__(self, client):
         # type: (Any) -> None
         self._client = client
+        self.splitter = Splitter(client)
         self._fields_by_database = {}  # type: Dict[str, Dict[str, Optional[List[str]]]]
-        self._repeated_by_policy = {}  # type: Dict[Tuple[str, str], List[RepeatedSeries]]
+        self._repeated_by_policy = {}  # type: Dict[Tuple[str, str], Optional[List[RepeatedSeries]]]
         version_text = client.ping()["version"]
         version = version_tuple(version_text)
-        self._needs_field_names = not COUNTS_ALL_FIELDS.applies_to(version)
+        self.needs_field_names = not COUNTS_ALL_FIELDS.applies_to(version)
         self._may_hide_fields = MAY_HIDE_FIELDS.applies_to(version) and not LISTS_ALL_FIELDS.applies_to(version)
         self._may_repeat_series = MAY_REPEAT_SERIES.applies_to(version) and not INDEXES_SERIES_ONCE.applies_to(version)
         self.earliest = FIRST_TIME if RANGES_BEFORE_1970.applies_to(version) else 0
         # A data node of InfluxDB Cluster sometimes omits fields if a peer has no point in the range (observed with
         # 1.8.11-c1.2.0; query.Iterators.coerce).
         self.may_omit_fields = "-c" in version_text
+        self._lists_fields_by_policy = EMPTY_NAME_MEANS_ALL.applies_to(version)
 
     def fields(self, database):
         # type: (str) -> Dict[str, Optional[List[str]]]
         """Return the fields to count by measurement: a sorted list, or None if the server can count(*)."""
         if database not in self._fields_by_database:
-            if self._needs_field_names:
-                self._fields_by_database[database] = self._list_fields(database)
+            if self.needs_field_names:
+                fields = self.splitter.index.fields(database)
+                self._fields_by_database[database] = {name: sorted(fields[name]) for name in fields}
             else:
-                self._fields_by_database[database] = self._list_measurements(database)
+                self._fields_by_database[database] = dict.fromkeys(self.splitter.index.measurements(database))
         return self._fields_by_database[database]
+
+    def field_groups(self, selection):
+        # type: (Selection) -> List[Optional[List[str]]]
+        """Return the fields of a measurement in groups to count together. None stands for all fields.
+
+        The server evaluates a condition on tags once for each counted field, so a split by fields costs it far less.
+        """
+        fields = self.fields(selection.database).get(selection.measurement)
+        if self.splitter.is_small(selection):
+            return [fields]
+        if fields is None and self._lists_fields_by_policy:
+            fields = sorted(self.splitter.fields(selection))
+        if not fields or any(UNQUOTABLE.search(field) or field.lower() == u"time" for field in fields):
+            return [fields if self.needs_field_names else None]
+        size = min(MOST_NAMED_FIELDS, self.splitter.fields_at_once(selection))
+        if self.may_omit_fields:
+            size = 1  # each count of whole rows opens all fields of its subquery
+        return [fields[start : start + size] for start in range(0, len(fields), size)]
 
     def is_hidden(self, database):
         # type: (str) -> bool
         """Return whether the server lists no field of a database, although it may have some."""
         return self._may_hide_fields and not self.fields(database)
 
-    def repeated_series(self, database, policy):
-        # type: (str, str) -> List[RepeatedSeries]
-        """Return the series of a policy that the server counts more than once.
+    def repeated_series(self, bucket):
+        # type: (Selection) -> List[RepeatedSeries]
+        """Return the series that the server counts more than once, at least those in a bucket's time range.
 
         If several shards create a series concurrently, as at startup, 0.12 and 0.13 may index it once per shard
         (observed; fixed in 1.0).
         """
         if not self._may_repeat_series:
             return []
-        if (database, policy) not in self._repeated_by_policy:
-            self._repeated_by_policy[database, policy] = list(self._find_repeated_series(database, policy))
-        return self._repeated_by_policy[database, policy]
+        place = (bucket.database, bucket.policy)
+        selections = [bucket._replace(measurement=name) for name in sorted(self.fields(bucket.database))]
+        if place not in self._repeated_by_policy:
+            self._repeated_by_policy[place] = self._repeated_in_small_policy(place, selections)
+        in_policy = self._repeated_by_policy[place]
+        if in_policy is not None:
+            return in_policy
+        parts = [part for selection in selections for part in self.splitter.parts(selection)]
+        return list(self._repeated_in(place, first_rows(self._client, parts, u"LIMIT 2")))
 
-    def _find_repeated_series(self, database, policy):
-        # type: (str, str) -> Iterator[RepeatedSeries]
+    def _repeated_in_small_policy(self, place, selections):
+        # type: (Tuple[str, str], List[Selection]) -> Optional[List[RepeatedSeries]]
+        """Search all shards of a policy in one query. Return None if it is too large for that."""
+        database, _policy = place
+        shards = [shard for shard in read_shards(self._client) if (shard["database"], shard["policy"]) == place]
+        cursors = len(shards) * sum(self.splitter.cursors(selection) for selection in selections)
+        if not 0 < cursors <= CURSORS:
+            return None
+        try:
+            rows = self._client.query(u"SELECT * FROM {0}./.*/ GROUP BY * LIMIT 2".format(quote(*place)), database)
+        except QueryFailed as failure:
+            if not failure.is_limit:
+                raise
+            return None
+        return list(self._repeated_in(place, rows))
+
+    def _repeated_in(self, place, first_two_rows):
+        # type: (Tuple[str, str], Iterable[Dict[str, Any]]) -> Iterator[RepeatedSeries]
+        database, policy = place
         previous_point = None
-        for row in self._first_two_rows(database, policy):
+        for row in first_two_rows:
             point = (row["_name"], row["_tags"], row["time"])
             # A series has one value per time, so two first rows with the same time reveal a repetition.
             if point == previous_point:
@@ -103,33 +154,3 @@ class Contents(object):
                 copies = self._client.query(statement, database=database)
                 yield RepeatedSeries(row["_name"], condition, len(copies))
             previous_point = point
-
-    def _first_two_rows(self, database, policy):
-        # type: (str, str) -> Iterable[Dict[str, Any]]
-        """Return the first two rows of each series: in one query, or by measurement if that exceeds a limit."""
-        statement = u"SELECT * FROM {0}./.*/ GROUP BY * LIMIT 2".format(quote(database, policy))
-        try:
-            return self._client.query(statement, database)
-        except QueryFailed as failure:
-            if not failure.is_limit:
-                raise
-        return self._first_two_rows_by_measurement(database, policy)
-
-    def _first_two_rows_by_measurement(self, database, policy):
-        # type: (str, str) -> Iterator[Dict[str, Any]]
-        for measurement in self.fields(database):
-            selection = Selection.of((database, policy), measurement, 0, LAST_TIME, is_current=False)
-            # pylint: disable-next=unknown-option-value,use-yield-from
-            for row in first_rows(self._client, selection, u"LIMIT 2"):
-                yield row
-
-    def _list_measurements(self, database):
-        # type: (str) -> Dict[str, Optional[List[str]]]
-        return {row["name"]: None for row in self._client.stream(u"SHOW MEASUREMENTS", database=database)}
-
-    def _list_fields(self, database):
-        # type: (str) -> Dict[str, Optional[List[str]]]
-        fields = {}  # type: Dict[str, Set[str]]
-        for row in self._client.stream(u"SHOW FIELD KEYS", database=database):
-            fields.setdefault(row["_name"], set()).add(row["fieldKey"])
-        return {measurement: sorted(names) for measurement, names in fields.items()}

@@ -101,8 +101,9 @@ def _take_series(client, params, taken, now):
     # type: (Any, Dict[str, Any], Dict[str, Any], float) -> None
     """Add the numbers of series to a fingerprint."""
     budget = params["row_budget"] or None
-    taken["series"], taken["skipped"] = take_series(client, taken["metadata"]["databases"], budget)
-    groups = shard_groups(read_shards(client), LAST_TIME)
+    shards = read_shards(client)
+    taken["series"], taken["skipped"] = take_series(client, taken["metadata"]["databases"], shards, budget)
+    groups = shard_groups(shards, LAST_TIME)
     taken["expiring"] = expiring_series(client, groups, taken["series"], now)
 
 
@@ -119,7 +120,7 @@ def _take_points(client, params, taken):
     taken["buckets"], taken["skipped"] = take_counts(client, contents, shards, end, budget)
     if params.get("values"):
         digests = Digests()
-        read_values(client, digests, taken["buckets"], taken, contents.earliest, end)
+        read_values(client, digests, taken["buckets"], taken, contents, end)
         # Retention may remove a shard group between counting and reading it.
         remaining = _without_removed(client, taken["buckets"], end)
         taken["skipped"] += unread_values(digests, remaining)
@@ -174,12 +175,15 @@ def take_again(client, baseline, now):
         taken["buckets"].append(dict(bucket, counts=counts))
 
     taken["series"] = {}
+    shards = []
+    if baseline["series"]:
+        shards = read_shards(client)
     for database in metadata["databases"]:
         if database["name"] in baseline["series"]:
-            taken["series"][database["name"]] = count_series(client, database)
+            taken["series"][database["name"]] = count_series(client, database, shards)
 
     if digests is not None:
-        read_values(client, digests, taken["buckets"], baseline, contents.earliest, end)
+        read_values(client, digests, taken["buckets"], baseline, contents, end)
         taken["digests"] = digests.pack()
     return _completed(taken, baseline["level"], now, baseline["totals"].get("buckets", 0))
 

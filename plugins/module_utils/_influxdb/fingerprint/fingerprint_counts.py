@@ -16,11 +16,12 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
+import functools
 
 from ..._text import plural
 from ..api.metadata import INTERNAL
 from ..api.query import QueryFailed, quote
-from ..api.selection import Selection, within_limits  # noqa: F401 (read by type comments)
+from ..api.selection import Selection  # noqa: F401 (read by type comments)
 from ..api.timestamps import format_time, parse_time
 from .buckets import BUCKET, FIRST_TIME, QUERY_LENGTH, batches, bucket_key, describe, expired, selection_of
 from .comparison import Comparison, alternating  # noqa: F401 (read by type comments)
@@ -106,27 +107,32 @@ def count_bucket(client, contents, bucket, end):
     fields = contents.fields(bucket["database"])
     whole_bucket = selection_of(bucket, u"", end, contents.earliest)
     statements = {}
-    for measurement in fields:
-        statements[measurement] = _statement(whole_bucket._replace(measurement=measurement), fields[measurement])
+    in_parts = []
+    for measurement in sorted(fields):
+        selection = whole_bucket._replace(measurement=measurement)
+        if contents.splitter.is_small(selection):
+            statements[measurement] = _statement(selection, fields[measurement])
+        else:
+            in_parts.append(measurement)
 
-    counts = {}
-    for measurements in batches(sorted(fields), lambda measurement: len(statements[measurement]), QUERY_LENGTH):
+    counted = []
+    for measurements in batches(sorted(statements), lambda measurement: len(statements[measurement]), QUERY_LENGTH):
         batch = u"; ".join(statements[measurement] for measurement in measurements)
-        counted = []
         try:
             for row in client.query(batch, bucket["database"]):
                 counted.append((row["_name"], _counts_in(row, fields[row["_name"]])))
         except QueryFailed as failure:
             if not failure.is_limit:
                 raise
-            for measurement in measurements:
-                selection = whole_bucket._replace(measurement=measurement)
-                counted.append((measurement, _count_within_limits(client, selection, fields[measurement])))
-        for measurement, by_field in counted:
-            if by_field:
-                counts[measurement] = by_field
+            in_parts += measurements
+    for measurement in in_parts:
+        selection = whole_bucket._replace(measurement=measurement)
+        # The smaller a part, the likelier a peer has no point of it.
+        whole_rows = contents.may_omit_fields and not contents.splitter.is_small(selection)
+        counted.append((measurement, _count_in_parts(client, contents, selection, whole_rows)))
+    counts = {measurement: by_field for measurement, by_field in counted if by_field}
 
-    for series in contents.repeated_series(bucket["database"], bucket["policy"]):
+    for series in contents.repeated_series(whole_bucket):
         if series.measurement in counts:
             _subtract_repeats(client, whole_bucket, series, counts[series.measurement])
     return counts
@@ -152,7 +158,7 @@ def recount_bucket(client, contents, bucket, end):
     for measurement, before in bucket["counts"].items():
         if _has_fewer(counts.get(measurement, {}), before):
             selection = selection_of(bucket, measurement, end)
-            by_field = _count_within_limits(client, selection, None, whole_rows=True)
+            by_field = _count_in_parts(client, contents, selection, whole_rows=True)
             if by_field:
                 counts[measurement] = by_field
     return counts
@@ -164,18 +170,22 @@ def _has_fewer(after, before):
     return any(after.get(field, 0) < count for field, count in before.items())
 
 
-def _count_within_limits(client, selection, fields, whole_rows=False):
-    # type: (Any, Selection, Optional[List[str]], bool) -> Dict[str, int]
-    """Count one measurement, in as many queries as the server's limits require."""
+def _count_in_parts(client, contents, selection, whole_rows):
+    # type: (Any, Contents, Selection, bool) -> Dict[str, int]
+    """Count one measurement, in as many queries as its size and the server's limits require."""
 
-    def query(part):
-        # type: (Selection) -> List[Dict[str, Any]]
+    def query(fields, part):
+        # type: (Optional[List[str]], Selection) -> List[Dict[str, Any]]
         return client.query(_statement(part, fields, whole_rows), part.database)
 
+    # Named fields are counted until the same nanosecond as count(*) would be.
+    selection = selection._replace(is_exact=not contents.needs_field_names)
     total = collections.Counter()  # type: collections.Counter[str]
-    for rows in within_limits(client, selection, query):
-        for row in rows:
-            total.update(_counts_in(row, fields))
+    for fields in contents.field_groups(selection):
+        field_count = len(fields) if fields else None
+        for rows in contents.splitter.read(selection, functools.partial(query, fields), field_count):
+            for row in rows:
+                total.update(_counts_in(row, fields))
     return dict(total)
 
 
@@ -184,7 +194,11 @@ def _statement(selection, fields, whole_rows=False):
     """Return the query that counts some fields, or all if fields is None."""
     if fields is not None:
         columns = [u"count({0}) AS n{1}".format(quote(field), index) for index, field in enumerate(fields)]
-        return selection.select(u", ".join(columns))
+        if not whole_rows:
+            return selection.select(u", ".join(columns))
+        names = u", ".join(quote(field) + u"::field" for field in fields)
+        rows = u"(SELECT {0} FROM {1}{2})".format(names, selection.source, selection.condition(u"WHERE"))
+        return selection._replace(tests=()).select(u", ".join(columns), rows)
     times = u"time >= '{0}' AND time < '{1}'".format(format_time(selection.start), format_time(selection.end))
     if whole_rows:
         template = u"SELECT count(*) FROM (SELECT * FROM {0}{1}) WHERE {2}"

@@ -37,7 +37,8 @@ def take_samples(client, buckets, most, until):
     step = (len(candidates) + most - 1) // most  # rounded up
     for bucket, measurement in candidates[::step]:
         selection = selection_of(bucket, measurement, parse_time(until))
-        row = next(first_rows(client, selection, u"LIMIT 1 SLIMIT 1"), None)
+        # With SLIMIT, the server opens only that series.
+        row = next(first_rows(client, [selection], u"LIMIT 1 SLIMIT 1"), None)
         if row is None:
             continue
         sample = {key: bucket[key] for key in BUCKET + ("expiry",)}

@@ -15,10 +15,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import collections
-import re
-
-from ..api.query import QueryFailed, quote
+from ..api.index import Index
+from ..api.splitter import Splitter
 from ..api.timestamps import BILLION, DAY
 from .buckets import LAST_TIME, expired, first_rows, selection_of
 from .comparison import Comparison  # noqa: F401 (read by type comments)
@@ -32,8 +30,8 @@ NOT_COUNTED = None
 """In place of the series of a shard group that expires later than a day after the baseline."""
 
 
-def take_series(client, databases, budget):
-    # type: (Any, List[Dict[str, Any]], Optional[int]) -> Tuple[Dict[str, Dict[str, int]], List[str]]
+def take_series(client, databases, shards, budget):
+    # type: (Any, List[Dict[str, Any]], List[Dict[str, Any]], Optional[int]) -> Tuple[Dict[str, Dict[str, int]], List[str]]
     """Return {database: {measurement: number of series}}, and what was left out.
 
     budget: the most series in all databases together, None for no limit.
@@ -41,7 +39,7 @@ def take_series(client, databases, budget):
     series = {}
     skipped = []
     for database in databases:
-        counts = count_series(client, database)
+        counts = count_series(client, database, shards)
         if budget is not None:
             total = sum(counts.values())
             if total > budget:
@@ -52,55 +50,27 @@ def take_series(client, databases, budget):
     return series, skipped
 
 
-def count_series(client, database):
-    # type: (Any, Dict[str, Any]) -> Dict[str, int]
+def count_series(client, database, shards):
+    # type: (Any, Dict[str, Any], List[Dict[str, Any]]) -> Dict[str, int]
     """Return {measurement: number of series}, the largest of any policy.
 
     The inmem index lists the series of the whole database for each policy that has a shard group; tsi1 lists those of
     the policy.
     """
+    index = Index(client)
+    has_shards = any(shard["database"] == database["name"] for shard in shards)
     largest = {}  # type: Dict[str, int]
     for policy in database["retention_policies"]:
-        for measurement, count in _count_in_policy(client, database["name"], policy["name"]).items():
+        for measurement, count in index.series_counts(database["name"], policy["name"], has_shards).items():
             largest[measurement] = max(count, largest.get(measurement, 0))
     return largest
-
-
-def _count_in_policy(client, database, policy):
-    # type: (Any, str, str) -> Dict[str, int]
-    """Count in one query, or in one for each measurement if that exceeds a limit."""
-    show_series = u"SHOW SERIES FROM {0}.".format(quote(database, policy))
-    try:
-        return _count_listed(client, database, [show_series + u"/.*/"])
-    except QueryFailed as failure:
-        if not failure.is_limit:
-            raise
-    statements = [show_series + quote(row["name"]) for row in client.query(u"SHOW MEASUREMENTS", database)]
-    return _count_listed(client, database, statements)
-
-
-def _count_listed(client, database, statements):
-    # type: (Any, str, List[str]) -> Dict[str, int]
-    """Return how many series of each measurement some SHOW SERIES statements list."""
-    counts = collections.defaultdict(int)  # type: Dict[str, int]
-    for statement in statements:
-        for row in client.stream(statement, database):
-            key = row["_key"] if "_key" in row else row["key"]  # 0.10 calls the column _key
-            counts[measurement_of(key)] += 1
-    return counts
-
-
-def measurement_of(key):
-    # type: (str) -> str
-    """Return the measurement of a series key, which ends at the first unescaped comma."""
-    escaped = re.sub(r"(?s)^((?:\\.|[^,\\])*),.*", r"\1", key)
-    return re.sub(r"\\([, ])", r"\1", escaped)
 
 
 def expiring_series(client, groups, series, now):
     # type: (Any, List[Dict[str, Any]], Dict[str, Dict[str, int]], float) -> List[Dict[str, Any]]
     """List the shard groups that will ever expire. Those that do within a day have their series counted."""
     tomorrow = now + DAY // BILLION
+    splitter = Splitter(client)
     expiring = []
     for group in groups:
         database = group["database"]
@@ -108,17 +78,18 @@ def expiring_series(client, groups, series, now):
             continue
         counts = NOT_COUNTED  # type: Optional[Dict[str, int]]
         if expired(group, tomorrow):
-            counts = _count_in_group(client, group, series[database])
+            counts = _count_in_group(client, splitter, group, series[database])
         expiring.append({"database": database, "expiry": group["expiry"], "series": counts})
     return expiring
 
 
-def _count_in_group(client, group, measurements):
-    # type: (Any, Dict[str, Any], Iterable[str]) -> Dict[str, int]
+def _count_in_group(client, splitter, group, measurements):
+    # type: (Any, Splitter, Dict[str, Any], Iterable[str]) -> Dict[str, int]
     """Return how many series of each measurement have a value in a shard group."""
     counts = {}
     for measurement in measurements:
-        one_row_per_series = first_rows(client, selection_of(group, measurement, LAST_TIME), u"LIMIT 1")
+        parts = splitter.parts(selection_of(group, measurement, LAST_TIME))
+        one_row_per_series = first_rows(client, parts, u"LIMIT 1")
         counts[measurement] = sum(1 for _row in one_row_per_series)
     return counts
 

@@ -25,10 +25,12 @@ from ..._errors import FleetError
 from ..._version_rules.influxdb import PADS_FIELDS, RESTART_HIDES_NAMES, UNPADDED_FIELDS
 from ..api.metadata import version_tuple
 from ..api.query import quote
-from ..api.selection import Selection, within_limits  # noqa: F401 (read by type comments)
+from ..api.selection import Selection  # noqa: F401 (read by type comments)
+from ..api.splitter import Splitter  # noqa: F401 (read by type comments)
 from ..api.timestamps import BILLION, DAY, parse_time
 from .buckets import bucket_key, describe, selection_of
 from .comparison import unread
+from .contents import Contents  # noqa: F401 (read by type comments)
 from .digests import ACTIVE, RECENT_SECONDS, REWRITTEN, SETTLED, Digests  # noqa: F401 (read by type comments)
 
 try:
@@ -52,18 +54,18 @@ Kinds = collections.namedtuple("Kinds", ["older", "boundary", "recent"])
 """The kind of the values before a timestamp, that timestamp, and the kind of the values from it on."""
 
 
-def read_values(client, digests, buckets, baseline, earliest, end):
-    # type: (Any, Digests, List[Dict[str, Any]], Dict[str, Any], int, int) -> None
-    """Add the buckets' values from earliest until before end to digests. baseline: has until and metadata."""
+def read_values(client, digests, buckets, baseline, contents, end):
+    # type: (Any, Digests, List[Dict[str, Any]], Dict[str, Any], Contents, int) -> None
+    """Add the buckets' values before end to digests. baseline: has until and metadata."""
     until = parse_time(baseline["until"])
     resamplings = list(_resamplings(baseline["metadata"]))
     version = version_tuple(client.ping()["version"])
     needs_query_per_field = PADS_FIELDS.applies_to(version) and not UNPADDED_FIELDS.applies_to(version)
     for bucket in buckets:
         for measurement, by_field in sorted(bucket["counts"].items()):
-            selection = selection_of(bucket, measurement, end, earliest)
+            selection = selection_of(bucket, measurement, end, contents.earliest)
             kinds = _kinds(bucket, measurement, until, resamplings)
-            reader = _MeasurementReader(client, digests, bucket_key(bucket) + (measurement,), kinds)
+            reader = _MeasurementReader(client, contents.splitter, digests, bucket_key(bucket) + (measurement,), kinds)
             if needs_query_per_field:
                 for field in sorted(by_field):
                     reader.read(quote(field), selection)
@@ -119,9 +121,10 @@ def _unquoted(name):
 class _MeasurementReader(object):
     """Reads one measurement in one bucket into digests."""
 
-    def __init__(self, client, digests, place, kinds):
-        # type: (Any, Digests, Tuple[str, ...], Kinds) -> None
+    def __init__(self, client, splitter, digests, place, kinds):
+        # type: (Any, Splitter, Digests, Tuple[str, ...], Kinds) -> None
         self._client = client
+        self._splitter = splitter
         self._digests = digests
         self._place = place
         self._kinds = kinds
@@ -132,7 +135,7 @@ class _MeasurementReader(object):
         """Read what a SELECT of these columns returns."""
         self._latest_by_series = {}
         try:
-            for _result in within_limits(self._client, selection, functools.partial(self._read_part, columns)):
+            for _result in self._splitter.read(selection, functools.partial(self._read_part, columns)):
                 pass  # iterating sends the queries
         except FleetError as error:
             # 0.10 refuses a measurement with a tag and a field of the same name; unread_values() reports it.

@@ -50,6 +50,12 @@ def of(chunks):
     return digests
 
 
+def combined(first, second):
+    # type: (Digest, Digest) -> Digest
+    """Return the digest of two sets of series that have none in common."""
+    return Digest(first.total + second.total, first.values + second.values, max(first.last, second.last))
+
+
 def _add_series(digests, measurement, fields):
     # type: (Dict[bytes, Digest], bytes, Dict[bytes, _FieldHash]) -> None
     """Add the complete fields of one series to the digest of its measurement."""

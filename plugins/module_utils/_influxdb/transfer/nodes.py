@@ -28,7 +28,7 @@ from ..._errors import FleetError
 from ..._http import connection
 from ..._http.client import HttpClient
 from ..._version_rules.influxdb import ONLINE_RESTORE
-from ..api import query
+from ..api import live, query
 from ..cluster.hinted_handoff import SHORT_PAUSE, wait_until_drained
 
 try:
@@ -98,6 +98,7 @@ class Nodes(object):
     def _query(self, text, *request):
         # type: (str, Any) -> List[Any]
         """Send the request for a statement, and return its rows."""
+        live.admit(text)
 
         def attempt():
             # type: () -> List[Any]
@@ -210,13 +211,20 @@ class Nodes(object):
 
 
 class NodeApi(query.QueryReader):
-    """Queries one data node for the verification of files."""
+    """Queries one data node for the verification of files, and for its index."""
 
     def __init__(self, server):
         # type: (Dict[str, Any]) -> None
         super(NodeApi, self).__init__(server["timeout"])
         self._client = HttpClient(server, query.SERVER)
         self.version = list(ONLINE_RESTORE.at)  # a target that takes files has at least this
+
+    def ping(self):
+        # type: () -> Dict[str, str]
+        """Return the version that the node reports."""
+        with contextlib.closing(self._client):
+            reply = self._client.send("GET", "/ping")
+        return {"version": reply.headers.getheader("X-Influxdb-Version") or ""}
 
     def _response(self, params):
         # type: (Dict[str, str]) -> Iterator[bytes]
@@ -248,6 +256,7 @@ def _query_path(text, database=""):
 def _query_one_node(client, text):
     # type: (HttpClient, str) -> List[Any]
     """Return the rows of a query, without failover or retry."""
+    live.admit(text)
     return _rows(text, client.send("GET", _query_path(text)))
 
 

@@ -5,7 +5,7 @@
 """Streams the values that one data node returns, as the same chunks that content.py reads from the source's files.
 
 A response counts only if it reaches the end of its last statement, so a truncated one never passes for fewer values.
-A query that the server rejects, as for one of its limits, is split into smaller ones. If none of those succeeds,
+A wide measurement is read in parts, and a query that the server rejects is split further. If that does not help,
 digests() returns None for the measurement, and read() raises QueryFailed.
 
 Responses are requested in MessagePack. A server before 1.4 responds in JSON, which writes a whole float like an integer
@@ -17,6 +17,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import contextlib
+import functools
 import re
 import time
 
@@ -25,13 +26,14 @@ from ansible.module_utils.common.text.converters import to_bytes
 from ..._errors import FleetError
 from ..._http.client import HttpClient
 from ..._release import is_open_cluster
-from ..api import query
+from ..api import live, query
 from ..api.query import UNQUOTABLE, QueryFailed, halves, quote
 from ..api.selection import SERIES_LIMIT, Selection, thinned
+from ..api.splitter import Splitter
 from ..formats import keys
 from . import digests, line_protocol, msgpack
 from .content import CHUNK_SIZE, Chunk
-from .nodes import TRANSIENT, Nodes
+from .nodes import TRANSIENT, NodeApi, Nodes
 
 try:
     from typing import (  # noqa: F401 (read by type comments)
@@ -64,6 +66,7 @@ class Reader(object):
         # type: (Dict[str, Any]) -> None
         self._http = HttpClient(server, query.SERVER)
         self._server = server
+        self._splitter = Splitter(NodeApi(server))
         self._patience = server["patience"]
         self._measurements = {}  # type: Dict[str, Set[bytes]]
         self._series_limit = None  # type: Optional[int]  # until it is first needed
@@ -93,6 +96,7 @@ class Reader(object):
     def digests(self, place, selections):
         # type: (Any, List[Tuple[bytes, int, int]]) -> Dict[bytes, Any]
         """Return the digest of each selected measurement; None where the server rejects the query."""
+        rejected = set()  # type: Set[bytes]
 
         def read(request):
             # type: (List[Selection]) -> Dict[bytes, Any]
@@ -102,13 +106,15 @@ class Reader(object):
 
         def split(request, _failure):
             # type: (List[Selection], QueryFailed) -> List[List[Selection]]
-            # A single measurement has no halves, so it keeps its None.
+            if len(request) == 1:
+                rejected.add(request[0].measurement)
             return halves(request)
 
-        by_measurement = {name: None for name, _first, _last in selections}  # type: Dict[bytes, Any]
-        for part in query.read_in_parts(_requests(place, selections), read, split):
-            by_measurement.update(part)
-        return by_measurement
+        totals = {name: digests.EMPTY for name, _first, _last in selections}
+        for part in query.read_in_parts(self._requests(place, selections), read, split):
+            for name, digest in part.items():
+                totals[name] = digests.combined(totals[name], digest)
+        return {name: None if name in rejected else digest for name, digest in totals.items()}
 
     def read(self, place, selections, consume):
         # type: (Any, List[Tuple[bytes, int, int]], Callable[[Iterable[Chunk]], None]) -> None
@@ -118,8 +124,18 @@ class Reader(object):
             # type: (List[Selection]) -> None
             self._retried(lambda: consume(self._chunks(request)))
 
-        for _result in query.read_in_parts(_requests(place, selections), read, self._split):
+        for _result in query.read_in_parts(self._requests(place, selections), read, self._split):
             pass  # iterating sends the queries
+
+    def _requests(self, place, selections):
+        # type: (Any, List[Tuple[bytes, int, int]]) -> List[List[Selection]]
+        """Return the parts of a caller's selections in groups, one for each request. The server runs one at a time."""
+        parts = []  # type: List[Selection]
+        for name, first, last in selections:
+            whole = Selection.of(place, name, first, last + 1)
+            parts += self._retried(functools.partial(self._splitter.parts, whole))
+        starts = range(0, len(parts), STATEMENTS_PER_REQUEST)
+        return [parts[start : start + STATEMENTS_PER_REQUEST] for start in starts]
 
     def _split(self, request, failure):
         # type: (List[Selection], QueryFailed) -> List[List[Selection]]
@@ -225,8 +241,10 @@ class Reader(object):
     def _tables(self, database, statements):
         # type: (str, List[str]) -> Iterator[Tuple[int, Dict[bytes, Any]]]
         """Yield each series of a response, or part of one, with the index of its statement."""
+        text = u";".join(statements)
+        live.admit(text)
         # A chunked response is not cut off at max-row-limit.
-        parameters = {"q": u";".join(statements), "db": database, "chunked": "true", "chunk_size": CHUNK_SIZE}
+        parameters = {"q": text, "db": database, "chunked": "true", "chunk_size": CHUNK_SIZE}
         form = query.encode_form(parameters)
         last_number = len(statements) - 1
         is_complete = False
@@ -260,14 +278,6 @@ class Reader(object):
                     yield result
         except (ValueError, AttributeError) as error:
             raise QueryFailed("HTTP status {0}: {1}".format(response.status, error))
-
-
-def _requests(place, selections):
-    # type: (Any, List[Tuple[bytes, int, int]]) -> List[List[Selection]]
-    """Return a caller's selections in groups, one for each request."""
-    converted = [Selection.of(place, name, first, last + 1) for name, first, last in selections]
-    starts = range(0, len(converted), STATEMENTS_PER_REQUEST)
-    return [converted[start : start + STATEMENTS_PER_REQUEST] for start in starts]
 
 
 def _select(selection):

@@ -55,8 +55,7 @@ class Target(object):
         self.extents = {}
         for shard in shards:
             place = Place(shard["database"], shard["policy"])
-            bounds = extent(parse_time(shard["start"]), parse_time(shard["end"]), shard["id"])
-            self.extents.setdefault(place, []).append(bounds)
+            self.extents.setdefault(place, []).append(_extent_of(shard))
         self._intervals = {place: list(intervals(extents)) for place, extents in self.extents.items()}
 
     def shards(self, span):
@@ -72,20 +71,17 @@ class Target(object):
                 shard_ids.update(interval.ids)
         return sorted(shard_ids)
 
-    def is_empty(self, place, first, last):
+    def has_new_shard(self, place, first, last):
         # type: (Place, int, int) -> bool
-        """Query whether a time range has no values. False if the server rejects the query.
-
-        The listing does not tell, because clients may have created a shard since.
-        """
-        template = u"SELECT *::field FROM {0}./.*/ WHERE time >= {1} AND time <= {2} LIMIT 1"
-        statement = template.format(quote(place.database, place.policy), first, last)
-        try:
-            return not self.nodes.query(statement, place.database)
-        except FleetError as error:
-            if error.facts.get("reason") != "server":
-                raise
-            return False
+        """Return whether a shard that is new since the last listing overlaps a time range. Clients create them too."""
+        listed = {bounds.id for bounds in self.extents.get(place, ())}
+        for shard in read_shards(self.nodes):
+            if shard["id"] in listed or native([shard["database"], shard["policy"]]) != list(place):
+                continue
+            bounds = _extent_of(shard)
+            if bounds.first <= last and first <= bounds.last:
+                return True
+        return False
 
     def require(self, source_policies):
         # type: (Dict[Place, Dict[str, Any]]) -> None
@@ -117,3 +113,8 @@ class Target(object):
         template = u"ALTER RETENTION POLICY {0} ON {1} SHARD DURATION {2}s"
         self.nodes.execute(template.format(quote(place.policy), quote(place.database), duration // BILLION))
         self.policies[place] = self.policies[place]._replace(shard_duration=duration)
+
+
+def _extent_of(shard):
+    # type: (Dict[str, Any]) -> Extent
+    return extent(parse_time(shard["start"]), parse_time(shard["end"]), shard["id"])

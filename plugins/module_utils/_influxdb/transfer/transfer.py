@@ -260,7 +260,7 @@ class Transfer(job.Job):
             return empty_baseline(times)
 
         chunks = content.chunks(times.first, times.last, hold_back=left_out.add)
-        if not self.target.shards(span) and self.target.is_empty(span.place, times.first, times.last):
+        if not self.target.shards(span) and not self.target.has_new_shard(span.place, times.first, times.last):
             self._shorten_shard_duration(span)
             # One pass both sends the values and digests them.
             stored = digests.of(self._send(chunk) for chunk in chunks)

@@ -24,6 +24,7 @@ RANGE = u" WHERE time >= 1 AND time <= 2"
         u'SELECT count("v") FROM "rp"./.*/' + RANGE,
         u'SELECT count("v") FROM "rp"."a","rp"."b"' + RANGE,
         u"SELECT count(*) FROM (SELECT * FROM a, b)" + RANGE,
+        u'SELECT * FROM "rp"./.*/' + RANGE + u" LIMIT 1",
         u"SELECT median(v) FROM m" + RANGE,
         u"SELECT * FROM m LIMIT 1",
         u"SELECT * FROM m WHERE a = ' time > 1'",

@@ -31,6 +31,9 @@ def test_splits_divide_all_values_including_short_and_missing_ones():
         selection = todo.pop()
         expression = pattern([test[1:] for test in selection.tests])
         assert [tags for tags, value in zip(sample, VALUES) if re.match(expression, value)] == list(selection.sample)
+        if selection.tests:
+            not_empty = pattern([test[1:] for test in selection.tests], may_be_empty=False)
+            assert all(bool(re.match(not_empty, one)) == bool(one and re.match(expression, one)) for one in VALUES)
         parts = selection.by_series(selection.sample)
         todo, leaves = todo + parts, leaves + (not parts)
     assert leaves == len(VALUES)
@@ -82,12 +85,18 @@ class Server(object):
         return part.condition(u"WHERE")
 
 
-@pytest.mark.parametrize(("version", "tag"), [("0.13.0", u'"t"'), ("1.0.0", u'"t"::tag')])
-def test_a_rejected_selection_is_read_in_parts_that_cover_it(version, tag):
+@pytest.mark.parametrize(
+    ("version", "tag", "others"),
+    [
+        ("0.13.0", u'"t"', u'"t"=~ /(?s)^(?:.{0,0}$|.{0}[^a])/'),
+        ("1.0.0", u'"t"::tag', u"""("t"::tag=~ /(?s)^.{0}[^a]/ OR "t"::tag = '')"""),
+    ],
+)
+def test_a_rejected_selection_is_read_in_parts_that_cover_it(version, tag, others):
     server = Server(version, "max-select-series limit exceeded")
     assert list(within_limits(server, WHOLE._replace(casts=False), server.read)) == [
         u" WHERE " + tag + u"=~ /(?s)^.{0}[a]/",
-        u" WHERE " + tag + u"=~ /(?s)^(?:.{0,0}$|.{0}[^a])/",
+        u" WHERE " + others,
     ]
 
 

@@ -63,6 +63,9 @@ class Reader(object):
     def columns(self, _shard):
         return {"cpu": {"v"}} if self.values else {}
 
+    def parts(self, selection):
+        return [selection]
+
     def series(self, part, _columns):
         return [{"values": [[part.start + value, value] for value in self.values]}]
 

@@ -46,6 +46,9 @@ class Reader(object):
     def columns(self, _shard):
         return {self.measurement: {"v"}}
 
+    def parts(self, selection):
+        return [selection]
+
     def series(self, part, _columns):
         return [{"values": [[time, 1] for time in self.times if part.start <= time < part.end]}]
 

@@ -12,11 +12,9 @@ import json
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.index import measurement_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.fingerprint import fingerprint as fp
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.fingerprint import (
-    fingerprint_counts,
-    fingerprint_series,
-)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.fingerprint import fingerprint_counts
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.fingerprint.comparison import (
     Comparison,
     alternating,
@@ -377,7 +375,7 @@ def test_the_largest_number_that_any_policy_shows_is_taken():
         }
     )
     database = {"name": "m", "retention_policies": [{"name": "a"}, {"name": "b"}]}
-    assert fp.count_series(client_of(transport), database) == {"cpu": 2, "mem": 1, "disk": 1}
+    assert fp.count_series(client_of(transport), database, []) == {"cpu": 2, "mem": 1, "disk": 1}
 
 
 def test_lost_series_are_named():
@@ -405,14 +403,14 @@ def test_the_budget_of_series():
     ],
 )
 def test_the_measurement_of_a_series(key, expected):
-    assert fingerprint_series.measurement_of(key) == expected
+    assert measurement_of(key) == expected
 
 
 def test_0_10_has_its_own_column_for_series():
     lines = [answer(["_key", "host"], [["cpu,host=a", "a"], ["cpu,host=b", "b"]], "cpu")]
     transport = Transport({u'm|SHOW SERIES FROM "m"."default"./.*/': lines})
     database = {"name": "m", "retention_policies": [{"name": "default"}]}
-    assert fp.count_series(client_of(transport), database) == {"cpu": 2}
+    assert fp.count_series(client_of(transport), database, []) == {"cpu": 2}
 
 
 OLD_QUERY = (
@@ -422,7 +420,8 @@ OLD_QUERY = (
 
 
 VALUES_QUERY = OLD_QUERY.replace(u'count("b\\"x") AS n0, count("value") AS n1', u'count("value") AS n0')
-FIRST_ROWS = u'm|SELECT * FROM "m"."default"./.*/ GROUP BY * LIMIT 2'
+FIRST_ROWS = u"m|SELECT * FROM {0} GROUP BY * LIMIT 2".format(OLD_QUERY.partition(u" FROM ")[2])
+SERIES = u'm|SHOW SERIES FROM "m"."default"./.*/'
 
 
 @pytest.mark.parametrize("version", ["0.10.3", "0.11.1", "0.13.0"])
@@ -430,6 +429,9 @@ def test_before_1_0_fields_are_counted_by_name(version):
     transport = Transport(
         {
             u"m|SHOW FIELD KEYS": [answer(["fieldKey"], [["value"], ['b"x']], "cpu")],
+            u"|SHOW SHARDS": ['{"results":[{}]}'],
+            u"|SHOW USERS": ['{"results":[{}]}'],
+            SERIES: [answer(["key"], [["cpu,host=a"]])],
             OLD_QUERY: [answer(["time", "n0", "n1"], [["1970-01-01T00:00:00Z", 0, 7]], "cpu")],
             FIRST_ROWS: [_first_rows("a", "2020-07-13T00:00:00Z", "2020-07-13T00:00:10Z")],
         },
@@ -457,6 +459,9 @@ def test_a_series_that_is_in_the_index_several_times_is_counted_once(times):
     transport = Transport(
         {
             u"m|SHOW FIELD KEYS": [answer(["fieldKey"], [["value"], ['b"x']], "cpu")],
+            u"|SHOW SHARDS": ['{"results":[{}]}'],
+            u"|SHOW USERS": ['{"results":[{}]}'],
+            SERIES: [answer(["key"], [["cpu,host=a"]])],
             OLD_QUERY: [answer(["time", "n0", "n1"], [[first, 0, 10 + 5 * times]], "cpu")],
             FIRST_ROWS: [_first_rows("a", first, "2020-07-13T00:00:10Z"), _first_rows("it's", first, first)],
             u'm|SELECT * FROM "m"."default"."cpu" WHERE time = 1594598400000000000'

@@ -9,9 +9,15 @@ __metaclass__ = type
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.query import QueryFailed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.splitter import Splitter
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer.reader import Reader
 
 SERVER = {"host": "127.0.0.1", "port": 0, "ssl": False, "username": None, "password": None, "timeout": 1, "patience": 0}
+
+
+@pytest.fixture(autouse=True)
+def small_measurements(monkeypatch):
+    monkeypatch.setattr(Splitter, "is_small", lambda _self, _selection: True)
 
 
 class Limited(Reader):
