@@ -22,6 +22,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native, to_
 from ..._errors import FleetError
 from ..._http import connection
 from ..._version_rules.influxdb import LEGACY_SERVER, SHARD_SPACES, V0_7, V0_7_PREFIX
+from ..api.live import FINISHES, Kind, kind_of
 
 try:
     from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
@@ -42,6 +43,18 @@ UNKNOWN_SERIES = re.compile(r"Couldn't (look up columns|find series: )")
 # Statuses of a migration request, both with the body {}.
 ALREADY_RUNNING = 403
 BAD_PAUSE = 400
+
+STATEMENTS = (
+    Kind("names", r"list (continuous queries$|series\b)", "the names in one database", FINISHES),
+    Kind("first rows", r"select \* from /.* limit 1$", "one row of each series", FINISHES),
+    Kind("counts", r'select count\("[^"]+"\) from /.*/ where time ', "one number for each series", FINISHES),
+    Kind("rows", r"select \* from /\^\(.*\)\$/ where time ", "named series in a time range; see pages.py", FINISHES),
+)
+"""The statements that a live server may get. The other requests read or change only its metadata, or start a migration.
+
+The server reads one series at a time, but builds the whole response in memory, and never notices a hang-up
+(api/http/api.go, AllPointsWriter).
+"""
 
 KnownError = collections.namedtuple("KnownError", ["pattern", "reason", "expected", "remedy"])
 
@@ -177,6 +190,7 @@ class Client(object):
 
         A missing series gives [], as does a missing database on 0.7.
         """
+        kind_of(statement, STATEMENTS)
         path = "/db/{0}/series".format(segment(database))
         response = self._transport.send("GET", path, (("q", statement), ("time_precision", "u")))
         if response.code == 400 and UNKNOWN_SERIES.match(response.text):

@@ -26,6 +26,7 @@ from ..._errors import FleetError
 from ..._version_rules.influxdb import SHARD_SPACES
 from .client import parse_version
 from .info import shards_of
+from .pages import PAGE, Range, is_within, read_tables, within
 from .shard_regex import query_regex
 from .shard_space import MICROSECONDS, ordered, same_length
 
@@ -144,21 +145,6 @@ def _bucket_ranges(shard_start, shard_end, length, since, until):
             yield None, end
 
 
-def within(start, end):
-    # type: (Optional[int], int) -> str
-    """Return the condition for the times before end, from the microsecond before start on."""
-    # The server supports only > and <, and treats both as inclusive.
-    lower = u"" if start is None else u"time > {0}u and ".format(start - 1)
-    return u"where {0}time < {1}u".format(lower, end - 1)
-
-
-def is_within(row, start, end):
-    # type: (List[Any], Optional[int], int) -> bool
-    """Return whether a row meets the condition of within()."""
-    moment = row[0]
-    return (start is None or moment >= start - 1) and moment < end
-
-
 def count_within(client, buckets, spans, series_spaces, budget):
     # type: (Any, List[Bucket], List[Span], SeriesSpaces, int) -> List[Bucket]
     """Count buckets until one exceeds the budget, and return those before it in time order.
@@ -220,13 +206,12 @@ def count(client, bucket, columns, series_spaces):
     space_by_series = series_spaces.get(bucket["database"], {})
     counts = {}  # type: Counts
     all_columns = {column for series in columns for column in columns[series]}
-    for column in sorted(all_columns):
+    queryable = {column for column in all_columns if QUERYABLE.match(column)}
+    for column in sorted(queryable):
         with_column = [name for name in columns if column in columns[name]]
         can_query_all = len(with_column) == len(columns) and not space_by_series
         for names in group_by_space(with_column, space_by_series):
-            if not QUERYABLE.match(column):
-                numbers = [(name, _count_by_reading(client, bucket, name).get(column, 0)) for name in names]
-            elif can_query_all:
+            if can_query_all:
                 numbers = _count_on_server(client, bucket, column, names, ALL_SERIES)
             else:
                 numbers = _count_on_server(client, bucket, column, names, one_of(names))
@@ -234,6 +219,15 @@ def count(client, bucket, columns, series_spaces):
                 if number:
                     column_counts = counts.setdefault(series, {})
                     column_counts[column] = column_counts.get(column, 0) + number
+
+    for name in columns:
+        unqueryable = set(columns[name]) - queryable
+        if unqueryable:
+            other_counts = [counts.get(name, {}).get(column, 0) for column in queryable.intersection(columns[name])]
+            expected_rows = max(other_counts) if other_counts else None
+            by_column = _count_by_reading(client, bucket, name, expected_rows)
+            for column in unqueryable.intersection(by_column):
+                counts.setdefault(name, {})[column] = by_column[column]
     return counts
 
 
@@ -285,14 +279,18 @@ def _count_all_by_reading(client, bucket, names):
     return counts
 
 
-def _count_by_reading(client, bucket, series):
-    # type: (Any, Bucket, str) -> Dict[str, int]
-    """Count the values in each column of one series by reading its rows."""
+def _count_by_reading(client, bucket, series, expected_rows=None):
+    # type: (Any, Bucket, str, Optional[int]) -> Dict[str, int]
+    """Count the values in each column of one series by reading its rows. expected_rows: as its other columns show."""
     start = bucket["start"]
     end = bucket["end"]
     counts = {}  # type: Dict[str, int]
-    statement = u"select * from {0} {1}".format(one_of([series]), within(start, end))
-    for table in client.query(bucket["database"], statement):
+    regex = one_of([series])
+    if expected_rows is not None and expected_rows < PAGE:
+        tables = client.query(bucket["database"], u"select * from {0} {1}".format(regex, within(start, end)))
+    else:
+        tables = read_tables(client, bucket["database"], regex, Range(start, end, expected_rows or 0), start)
+    for table in tables:
         for row in table["points"]:
             # A cluster of 0.7 may return whole shards.
             if not is_within(row, start, end):

@@ -4,10 +4,7 @@
 
 """Reads every value of an InfluxDB 0.7 or 0.8 server into digests, in responses of bounded size.
 
-The counts of a bucket say which series to read, and how many rows to expect. Small series share a query. A time range
-is halved until no series fills a page, so a limit never cuts values off. Times are in microseconds.
-
-A range that cannot be halved is read without a limit, and so is every range of a server that ignores time conditions.
+The counts of a bucket say which series to read, and how many rows to expect. Small series share a query.
 A series without counts in a bucket is not read there.
 """
 
@@ -15,11 +12,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import collections
-
 from ..fingerprint.buckets import batches
 from ..fingerprint.digests import ACTIVE, RECENT_SECONDS, SETTLED
-from .fingerprint_counts import KEYS, SECOND, group_by_space, is_within, regexes, split_at_shards, within
+from .fingerprint_counts import KEYS, SECOND, group_by_space, regexes, split_at_shards
+from .pages import PAGE, Range, read_tables
 
 try:
     from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
@@ -27,12 +23,6 @@ try:
     Table = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
-
-PAGE = 20000
-"""The most rows of one series in one response."""
-
-_Range = collections.namedtuple("_Range", ["start", "end", "expected_rows"])
-"""start is None for no limit, and end is exclusive."""
 
 
 def read_values(client, digests, content, spans, series_spaces):
@@ -44,8 +34,8 @@ def read_values(client, digests, content, spans, series_spaces):
         for regex, bucket_rows in _queries(bucket["counts"], series_spaces.get(database, {})):
             # One shard at a time: a response has the columns of its shard.
             for start, end in split_at_shards(bucket, spans):
-                whole = _Range(start, end, int(bucket_rows * _share_of(bucket, start, end)))
-                for table in _read_tables(client, database, regex, whole, bucket["start"]):
+                whole = Range(start, end, int(bucket_rows * _share_of(bucket, start, end)))
+                for table in read_tables(client, database, regex, whole, bucket["start"]):
                     place = (database, bucket["start"], bucket["end"], table["name"])
                     _add_table(digests, place, table, recent)
 
@@ -68,44 +58,6 @@ def _queries(counts, space_by_series):
             batch_rows = sum(rows[name] for name in batch)
             for regex in regexes(batch):
                 yield regex, batch_rows
-
-
-def _read_tables(client, database, regex, whole, bucket_start):
-    # type: (Any, str, str, _Range, Optional[int]) -> Iterator[Table]
-    """Yield the tables of a range in time order, halving it until no response is cut off by its limit."""
-    pending = [whole]
-    while pending:
-        start, end, expected_rows = pending.pop()
-        lowest = start or 1  # these versions cannot express earlier times
-        can_halve = end - lowest > 1 and not client.ignores_time()
-        statement = u"select * from {0} {1}".format(regex, within(start, end))
-        if can_halve:
-            tables = _query_page(client, database, statement, expected_rows)
-        else:
-            tables = client.query(database, statement)
-
-        if tables is None:
-            middle = (lowest + end) // 2
-            pending.append(_Range(middle, end, expected_rows // 2))
-            pending.append(_Range(start, middle, expected_rows // 2))
-            continue
-        for table in tables:
-            rows = [row for row in table["points"] if is_within(row, start, end)]
-            # A query also returns the microsecond before its start. The counts include that of the bucket's start.
-            if start != bucket_start:
-                rows = [row for row in rows if row[0] >= lowest]
-            yield dict(table, points=rows)
-
-
-def _query_page(client, database, statement, expected_rows):
-    # type: (Any, str, str, int) -> Optional[List[Table]]
-    """Return the tables of a query, or None if they do not fit into a page or are not expected to."""
-    if expected_rows >= PAGE:
-        return None
-    tables = client.query(database, statement + u" limit {0}".format(PAGE))
-    if any(len(table["points"]) >= PAGE for table in tables):
-        return None
-    return tables
 
 
 def _add_table(digests, place, table, recent):

@@ -26,7 +26,7 @@ from .fingerprint_counts import SECOND, one_of
 from .leveldb import keys_from
 
 try:
-    from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
 
     Shard = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
@@ -42,6 +42,7 @@ LONG_TERM = re.compile(r"[A-Z]")
 """Matches the start of a series name that belongs in the space long_term."""
 LEAD = 30
 """Seconds. Points that are dated less far ahead are in the past when the migration starts."""
+SERIES_PER_QUERY = 5
 MAX_FUTURE_POINTS = 10000
 
 Series = collections.namedtuple("Series", ["database", "name"])
@@ -134,13 +135,26 @@ def _future_points(client, databases, start, end):
     """
     if start >= end:
         return []
-    statement = u"select * from /.*/ where time > {0}s and time < {1}s limit {2}".format(start, end, MAX_FUTURE_POINTS)
+    period = u"where time > {0}s and time < {1}s".format(start, end)
     start_microseconds = start * SECOND
     future = []
     for database in databases:
-        for table in client.query(database, statement):
+        for table in _tables_in(client, database, period):
             # Other members of a cluster return past points instead. The first column is the time.
             rows = [row for row in table["points"] if row[0] >= start_microseconds]
             if rows:
                 future.append({"database": database, "series": table["name"], "points": len(rows)})
     return future
+
+
+def _tables_in(client, database, period):
+    # type: (Any, str, str) -> Iterator[Dict[str, Any]]
+    """Yield the rows of each series in a period. A limit applies to each series, so only a few share a response."""
+    first_rows = client.query(database, u"select * from /.*/ {0} limit 1".format(period))
+    names = sorted({table["name"] for table in first_rows})
+    for first in range(0, len(names), SERIES_PER_QUERY):
+        regex = one_of(names[first : first + SERIES_PER_QUERY])
+        statement = u"select * from {0} {1} limit {2}".format(regex, period, MAX_FUTURE_POINTS)
+        # pylint: disable-next=unknown-option-value,use-yield-from
+        for table in client.query(database, statement):
+            yield table

@@ -27,7 +27,11 @@ from ansible.module_utils.common.text.converters import to_bytes, to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import extract_version
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy import fingerprint_values
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy import (
+    fingerprint_counts,
+    fingerprint_values,
+    pages,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.client import Client, Response
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.fingerprint import fingerprint
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_legacy_fingerprint
@@ -88,6 +92,10 @@ class Running(object):
         self.node.replay()
         self.node.join()
         self.client = Client(Transport(self.node))
+
+    def execute(self, database, statement):
+        """Send a statement of an application, which our client would refuse."""
+        assert Transport(self.node).send("GET", "/db/{0}/series".format(database), (("q", statement),)).code == 200
 
     def stop(self):
         for number in self.node.configuration.shards:
@@ -281,14 +289,13 @@ def test_a_shard_that_is_only_marked_is_a_loss(old, start):
 
 
 def test_lost_points_are_reported_by_bucket_and_column(old, migrated):
-    client = migrated.client
-    client.query(
+    migrated.execute(
         "test",
         "delete from cpu where time > {0}u and time < {1}u".format(START + WEEK + 1, START + WEEK + 3 * SECOND - 1),
     )
     result = migrated.compare(old[1])
     assert [numbers for _what, numbers in lost(result)] == ["5 values before, 3 after"] * 2
-    client.query("test", "drop series events")
+    migrated.execute("test", "drop series events")
     assert ['series "events"', "2 rows before, none after"] in lost(migrated.compare(old[1]))
 
 
@@ -379,6 +386,26 @@ def test_the_defaults_are_those_of_the_documentation():
     assert options["bucket"]["default"] == "7d" and options["password"]["no_log"] is True
 
 
+@pytest.mark.parametrize("row", [{u"a.b": 1}, {u"a.b": 1, u"v": 2}])
+def test_a_column_that_the_server_cannot_count_is_read_in_pages(start, monkeypatch, row):
+    server = start("0.7.3")
+    server.write(u"test", u"dotted", [(START + step * WEEK // 16, row) for step in range(16)])
+    before = server.fingerprint()["fingerprint"]
+    sizes = []
+    query = Client.query
+
+    def measured(*arguments):
+        tables = query(*arguments)
+        sizes.extend(len(table["points"]) for table in tables if table["name"] == u"dotted")
+        return tables
+
+    monkeypatch.setattr(Client, "query", measured)
+    for module in (fingerprint_counts, pages):
+        monkeypatch.setattr(module, "PAGE", 4)
+    assert server.fingerprint()["fingerprint"]["totals"] == before["totals"]
+    assert max(sizes) <= 4
+
+
 def test_every_value_is_verified_after_migration_whatever_the_page_size(start, monkeypatch):
     server = start("0.7.3")
     server.write(u"test", u"cpu", [(START + edge + step, {u"n": 1}) for edge in (WEEK // 2, WEEK) for step in (-1, 0)])
@@ -386,7 +413,8 @@ def test_every_value_is_verified_after_migration_whatever_the_page_size(start, m
     server = start("0.8.3")
     server.migrate()
     server.write(u"test", u"cpu", [(START + 5, {u"value": 7})])
-    monkeypatch.setattr(fingerprint_values, "PAGE", 4)
+    for module in (fingerprint_values, pages):
+        monkeypatch.setattr(module, "PAGE", 4)
     result = server.compare(before)
     assert (result["differences"], result["not_compared"], result["verified_values"]) == (
         [],
@@ -425,7 +453,7 @@ def test_data_may_vanish_once_its_shard_space_expires_it(start, days, expected):
     server.client.create_space("empty", space)
     server.write(u"empty", u"a", [(START, {u"v": 1}), (START + 2 * day, {u"v": 1})])
     before = server.fingerprint(values=True)["fingerprint"]
-    server.client.query("empty", "drop series a")
+    server.execute("empty", "drop series a")
     result = server.compare(before, clock=lambda: (START + days * day) // SECOND)
     assert (result["difference_count"], len(result["not_compared"]), result["expired_values"]) == expected
 

@@ -132,9 +132,17 @@ def test_queries_use_microseconds(running):
         200,
         '[{"name":"cpu","columns":["time","count"],"points":[[0,26000]]}]',
     )
-    found = connect(running.params()).query("test", u'select count("v\xe9") from /.*/')
+    found = connect(running.params()).query("test", u'select count("v\xe9") from /.*/ where time < 1u')
     assert found == [{"name": "cpu", "columns": ["time", "count"], "points": [[0, 26000]]}]
-    assert running.seen[0][0] == "/db/test/series?q=select+count%28%22v%C3%A9%22%29+from+%2F.%2A%2F&time_precision=u"
+    statement = "select+count%28%22v%C3%A9%22%29+from+%2F.%2A%2F+where+time+%3C+1u"
+    assert running.seen[0][0] == "/db/test/series?q={0}&time_precision=u".format(statement)
+
+
+@pytest.mark.parametrize("statement", ["select * from cpu", "select * from /.*/ where time > 1s limit 10000"])
+def test_an_unbounded_statement_is_not_sent(running, statement):
+    with pytest.raises(FleetError, match="could harm a live server"):
+        connect(running.params()).query("test", statement)
+    assert not running.seen
 
 
 @pytest.mark.parametrize(
@@ -142,7 +150,7 @@ def test_queries_use_microseconds(running):
 )
 def test_a_series_that_the_server_does_not_know_is_an_empty_response(running, text):
     running.node.answers["GET", "/db/test/series"] = (400, text)
-    assert connect(running.params()).query("test", "select * from cpu") == []
+    assert connect(running.params()).query("test", "select * from /cpu/ limit 1") == []
 
 
 @pytest.mark.parametrize(
@@ -150,7 +158,7 @@ def test_a_series_that_the_server_does_not_know_is_an_empty_response(running, te
 )
 def test_a_query_error_is_not_an_empty_result(running, code, text):
     running.node.answers["GET", "/db/test/series"] = (code, text)
-    assert failure(connect(running.params()).query, "test", "select * from cpu").facts["reason"] == "server"
+    assert failure(connect(running.params()).query, "test", "list series").facts["reason"] == "server"
 
 
 def test_continuous_queries_are_their_texts(running):

@@ -24,8 +24,8 @@ class Server(object):
 
     def query(self, database, statement):
         if statement.endswith("limit 1"):
-            return [{"points": [[1]]}] if "emptied" not in statement else []
-        assert "time > 1030s and time < 5000s" in statement
+            return [{"name": "plan", "points": [[1]]}] if "emptied" not in statement else []
+        assert "/^(plan)$/ where time > 1030s and time < 5000s" in statement
         return [{"name": "plan", "points": [[2000 * 10**6 if database == "app" else 1]] * 5}]
 
 
