@@ -80,6 +80,22 @@ def test_an_environment_edit_that_waits_for_the_restart_is_predicted(fleet):
         assert (one.version("influx1"), one.sh("influx1", QUERY + "'q=SHOW DATABASES'")) == ("1.3.9", "401")
 
 
+def test_a_start_script_that_turns_authentication_off_is_no_operator(fleet):
+    one = fleet("--data", "none", influxdb_trial="never")
+    one.sh("influx1", QUERY + "\"q=CREATE USER boss WITH PASSWORD 'boss-password' WITH ALL PRIVILEGES\"")
+    opens = "influxd version | grep -q v1.4 && echo INFLUXDB_HTTP_AUTH_ENABLED=false"
+    script = f'ExecStartPre=+/bin/sh -c "({opens}; true) > /etc/default/influxdb"'
+    unit = "/etc/systemd/system/influxdb.service.d"
+    one.sh("influx1", f"mkdir -p {unit}; printf '[Service]\\n%s\\n' '{script}' > {unit}/site.conf")
+    one.sh("influx1", "systemctl daemon-reload")
+    set_http(one, "auth-enabled = true")
+
+    run = one.run(**ADMIN)
+    assert run.statuses() == {"influx1": "rolled_back"}, run.text
+    assert FindingId("access-anonymous") in run.nodes["influx1"]["reason"]
+    assert one.sh("influx1", QUERY + "'q=SHOW DATABASES'") == "401"
+
+
 def test_a_failed_rollback_returns_to_the_version_that_served(fleet):
     one = fleet()
     assert one.run().code == 0

@@ -5,8 +5,9 @@
 """The rule that decides, for every product, whether a service is the same after a change.
 
 Two observations are compared item by item. A difference that a client can notice is a blocker, unless preflight has
-announced it, the operator has accepted its finding, or there is evidence that an operator or a client made it. An
-announcement never excuses wider access. The rule does no I/O, and cannot see what an observer does not report.
+announced it, the operator has accepted its finding, or there is evidence that an operator or a client made it. Neither
+an announcement nor an edit excuses wider access: what a package's script or an image's entry point writes looks like an
+operator's edit. The rule does no I/O, and cannot see what an observer does not report.
 
 An observation holds, for each kind that could be observed, a dictionary from names to text:
 
@@ -46,6 +47,7 @@ from .._errors import name_list
 from .._evidence import release_note, unknown
 from .._host.procfs import MASK, mask_logins
 from .._verdict import ACCEPT_PARTIAL, accepted_ids
+from . import access
 
 try:
     from typing import Any, Callable, Dict, Iterable, List, Optional, Set  # noqa: F401 (read by type comments)
@@ -130,7 +132,7 @@ _LISTED = 20
 """The most differences that a finding names."""
 _LISTED_ANSWERS = 3
 """The same for answers. The reads are a sample, and usually share one cause."""
-_RESTRICT = "restrict it in the configuration"
+_RESTRICT = "restrict it in the configuration or the service's environment"
 _RESTRICT_PUBLISHED = "restrict it in the container's definition"
 _FINDINGS = collections.OrderedDict(
     [
@@ -506,6 +508,13 @@ def _is_announced(difference, announced):
     return False
 
 
+def _may_widen_access(difference):
+    # type: (Difference) -> bool
+    if difference.kind == "settings":
+        return access.may_widen(difference.name, difference.after)
+    return finding_id(difference).startswith("access-")
+
+
 def judge(before, after, announced, is_edit, accept, same=operator.eq):
     # type: (Observation, Observation, List[Announcement], Callable[[Difference], bool], Any, Same) -> Dict[str, Any]
     """Return the comparison record: compared, not_compared, not_checked, changes, findings and objection.
@@ -520,7 +529,7 @@ def judge(before, after, announced, is_edit, accept, same=operator.eq):
             status = ANNOUNCED
         elif finding_id(difference) in accepted:
             status = ACCEPTED
-        elif is_edit(difference):
+        elif not _may_widen_access(difference) and is_edit(difference):
             status = EDITED
         else:
             status = UNEXPECTED

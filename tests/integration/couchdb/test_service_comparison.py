@@ -102,7 +102,8 @@ def test_an_upgrade_differs_only_as_predicted_while_operators_and_clients_work(s
     server.delete(f"/_replicator/goes?rev={revision}")
     server.put(f"{CONFIG}/couchdb/maintenance_mode", "true")
     server.start(NEW)
-    assert service.compare() == {}
+    assert set(service.compare()) == {"access-administrators"}
+    server.delete(f"{CONFIG}/admins/second")
     server.put(f"{CONFIG}/couchdb/maintenance_mode", "false")
     server.put(f"{CONFIG}/couchdb/max_document_size", "5000", headers=IN_MEMORY)
     replicate(server, "comes")

@@ -63,7 +63,26 @@ def test_each_difference_has_the_id_that_accepts_it(kind, before, after, expecte
     sides = [{kind: {} if value is None else {PORT: value}} for value in (before, after)]
     assert ids(verdict(*sides)) == ([expected] if expected else [])
     assert verdict(*sides, accept=[expected])["objection"] == ""
-    assert verdict(*sides, edited=True)["objection"] == ""
+    is_wider = (expected or "").startswith("access-")
+    assert ids(verdict(*sides, edited=True)) == ([expected] if is_wider else [])
+
+
+@pytest.mark.parametrize(
+    ("name", "before", "after", "passes"),
+    [
+        ("[meta] auth-enabled", "true", "false", False),
+        ("[http] auth-enabled", "false", "true", True),
+        ("[http] shared-secret", "", "secret 1", False),
+        ("hardening-enabled", "true", "false", False),
+        ("[chttpd] enable_cors", "false", "true", False),
+        ("[chttpd] enable_cors", "true", "false", True),
+        ("[couchdb] default_security", "admin_only", "everyone", False),
+        ("[http] max-row-limit", "1", "2", True),
+    ],
+)
+def test_an_edit_does_not_excuse_a_setting_that_admits_more_clients(name, before, after, passes):
+    result = verdict(settings({name: before}, {}), settings({name: after}, {}), edited=True)
+    assert ids(result) == ([] if passes else ["service-changed"])
 
 
 @pytest.mark.parametrize(
