@@ -72,7 +72,7 @@ RETURN = r"""
 handback:
   description:
     - C(package) and C(version) as installed, the package that it C(replaces), whether it is C(held), and the C(pins) that oppose it.
-    - C(files) has the C(path), the C(change) (created, edited or removed), and the settings that were C(set) and C(unset).
+    - C(files) has the C(path), the C(change) (created, edited, removed or kept), and the settings that were C(set) and C(unset).
   type: dict
   returned: if O(state=returned)
 hold_error:

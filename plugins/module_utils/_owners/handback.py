@@ -115,8 +115,22 @@ def _differences(before, now):
         # No other tool manages a file that only ever had its package's content.
         if _is_edited(change["path"], before) or _is_edited(change["path"], now):
             files.append(change)
+    files += [{"path": path, "change": "kept", "set": [], "unset": []} for path in _kept_definitions(before, now)]
     replaces = before["package"] if before["package"] != now["package"] else None
     return {"package": now["package"], "version": now["version"], "replaces": replaces, "files": files}
+
+
+def _kept_definitions(before, now):
+    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
+    """Return the units and init scripts that have outlasted a change of the package, and are not the new package's."""
+    if not now["package"] or (before["package"], before["version"]) == (now["package"], now["version"]):
+        return []
+    kept = []
+    for path, digests in sorted(now["settings"].items()):
+        is_definition = path.endswith(".service") or path.startswith("/etc/init.d/")
+        if is_definition and _is_edited(path, now) and digests == before["settings"].get(path):
+            kept.append(path)
+    return kept
 
 
 def _is_edited(path, observation):

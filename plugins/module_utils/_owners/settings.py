@@ -17,10 +17,11 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from .._host import unit_files
 from .jobs import lines, paths
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -35,7 +36,10 @@ DIRECTORIES = (
 ENDINGS = (".conf", ".toml", ".yaml", ".yml", ".json", ".ini", ".cfg", ".args")
 FILES = ("/etc/default/{0}", "/etc/default/{0}.dbfleet", "/etc/sysconfig/{0}")
 SECTION = re.compile(r"\[+([\w. -]+)\]+\s*(?:[#;].*)?$")
-ASSIGNMENT = re.compile(r"""(?:export\s+|Environment=)?"?([A-Za-z_][\w.-]*)"?\s*(?:=|:\s)\s*([^=\s].*)""")
+ASSIGNMENT = re.compile(r"""(?:export\s+)?"?([A-Za-z_][\w.-]*)"?\s*(?:=|:\s)\s*([^=\s].*)""")
+ENVIRONMENT = "Environment="
+IN_SERVICE = ("couchdb.maintenance_mode", "false")
+"""What the end of a maintenance can leave in local.ini. It is the default, and no setting for a tool to enforce."""
 
 
 def files(names, more, root=""):
@@ -65,16 +69,25 @@ def digests(path):
         if header:
             section_prefix = header.group(1).strip() + "."
             continue
-        assignment = ASSIGNMENT.match(line)
-        if assignment:
-            name = section_prefix + assignment.group(1)
-            value = assignment.group(2)
-        else:
-            name = ""
-            value = line
-        # The digest of a repeated name covers all its values, in their order.
-        by_name[name] = hashlib.sha256(to_bytes(by_name.get(name, "") + value)).hexdigest()
+        for name, value in _assignments(line, section_prefix):
+            if (name, value) == IN_SERVICE:
+                continue
+            # The digest of a repeated name covers all its values, in their order.
+            by_name[name] = hashlib.sha256(to_bytes(by_name.get(name, "") + value)).hexdigest()
     return by_name
+
+
+def _assignments(line, section_prefix):
+    # type: (str, str) -> List[Tuple[str, str]]
+    """Return the names and values in a line. A variable of a unit is named Environment=NAME."""
+    if line.startswith(ENVIRONMENT):
+        variables = unit_files.assignments(unit_files.words(line[len(ENVIRONMENT) :]))
+        if variables:
+            return [(ENVIRONMENT + name, value) for name, value in variables.items()]
+    assignment = ASSIGNMENT.match(line)
+    if not assignment:
+        return [("", line)]
+    return [(section_prefix + assignment.group(1), assignment.group(2))]
 
 
 def changes(before, after):

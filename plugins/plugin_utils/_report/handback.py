@@ -8,14 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ...module_utils._errors import name_list
 from . import formatting as fmt
 from .records import FileChange, HandbackReport, HandbackSteps, NodeReport
 from .status import was_changed
 
 TITLE = "Update your configuration management"
 LEAD = "Otherwise its next run can undo the change."
-_SETTINGS_SHOWN = 6
 _FILE_ACTIONS = {"created": "Keep the new file", "edited": "Adopt the changes to", "removed": "Do not restore"}
 
 
@@ -86,9 +84,11 @@ def _steps(record: HandbackReport) -> Iterator[str]:
 
 
 def _file_step(file: FileChange) -> str:
+    if file["change"] == "kept":
+        return f"Keep {file['path']}, which differs from what the package installs."
     action = _FILE_ACTIONS.get(file["change"] or "", "Review")
     settings = {"set": file["set"], "unset": file["unset"]}
-    edits = [f"{verb} {name_list(names, _SETTINGS_SHOWN)}" for verb, names in settings.items() if names]
+    edits = [f"{verb} {', '.join(names)}" for verb, names in settings.items() if names]
     if not edits:
         return f"{action} {file['path']}."
     return f"{action} {file['path']} ({'; '.join(edits)})."

@@ -29,6 +29,7 @@ from ..packages import moves
 
 _JOIN = "influxdb_to_enterprise_join"
 _FINISHED = ("done", "nothing", "rolled_back")
+_CHANGED = ("done", "unverified")
 _BROKEN = ("failed", "rollback_failed")
 
 
@@ -92,7 +93,7 @@ def _call_handback(fleet: Fleet, state: str, **options: bool) -> HandbackResult:
     names = [package["name"] for package in packages if package.get("name")]
     if fleet.node.get("path") == _JOIN:  # its record describes the former server
         names.append(fleet.packages["new"].get("name") or "influxdb-data")
-    files = [node.get("config_path"), *node["service"]["environment_files"]]
+    files = [node.get("config_path"), *_service_files(node["service"])]
     return fleet.host.call(
         NODE_HANDBACK,
         state=state,
@@ -103,6 +104,12 @@ def _call_handback(fleet: Fleet, state: str, **options: bool) -> HandbackResult:
         state_dir=fleet.state_dir,
         **options,
     )
+
+
+def _service_files(service: Facts) -> list[str]:
+    """Return the files that define the service, except those that a reboot removes."""
+    definitions = service["unit_files"] if service.get("exec") else service.get("scripts", [])
+    return [path for path in (*definitions, *service["environment_files"]) if not path.startswith("/run/")]
 
 
 def record_baseline(fleet: Fleet) -> None:
@@ -127,6 +134,9 @@ def hand_back(fleet: Fleet) -> None:
             fleet.handback = {"retired": node["service"]["name"], "owners": owner_names(node)}
     elif fleet.runtime:
         fleet.handback = _container_handback(fleet.runtime, node)
+        if fleet.config.get("diff") and node.get("config_path") and status in _CHANGED:
+            edited = {"path": node["config_path"], "change": "edited", "set": [], "unset": []}
+            fleet.handback = {**fleet.handback, "files": [edited]}
     else:
         _hand_back_package(fleet, node, status)
 
@@ -146,6 +156,9 @@ def _hand_back_package(fleet: Fleet, node: Facts, status: str) -> None:
     if fleet.binary and not is_broken:  # no package manager knows an archive install
         handback["package"] = fleet.binary
         handback["version"] = fleet.serving or fleet.plan_node["to"]
+    if fleet.displaced and fleet.direction == "upgrade" and status in _CHANGED:
+        removed = {handback.get("replaces"), *(package["name"] for package in fleet.displaced)}
+        handback["replaces"] = ", ".join(sorted(name for name in removed if name))
     fleet.handback = handback
     if result.get("hold_error"):
         reason = f"The package could not be held: {result['hold_error']}"

@@ -222,6 +222,31 @@ def test_a_resumed_run_reports_the_whole_change_without_values(tmp_path):
     assert not execute(tmp_path, "returned", "influxdb2=2.7.12-1")["changed"]
 
 
+@pytest.mark.parametrize(
+    ("version", "is_packaged", "changes"), [("2", False, ["kept"]), ("2", True, []), ("1", False, [])]
+)
+def test_a_unit_that_outlasts_its_package_is_handed_back(tmp_path, monkeypatch, version, is_packaged, changes):
+    unit = "/lib/systemd/system/influxdb.service"
+    monkeypatch.setattr(Rpm, "brought", lambda _self, _name, _path: is_packaged)
+    put(tmp_path, {unit: "[Service]\nNice=1"})
+    execute(tmp_path, "recorded", "influxdb=1", files=[unit])
+    files = execute(tmp_path, "returned", "influxdb=" + version)["handback"]["files"]
+    assert [one["change"] for one in files] == changes
+
+
+@pytest.mark.parametrize(
+    ("text", "names"),
+    [
+        ('[Service]\nEnvironment=A=1 "B=2 C=3"\nNice=1', ["Environment=A", "Environment=B", "Service.Nice"]),
+        ("[couchdb]\nmaintenance_mode = false\nuuid = 1", ["couchdb.uuid"]),
+    ],
+)
+def test_settings_are_named_as_a_tool_must_set_them(tmp_path, text, names):
+    execute(tmp_path, "recorded", "influxdb=1")
+    put(tmp_path, {CONFIG: text})
+    assert execute(tmp_path, "returned", "influxdb=2")["handback"]["files"][0]["set"] == names
+
+
 def test_only_our_versionlock_entry_moves_unasked(tmp_path):
     put(tmp_path, VERSIONLOCK, {"/locks": "influxdb-0:1.7.0-1.*\ninfluxdb2-cli-0:2-1.*"})
     assert execute(tmp_path, "returned", "influxdb=1.8.10-1")["handback"]["pins"]
