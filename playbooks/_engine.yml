@@ -151,5 +151,5 @@
   tasks:
     - name: Fail unless every planned node is finished and verified
       ansible.builtin.fail:
-        msg: "{{ 'Nothing was changed' if hostvars['localhost'].fleet_planning.verdict == 'refused' else 'The run failed' }}. See the verdict above."
+        msg: "{{ 'The plan was refused' if hostvars['localhost'].fleet_planning.verdict == 'refused' else 'The run failed' }}. See the verdict above."
       when: inventory_hostname in hostvars['localhost'].fleet_blamed | default([])

@@ -382,6 +382,10 @@ rollback-removed:
   severity: error
   meaning: The `cleanup` playbook removed the backup that the rollback needs.
   action: Restore the node from your own backup.
+server-interrupted:
+  severity: [blocker, warning]
+  meaning: The server's process ended while the run only inspected it. This blocks a new upgrade, unless the server restarted while it waited for its wave.
+  action: Check that it serves, and find the cause in its log. Accept the finding only for a server that crashes without the run too.
 service-changed:
   severity: blocker
   meaning: A setting or another property of the service changes, and neither a changed default nor an operator's edit explains it.

@@ -12,7 +12,7 @@ from typing import Any
 from ..plugin_utils._ansible import console
 from ..plugin_utils._ansible.action import ControllerAction
 from ..plugin_utils._records import Result
-from ..plugin_utils._report import files
+from ..plugin_utils._report import files, interruptions
 from ..plugin_utils._report.sanitize import to_builtin, without_secrets
 from ..plugin_utils._status.hops import select_hops
 from ..plugin_utils._status.table import table
@@ -31,6 +31,8 @@ class ActionModule(ControllerAction):
         arguments = to_builtin(self._validate(ARGUMENTS))
         nodes = without_secrets(arguments["nodes"])
         status = {"format": 1, "nodes": nodes}
+        if interrupted := [node["name"] for node in nodes if interruptions.among(node.get("drift", ()))]:
+            console.show(interruptions.headline(interrupted))
         console.show(table(nodes))
         if arguments["dest"] and not self.task.check_mode:
             files.write(Path(arguments["dest"]), {"status.json": files.dumped(status)})

@@ -23,6 +23,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+INTERRUPTED = "server-interrupted"
 NOT_CHECKED = "not-checked"
 _NOTE_START = "Could not check who is affected by a difference: "
 _NOTE_END = ", and no log shows who depends on that"

@@ -119,9 +119,9 @@ node:
     processes:
       description:
         - Every process of the program, oldest first, with C(pid), C(exe), C(deleted) (the file was replaced since the start),
-          C(args) (values of password-like flags masked), C(user), C(group), C(started) (seconds since 1970), C(service)
-          (whether it belongs to the service) and C(unit) (the systemd service that it belongs to, null for none). Processes of containers
-          are left out.
+          C(args) (values of password-like flags masked), C(user), C(group), C(started) (seconds since 1970), C(ticks) (since boot),
+          C(service) (whether it belongs to the service) and C(unit) (the systemd service that it belongs to, null for none).
+          Processes of containers are left out.
       type: list
       elements: dict
     containers:

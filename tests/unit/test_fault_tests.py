@@ -21,6 +21,7 @@ ROOT = Path(__file__).resolve().parents[2]
 FAULTS = ROOT / "tests" / "faults"
 
 CONSOLE_IS_THE_SUBJECT = {
+    "test_interruptions.py::require_headline",
     "runs.py",
     "test_first_run.py",
     "test_pipelines.py",

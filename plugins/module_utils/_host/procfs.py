@@ -198,8 +198,14 @@ def original_path(target):
 def stat(pid, proc="/proc"):
     # type: (int, str) -> Optional[Stat]
     """Parse /proc/PID/stat, or return None if the process is gone."""
+    return parse_stat(read_text("{0}/{1}/stat".format(proc, pid)))
+
+
+def parse_stat(text):
+    # type: (str) -> Optional[Stat]
+    """Parse the text of /proc/PID/stat, or return None if it is incomplete."""
     # The name is in parentheses, and may itself contain spaces and parentheses.
-    after_name = read_text("{0}/{1}/stat".format(proc, pid)).rpartition(")")[2]
+    after_name = text.rpartition(")")[2]
     fields = after_name.split()
     if len(fields) <= _START_TIME_FIELD:
         return None
@@ -450,8 +456,10 @@ def _describe(pid, name, proc):
     if path is None:
         return None
     uid, gid = _owner("{0}/{1}".format(proc, pid))
+    status = stat(pid, proc)
     return {
         "pid": pid,
+        "ticks": status.ticks if status else None,  # unlike started, this stays when the clock is set
         "exe": path,
         "deleted": exe.endswith(DELETED),
         "args": mask_args(args),

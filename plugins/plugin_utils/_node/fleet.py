@@ -34,7 +34,7 @@ from .._records.change import (
     Verification,
 )
 from .._records.container import Container
-from .._records.node import LockResult, NodeState, NodeSummary, Recovery, Slurped, StateInfo, Usage
+from .._records.node import LiveProcess, LockResult, NodeState, NodeSummary, Recovery, Slurped, StateInfo, Usage
 from .._records.packages import (
     DisplacedPackage,
     InstallInfo,
@@ -160,6 +160,7 @@ class Fleet(Scope):
 
     # Set by detect and preflight:
     node = Fact[NodeSummary]({})
+    live_process = Fact[LiveProcess]({})
     state = Fact[NodeState]({})
     recovery = Fact[Recovery]({})
     unprotected_conffiles = Fact[Mapping[str, list[str]]]({})
@@ -179,6 +180,7 @@ class Fleet(Scope):
     findings_in_plan = Fact(0)  # how many of the findings precede staging
 
     # Set by the phases and the rollback:
+    expects_restart = Fact(False)  # the end of live_process is no longer reported
     phase_detail = Fact("")
     steps = Fact[list[str]]([])  # those reached in a change of the whole cluster
     copies = Fact[Copies]({})

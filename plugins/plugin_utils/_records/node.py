@@ -64,6 +64,16 @@ class Node(NodeInfo, total=False):
     resume: Change | None  # an interrupted change
 
 
+class LiveProcess(TypedDict, total=False):
+    """fleet_live_process: the server's process, and the names with which node_info finds its successor."""
+
+    pid: int
+    ticks: int  # its start, which tells a reused pid apart
+    package: str
+    program: str
+    service: str
+
+
 class NodeSummary(TypedDict, total=False):
     """fleet_node: what a role's detect entry point reports to the engine."""
 

@@ -4,7 +4,8 @@
 
 """Builds the report's "What to do next" section.
 
-Advice for the whole run comes first: for a missing or refused plan, a dry run, a success, or a snapshot that can fill
+An interrupted server comes first, and no entry then simply advises another run.
+Advice for the whole run follows: for a missing or refused plan, a dry run, a success, or a snapshot that can fill
 a disk. Then every node with a bad status, a postponement or a wait gets the steps for that status, unless the advice
 for the run covers it. Nodes with the same status and steps share an entry. The reminder to update the configuration
 management comes last if any node has steps, and first otherwise.
@@ -17,7 +18,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 
 from ...module_utils._verdict import ACCEPT_PARTIAL
-from . import fold, status
+from . import fold, interruptions, status
 from . import formatting as fmt
 from .handback import TITLE, handback
 from .records import Advice, NodeFinding, NodeReport, PlanFindingReport, PlanReport, RunDetails
@@ -69,6 +70,16 @@ class _Context:
 
 def advice(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]) -> list[Advice]:
     """Return the next steps, the most urgent first."""
+    entries = _entries(run, plan, nodes)
+    interrupted = interruptions.hosts(nodes)
+    if not interrupted:
+        return entries
+    for entry in entries:
+        entry["steps"] = [step.removeprefix(NOTHING) for step in entry["steps"] if step != AGAIN]
+    return [_general_entry([f"{fmt.hosts(interrupted)}: {interruptions.STEP}"]), *entries]
+
+
+def _entries(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]) -> list[Advice]:
     if status.is_provisional(plan, nodes):
         return [_general_entry([_UNFINISHED, AGAIN])]
     if run["unfinished"]:
@@ -164,6 +175,9 @@ def _node_entries(run: RunDetails, plan: PlanReport | None, nodes: Sequence[Node
 
 def _is_covered(node: NodeReport, run: RunDetails, plan: PlanReport | None) -> bool:
     """Return whether the advice for the whole run already covers a node."""
+    is_unchanged = node["status"] in ("refused", "held", "failed") and not status.was_changed(node)
+    if is_unchanged and interruptions.among(node["findings"]):
+        return True
     if plan is None or status.is_refused(plan):
         if node["status"] == "refused":
             return any(status.stops(finding) for finding in node["findings"])

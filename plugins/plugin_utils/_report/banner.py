@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import TypedDict
 
-from . import clients
+from . import clients, interruptions
 from . import formatting as fmt
 from .records import Report
 from .status import is_dry, is_provisional, is_refused, missed_deadline
@@ -24,6 +24,8 @@ class Banner(TypedDict):
 
 def banner(report: Report) -> Banner:
     """Return the label, color class and icon of the overall result."""
+    if interruptions.hosts(report["nodes"]):
+        return Banner(word=interruptions.TITLE, tone="warn" if report["ok"] else "bad", icon="bad")
     if report["ok"]:
         return _banner_of_success(report)
     if is_provisional(report["plan"], report["nodes"]):

@@ -10,6 +10,7 @@ import shlex
 from collections.abc import Iterator, Sequence
 
 from . import formatting as fmt
+from . import interruptions
 from .records import NodeReport, Report
 from .status import is_dry, stops
 
@@ -21,6 +22,8 @@ _MAX_ENTRIES = 12
 
 def decisions(report: Report, accept: Sequence[str]) -> Iterator[str]:
     """Yield the lines. accept holds the entries of fleet_accept."""
+    if interruptions.hosts(report["nodes"]):  # an option to copy would invite a run before the cause is known
+        return
     errors = _stopping_findings(report, "error")
     accepted = _accepted_entries(report, set(accept))
     blockers = _stopping_findings(report, "blocker")

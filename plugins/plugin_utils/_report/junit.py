@@ -12,7 +12,7 @@ from __future__ import annotations
 import xml.etree.ElementTree as ET
 from collections.abc import Sequence
 
-from . import comparisons
+from . import comparisons, interruptions
 from . import formatting as fmt
 from .records import NodeReport, Phase, Report
 from .status import GOOD, WAITING
@@ -107,4 +107,6 @@ def _verdict_case(report: Report) -> ET.Element:
     case = _new_case("fleet", "verdict", report["run"]["seconds"] or 0.0)
     if not report["ok"]:
         _mark_failed(case, "verdict", report["verdict"])
+    elif interruptions.hosts(report["nodes"]):
+        ET.SubElement(case, "system-out").text = report["verdict"]
     return case

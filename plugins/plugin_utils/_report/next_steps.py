@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from . import advice, clients, not_checked, scheduled_work, status
+from . import advice, clients, interruptions, not_checked, scheduled_work, status
 from . import formatting as fmt
 from .records import NodeReport, Report
 
@@ -16,7 +16,10 @@ TITLE = "What to do next"
 def next_steps(report: Report, follows_plan: bool) -> list[str]:
     """Return the steps. follows_plan: no task output separates a refused plan, with its remedies, from the summary."""
     plan = report["plan"]
+    is_interrupted = bool(interruptions.hosts(report["nodes"]))
     if plan and status.is_refused(plan) and not any(status.may_have_changed(node) for node in report["nodes"]):
+        if is_interrupted:
+            return report["next"][0]["steps"]
         remedies = advice.plan_remedies(plan, offers_accept=False)
         if remedies and not follows_plan:
             return [*remedies, "Then run the same playbook again."]
@@ -41,7 +44,7 @@ def next_steps(report: Report, follows_plan: bool) -> list[str]:
         else:  # a failed node is more urgent
             lines.append(reminder)
     is_said = any(advice.SAME_PLAYBOOK in line for line in lines)
-    if not report["ok"] and not is_said:
+    if not report["ok"] and not is_said and not is_interrupted:
         lines.append(advice.AGAIN)
     return lines
 

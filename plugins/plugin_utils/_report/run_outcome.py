@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from . import status
+from . import interruptions, status
 from .records import NodeReport, PlanReport, RunDetails
 from .verdict import is_ok
 
@@ -23,6 +23,8 @@ def run_outcome(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeRe
             return "complete"
         return "planned" if status.is_dry(run) else "paused"
 
+    if interruptions.hosts(nodes):
+        return "failed"
     if _went_on_without_refused(plan, nodes):
         return "partial"
     if all(_is_untouched(node) for node in nodes):

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from . import clients, fold, not_checked, overview, release_notes, scheduled_work
+from . import clients, fold, interruptions, not_checked, overview, release_notes, scheduled_work
 from . import formatting as fmt
 from .records import Line, PlanFindingReport, Report
 
@@ -70,7 +70,7 @@ def _run_facts(report: Report) -> dict[str, str]:
     if run["collection_version"]:
         facts["Collection"] = f"dbfleet.upgrade {run['collection_version']}"
     if run["check"]:
-        facts["Mode"] = "check mode: nothing was changed"
+        facts["Mode"] = f"check mode: {interruptions.unchanged(report['nodes'])}"
     elif run["plan_only"]:
-        facts["Mode"] = "plan only: nothing was changed"
+        facts["Mode"] = f"plan only: {interruptions.unchanged(report['nodes'])}"
     return {label: value for label, value in facts.items() if value}

@@ -17,6 +17,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from ...module_utils._evidence import INTERRUPTED
 from ...module_utils._verdict import coverage, depth, objection
 from .records import AnyFinding, Evidence, NodeReport, Phase, PlanEntryReport, PlanReport, RunDetails
 
@@ -230,6 +231,10 @@ def _without_outcome(node: Evidence, planned: PlanEntryReport, plan: PlanReport 
         return Result(state, planned["reason"])
     if was_changed(node):
         return Result("unknown", f"No result was reported after it entered the phase {last_phase(node)}")
+    if plan is None or is_refused(plan):
+        for own_finding in node["findings"]:
+            if own_finding["id"] == INTERRUPTED:
+                return Result("refused", own_finding["message"])
     if plan is None:
         return Result("held", "No plan was made, so the node was not changed")
     if is_refused(plan):

@@ -21,7 +21,7 @@ from typing import NamedTuple
 from ...module_utils._errors import split_remedy
 from ...module_utils._text import plural
 from ...module_utils._verdict import RESTORED, depth
-from . import fold, status
+from . import fold, interruptions, status
 from . import formatting as fmt
 from .normalize import HOOKS
 from .records import NodeReport, PlanReport, RunDetails
@@ -91,16 +91,23 @@ def is_ok(run: RunDetails, plan: PlanReport | None, nodes: Nodes) -> bool:
 
 def verdict(run: RunDetails, plan: PlanReport | None, nodes: Nodes) -> str:
     """Return the verdict on a run as one sentence, or a few short ones."""
+    result = _result(run, plan, nodes)
+    if interrupted := interruptions.hosts(nodes):
+        return f"{interruptions.headline(interrupted)} {result}"
+    return result
+
+
+def _result(run: RunDetails, plan: PlanReport | None, nodes: Nodes) -> str:
     if status.is_provisional(plan, nodes):
         return f"The state of {_names(nodes)} is unknown{_because(nodes[0]['reason'])}"
     if run["unfinished"]:
         return _unfinished(nodes, status.is_rollback(plan))
     if not any(status.may_have_changed(node) for node in nodes):
         if plan is None:
-            return "No plan could be made, so nothing was changed" + _because(_worst_reason(nodes))
+            return f"No plan could be made, so {interruptions.unchanged(nodes)}" + _because(_worst_reason(nodes))
         if status.is_refused(plan):
             reason = plan["verdict_reason"] or _worst_reason(nodes)
-            return "The plan was refused, so nothing was changed" + _because(reason)
+            return f"The plan was refused, so {interruptions.unchanged(nodes)}" + _because(reason)
     if not nodes:
         return "No node was selected: nothing was changed or verified."
 
@@ -186,7 +193,7 @@ def _success(nodes: Nodes, is_rollback: bool) -> str:
     if waiting:
         clauses.append(_waiting_clause(waiting))
 
-    text = f"{'; '.join(clauses)}." if clauses else "Nothing was changed."
+    text = f"{'; '.join(clauses)}." if clauses else f"{interruptions.unchanged(nodes).capitalize()}."
     if postponed:
         text += f" {plural(len(postponed), 'node')} {_IS.of(postponed)} postponed{_by_deadline(postponed)}."
     return text
@@ -224,8 +231,8 @@ def _all_unchanged_clause(unchanged: Nodes, nodes: Nodes, is_rollback: bool) -> 
     if is_rollback:
         return f"There was nothing to undo: {_names(unchanged)} {_RUNS.of(unchanged)} {target}{verification}"
     if any(node["moves"] for node in unchanged):
-        return f"The data of {_names(unchanged)} was already migrated; nothing was changed"
-    return f"{_fraction(unchanged, nodes)} already ran {target}{verification}; nothing was changed"
+        return f"The data of {_names(unchanged)} was already migrated; {interruptions.unchanged(nodes)}"
+    return f"{_fraction(unchanged, nodes)} already ran {target}{verification}; {interruptions.unchanged(nodes)}"
 
 
 def _also_unchanged_clause(unchanged: Nodes, done: Nodes, is_rollback: bool) -> str:
@@ -301,7 +308,7 @@ def _preview(run: RunDetails, nodes: Nodes, is_rollback: bool) -> str:
         clauses.append(f"{plural(len(postponed), 'node')} {_IS.of(postponed)} postponed")
 
     mode = "Check mode" if run["check"] else "Plan only"
-    text = f"{mode}, nothing was changed"
+    text = f"{mode}, {interruptions.unchanged(nodes)}"
     if clauses:
         text += f": {', '.join(clauses)}"
     return text

@@ -32,6 +32,7 @@ from .._records import Facts, Finding
 from .._records.container import Container
 from .._records.node import Change, Leftover, NodeState, NodeSummary, Recovery, StateInfo, StateSpace
 from .._records.run import HostSettings
+from .._report import interruptions
 from .._steps.errors import reason
 from .._versions import parse, same
 from .drift import drift
@@ -105,6 +106,11 @@ def node_status(facts: Facts, state: StateInfo, failure: Facts) -> Status:
         health = _health_of_undetected(state, failure)
         rollback = _Rollback()
         findings = []
+
+    if interrupted := interruptions.among(facts.get("fleet_findings", ())):
+        findings = interrupted + [finding for finding in findings if finding not in interrupted]
+        if health.status == "ok":  # which the process that has ended reported
+            health = Health("degraded", interrupted[0]["message"])
 
     hops = _hops(role, product, version)
     last_version = hops[-1].target if hops else version

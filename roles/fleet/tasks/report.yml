@@ -7,6 +7,6 @@
 
 - name: Fail unless every planned node is finished and verified
   ansible.builtin.fail:
-    msg: "{{ 'Nothing was changed' if hostvars['localhost'].fleet_planning.verdict == 'refused' else 'The run failed' }}. See the verdict above."
+    msg: "{{ 'The plan was refused' if hostvars['localhost'].fleet_planning.verdict == 'refused' else 'The run failed' }}. See the verdict above."
   when: hostvars['localhost'].fleet_blamed | length > 0 and not __fleet_fails_later | default(false)
   run_once: true

@@ -8,5 +8,5 @@
 - name: Fail unless every node passed
   run_once: true
   ansible.builtin.fail:
-    msg: "The rehearsal did not pass on {{ influxdb_rehearse_report.failed | join(', ') }}. Production was not changed."
+    msg: "The rehearsal did not pass on {{ influxdb_rehearse_report.failed | join(', ') }}. See the results above."
   when: influxdb_rehearse_report.failed | length > 0

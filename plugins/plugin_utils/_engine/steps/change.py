@@ -15,7 +15,7 @@ Ansible runs no rescue for a lost connection, so such a node gets no outcome her
 from __future__ import annotations
 
 from ....module_utils._errors import FleetError
-from ..._node import outage
+from ..._node import live_process, outage
 from ..._node.fleet import Fleet
 from ..._node.gates import fail_on, require_together, turn
 from ..._records import Facts
@@ -45,6 +45,7 @@ def enter_phase(fleet: Fleet) -> None:
     """Record that the phase fleet_phase starts, which ends the one before it."""
     previous_phase = None
     if fleet.phase_entered:
+        fail_on(_interruption(fleet))
         previous_phase = {"phase": fleet.phase_entered, "detail": fleet.phase_detail}
     fleet.phase_entered = fleet.variables["fleet_phase"]
     change = f"{fleet.plan_node['from']} to {fleet.plan_node['to']}"
@@ -54,7 +55,13 @@ def enter_phase(fleet: Fleet) -> None:
     if fleet.phase_entered in ("backup", "upgrade"):  # a long wait after the backup would outdate its health checks
         _wait_for_package_manager(fleet, fleet.phase_entered, journal_result)
     if fleet.phase_entered == "upgrade":
+        fleet.expects_restart = True
         fleet.steps += ["package manager idle"]
+
+
+def _interruption(fleet: Fleet) -> str:
+    """Return the error if the server has ended in a phase that had only read from it, or ""."""
+    return live_process.check(fleet, f"during the {fleet.phase_entered} phase")
 
 
 def _wait_for_package_manager(fleet: Fleet, phase: str, journal_result: Facts) -> None:
@@ -67,6 +74,7 @@ def _wait_for_package_manager(fleet: Fleet, phase: str, journal_result: Facts) -
 
 def finish_phases(fleet: Fleet) -> None:
     """End the last phase. It fails if the data, the service or the package has an objection."""
+    fail_on(_interruption(fleet))
     fail_on(node_objection(fleet.variables))
     journal(fleet, fleet.phase_entered, "ok", fleet.phase_detail)
 
@@ -97,7 +105,8 @@ def _require_hooks_succeeded(fleet: Fleet) -> None:
 
 def record_failure(fleet: Fleet) -> None:
     """Record why the upgrade failed. Leave the outcome empty if the node is to be rolled back."""
-    failed = failure(fleet.variables, reason(fleet.variables["ansible_failed_result"]))
+    error = _interruption(fleet) or reason(fleet.variables["ansible_failed_result"])
+    failed = failure(fleet.variables, error)
     if _HOOK_FAILED in failed["reason"]:  # the last phase has ended successfully
         failed["phase"] = "after_node"
     fleet.failure = failed
@@ -131,6 +140,7 @@ def _add_downtime(fleet: Fleet) -> None:
 
 def enter_rollback(fleet: Fleet) -> None:
     """Record that a rollback starts. The upgrade's comparison is set aside, so that it cannot verify the rollback."""
+    fleet.expects_restart = True
     entry = fleet.plan_node
     fleet.serving = entry["to"] if entry["one_way"] else entry["from"]  # a one-way change is finished instead
     fleet.upgrade_fingerprint = fleet.fingerprint
@@ -176,11 +186,13 @@ def enter_hook(fleet: Fleet) -> None:
 
 
 def record_hook(fleet: Fleet) -> None:
+    live_process.accept_restart(fleet)
     hook = fleet.variables["fleet_hook"]
     journal(fleet, hook, "ok", fleet.request["hooks"][hook])
 
 
 def record_hook_failure(fleet: Fleet) -> None:
+    live_process.accept_restart(fleet)
     hook = fleet.variables["fleet_hook"]
     task = fleet.host.failed_task
     error = hook_reason(fleet.variables["ansible_failed_result"], hook, task["name"] or task["action"], task["no_log"])

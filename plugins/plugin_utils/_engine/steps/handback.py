@@ -21,7 +21,7 @@ from ..._node.checks import finding
 from ..._node.fleet import Fleet
 from ..._node.owners import owner_findings, owner_names
 from ..._records import Facts, Finding
-from ..._records.change import Handback, HandbackResult
+from ..._records.change import ChangedFile, Handback, HandbackResult
 from ..._records.container import Container
 from ..._steps.modules import NODE_HANDBACK
 from ..hooks import after_hook_failure
@@ -135,7 +135,7 @@ def hand_back(fleet: Fleet) -> None:
     elif fleet.runtime:
         fleet.handback = _container_handback(fleet.runtime, node)
         if fleet.config.get("diff") and node.get("config_path") and status in _CHANGED:
-            edited = {"path": node["config_path"], "change": "edited", "set": [], "unset": []}
+            edited: ChangedFile = {"path": node["config_path"], "change": "edited", "set": [], "unset": []}
             fleet.handback = {**fleet.handback, "files": [edited]}
     else:
         _hand_back_package(fleet, node, status)

@@ -17,7 +17,7 @@ import shlex
 from ansible.errors import AnsibleConnectionFailure
 
 from ....module_utils._errors import FleetError
-from ..._node import containers, lock_commands
+from ..._node import containers, live_process, lock_commands
 from ..._node.checks import blocker_messages, of_signatures, without_restart_advice
 from ..._node.fleet import Fleet
 from ..._node.installation import of_conffiles, of_repositories
@@ -186,11 +186,13 @@ def judge_peers(fleet: Fleet) -> None:
 
 def enter_preflight_hook(fleet: Fleet) -> None:
     """Add an error that stays unless the hook ends, because Ansible runs no rescue for a lost connection."""
+    live_process.check(fleet, "during preflight")
     fleet.findings += [_HOOK_UNFINISHED]
 
 
 def record_preflight_hook(fleet: Fleet) -> None:
     """Replace the error of an unfinished hook with the findings that the hook has set."""
+    live_process.accept_restart(fleet)
     findings = [finding for finding in fleet.findings if finding != _HOOK_UNFINISHED]
     fleet.findings = findings + read_findings(fleet.hook_findings)
 
@@ -233,5 +235,6 @@ def finish_preflight(fleet: Fleet) -> None:
         earlier_runs.check(fleet)
     except (FleetError, AnsibleConnectionFailure) as error:
         fleet.findings += [inspection_finding({"msg": str(error)}, "Read what earlier runs did")]
+    live_process.check(fleet, "during preflight")
     state = "failed" if blocker_messages(fleet.findings, fleet.accept) else "ok"
     announce(fleet, "preflight", state, detected(fleet.node, fleet.findings))

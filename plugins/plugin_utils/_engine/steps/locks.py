@@ -44,6 +44,7 @@ def require_unchanged(fleet: Fleet) -> None:
         return
     result = fleet.host.shell(lock_commands.measure_journal(fleet.state_dir))
     if lock_commands.journal_size(result["stdout"]) != fleet.journal_size:
+        fleet.expects_restart = True
         raise FleetError("Another run has worked on the node since this run inspected it", remedy="run again")
 
 

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from ....module_utils._errors import FleetError
 from ..._inputs.values import as_list
+from ..._node import live_process
 from ..._node.fleet import Fleet
 from ..._records import Facts
 from ..._records.plan import PlanRecord
@@ -116,6 +117,7 @@ def render_report(fleet: Fleet) -> Facts:
 
 def record_status(fleet: Fleet) -> None:
     """Set the fact fleet_status from what was detected on the node."""
+    live_process.check(fleet, "while its status was read")
     error = {"msg": fleet.failure.get("reason")}
     status = node_status(fleet.host.hostvars[fleet.host.name], fleet.state_info, error)
     fleet.host.set(fleet_status=status)

@@ -15,6 +15,7 @@ from ....module_utils._evidence import is_gap, noted_difference
 from ....module_utils._node_state import CHANGE
 from ....module_utils._verdict import objection
 from ..._ansible import console
+from ..._node import live_process
 from ..._node import packages as staging
 from ..._node.checks import blocker_messages
 from ..._node.fleet import Fleet
@@ -42,7 +43,9 @@ def lock(fleet: Fleet) -> None:
     if fleet.staging_wave:
         _begin_stage(fleet)
         fail_on(lost_lock(fleet))
+        fail_on(live_process.check_after_wait(fleet))
         return
+    fleet.findings_in_plan = len(fleet.findings)  # for a node that does not get to its staging
     entry = plan_node(fleet.run.plan, fleet.host.name)
     is_upgrade = fleet.direction == "upgrade"
     will_change = entry["state"] == "upgrade"  # the plan has this state in either direction
@@ -88,8 +91,10 @@ def finish_stage(fleet: Fleet) -> None:
     """Mark the node as ready, unless staging has found a blocker. Conclude a node that has nothing to change."""
     if fleet.plan_node["state"] == "nothing":  # it passes no gate
         fail_on(lost_lock(fleet))
+        fail_on(live_process.check(fleet, "during its verification"))
     if fleet.plan_node["state"] == "upgrade":
         check_image(fleet)
+        fail_on(interruption_of_stage(fleet))
         fleet.findings = bind_late_findings(fleet, fleet.findings)
         _show_late_findings(fleet)
         fail_on(". ".join(blocker_messages(fleet.findings, fleet.accept)))
@@ -104,6 +109,17 @@ def finish_stage(fleet: Fleet) -> None:
     if fleet.outcome and (fleet.lock or adopts(fleet)):  # the lock is for a hold, or after an interrupted run
         hand_back(fleet)
         fleet.ready = fleet.outcome["status"] in ("nothing", "done")  # a hold may have failed
+
+
+def interruption_of_stage(fleet: Fleet) -> str:
+    """Return the error if the server has ended during staging, or "".
+
+    What staging has found is then dropped: a comparison with a server that died would blame the new version.
+    """
+    error = live_process.check(fleet, "during staging")
+    if error:
+        fleet.findings = fleet.findings[: fleet.findings_in_plan]
+    return error
 
 
 def _show_late_findings(fleet: Fleet) -> None:
@@ -157,6 +173,8 @@ def record_stage_failure(fleet: Fleet) -> None:
     error = reason(fleet.variables["ansible_failed_result"])
     if "What to do" not in error:  # an error with a remedy explains itself
         error = f"{fleet.host.failed_task['name']}: {error}"
+    if fleet.lock or fleet.plan_node.get("state") == "nothing":  # otherwise another run may have the node
+        error = interruption_of_stage(fleet) or error
     fleet.outcome = {"status": "refused", "phase": "stage", "reason": error}
     # Without the lock, the journal may be another run's. In an unfinished change, its last entry must stay the last.
     if fleet.lock and not fleet.recovery.get("unfinished"):

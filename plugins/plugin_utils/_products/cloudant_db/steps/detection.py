@@ -12,6 +12,7 @@ from functools import partial
 from .....module_utils._couchdb.config.own_settings import formats_path
 from .....module_utils._errors import FleetError
 from .....module_utils._evidence import is_gap
+from ...._node import live_process
 from ...._node.changes import open_entry
 from ...._node.inventory import members, possible_peers
 from ...._node.packages import describe_target
@@ -48,6 +49,7 @@ def inspect_installation(db: CloudantDb) -> None:
         state_dir=db.fleet.state_dir,
         wait=db.fleet.swap_timeout,
     )
+    live_process.watch(db.fleet, db.installation["node"])
     if hides_name(db.installation["node"], db.flavour):
         db.unnamed_hosts = db.cluster_hosts
     else:

@@ -21,7 +21,7 @@ from functools import partial
 
 from .....module_utils._errors import FleetError, problem_of
 from ...._ansible import console
-from ...._node import outage
+from ...._node import live_process, outage
 from ...._node.gates import fail_on, poll, require_no_blockers
 from ...._records import Result
 from ...._records.change import Service
@@ -279,6 +279,7 @@ def _return_to_maintenance(db: CloudantDb) -> None:
 
 def stop_server(db: CloudantDb) -> None:
     """Close the port, which clients retry. The next swap starts the server again."""
+    live_process.expect_restart(db.fleet)
     db.host.call("node_hold", state="down", service=db.service, state_dir=db.fleet.state_dir)
     db.admitted = False
     if db.fleet.safe_state:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from .....module_utils._errors import FleetError
 from .....module_utils._runtime.layout import is_below
-from ...._node import outage
+from ...._node import live_process, outage
 from ...._node.gates import fail_on, require_no_blockers
 from ...._steps.errors import reason
 from ...cloudant.local import traffic_findings
@@ -64,6 +64,7 @@ def load_state(db: CloudantDb) -> None:
 
 def prepare_upgrade(db: CloudantDb) -> None:
     db.upgrading = True
+    db.fleet.expects_restart = False  # the baseline is part of this phase
     db.next_version = db.fleet.plan_node["to"]
     load_state(db)
     if db.is_couchdb:
@@ -71,6 +72,7 @@ def prepare_upgrade(db: CloudantDb) -> None:
 
 
 def install(db: CloudantDb) -> None:
+    live_process.expect_restart(db.fleet)
     FLAVOURS[db.flavour].install(db)
 
 

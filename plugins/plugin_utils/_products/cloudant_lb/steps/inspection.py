@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from ansible.errors import AnsibleUndefinedVariable
 
+from ...._node import live_process
 from ...._node.inventory import name_for
 from ...._node.packages import describe_target
 from ...._node.readiness import PROBE_SECONDS
@@ -34,6 +35,7 @@ def detect(lb: Balancer) -> None:
 
     keepalived = {"package": "keepalived", "program": "keepalived", "service": lb.keepalived_service}
     info = node_info(lb, others=[keepalived], files=[VERSION_FILE], wait=fleet.swap_timeout)
+    live_process.watch(fleet, info["node"])
     running = flavour(lb).version(info)
     pid = info["node"]["service"]["pid"] or None
     validation = lb.host.call("haproxy_config_info", service=lb.service, program=lb.program, config=lb.config, pid=pid)

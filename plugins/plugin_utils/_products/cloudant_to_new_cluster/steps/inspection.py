@@ -10,6 +10,7 @@ import secrets
 from collections.abc import Sequence
 
 from .....module_utils._errors import FleetError
+from ...._node import live_process
 from ...._node.changes import read_note
 from ...._node.inventory import name_for
 from ...._records import Facts, Result
@@ -26,8 +27,17 @@ def detect(db: Migration) -> None:
     db.reset()
     db.groups = {side: name_for(group, db.variables) for side, group in hosts.GROUPS.items()}
     info = db.host.call(
-        "node_info", package="couchdb", program="beam.smp", service="couchdb", files=[path], state_dir=fleet.state_dir
+        "node_info",
+        package="couchdb",
+        program="beam.smp",
+        service="couchdb",
+        others=[{"package": "cloudant-dbnode", "program": "beam.smp", "service": "cloudant"}],
+        survey=False,
+        files=[path],
+        state_dir=fleet.state_dir,
     )
+    for product in (info["node"], *info.get("others", ())):
+        live_process.watch(fleet, product)
     try:
         stored = state.load(read_note(info["files"][path]))
     except ValueError as error:

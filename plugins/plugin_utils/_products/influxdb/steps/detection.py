@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import posixpath
 
+from ...._node import live_process
 from ...._node.packages import describe_target
 from ...._node.state import api_answer, node_state, record_state
 from ...._records import Facts, Result
@@ -35,6 +36,7 @@ def detect(db: InfluxDB) -> None:
         state_dir=fleet.state_dir,
         wait=fleet.swap_timeout,
     )
+    live_process.watch(fleet, info["node"])
     db.node = _with_settings(db, info)
 
     server: Facts = {}

@@ -12,14 +12,14 @@ from typing import Any
 from .....module_utils._errors import FleetError
 from .....module_utils._evidence import not_checked
 from ...._ansible import console
-from ...._node import containers, images
+from ...._node import containers, images, live_process
 from ...._node.gates import fail_on, require_no_blockers
 from ...._node.packages import describe_target
 from ...._node.sources import PLATFORM_PROBE, packages_of
 from ...._node.state import with_state
 from ...._plan.resolve import role_for
 from ...._records import Finding, Result
-from ...._report import files
+from ...._report import files, interruptions
 from ...._steps.errors import reason
 from ...._steps.modules import NODE_LOCK, NODE_PACKAGE, NODE_SERVICE
 from ...._steps.scope import Role, flag
@@ -145,6 +145,7 @@ def clean_up(db: InfluxDB) -> None:
     db.host.call("influxdb_trial", state="absent", state_dir=db.fleet.state_dir)
     if not db.host.check_mode:
         db.host.call(NODE_LOCK, state_dir=db.fleet.state_dir, run_id=trial_id(db), state="free")
+    _fail_if_interrupted(db)
 
 
 def record_failure(db: InfluxDB) -> None:
@@ -153,12 +154,28 @@ def record_failure(db: InfluxDB) -> None:
         "status": "failed" if db.fleet.entered else "refused",
         "reason": reason(db.variables["ansible_failed_result"]),
     }
+    if "held_by" not in db.variables["ansible_failed_result"]:  # the run that has the lock may restart the server
+        _fail_if_interrupted(db)
+
+
+def _fail_if_interrupted(db: InfluxDB) -> None:
+    """Replace the outcome if the live server has ended. The trial's comparison then says nothing about the version."""
+    fleet = db.fleet
+    live_process.check(fleet, "during the rehearsal")
+    if interrupted := interruptions.among(fleet.findings):
+        error = FleetError(interrupted[-1]["message"], remedy=live_process.REMEDY)
+        fleet.outcome = {"status": "failed", "reason": str(error)}
 
 
 def report(db: InfluxDB) -> None:
     """Print the outcome of all nodes, and write rehearsal.json unless this is a dry run."""
     run = db.fleet.run
     results = trial_report(run.selected_hosts, db.host.hostvars, run.id)
+    hostvars = db.host.hostvars
+    if interrupted := [
+        name for name in results["failed"] if interruptions.among(hostvars[name].get("fleet_findings", ()))
+    ]:
+        console.show(interruptions.headline(interrupted))
     db.host.set(influxdb_rehearse_report=results)
     console.show("\n".join(trial_lines(results)))
     if db.host.check_mode or flag(run.settings["plan_only"]):

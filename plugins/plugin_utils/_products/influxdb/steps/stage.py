@@ -30,6 +30,7 @@ def start_old_version(db: InfluxDB) -> None:
     """Reinstall the old version where a newer one was installed over raft.db, and repeat detection and preflight."""
     fleet = db.fleet
     earlier_findings = fleet.findings
+    fleet.live_process = {}  # detection finds the one that this swap starts
     # The newer version refuses to start on raft.db and leaves it intact, so the rollback package can still use it.
     packages.call_swap(
         fleet,

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from ...._node import live_process
 from ...._node.changes import unfinished
 from ...._node.packages import describe_target
 from ...._node.state import api_answer, node_state, record_state
@@ -34,6 +35,7 @@ def detect(db: InfluxDB2) -> None:
         state_dir=fleet.state_dir,
         wait=fleet.swap_timeout,
     )
+    live_process.watch(fleet, info["node"])
     is_v2_installed = bool(info["v2"])
     if is_v2_installed or unfinished(info["node"], SWAP_ID):
         db.reset()

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import cast
 
+from ...._node import live_process
 from ...._node.packages import describe_target
 from ...._node.state import node_state, record_state
 from ...influxdb.records import EnterpriseNode
@@ -49,6 +50,7 @@ def inspect_node(db: ClusterNode) -> None:
         wait=fleet.swap_timeout,
     )
     info = cast(EnterpriseNode, kind_of(result, db.instance, fleet.state_dir))
+    live_process.watch(fleet, info)
     path = db.config_path or config_path(info)
     config = result["files"].get(path, {})
     if "content" not in config:  # node_info was asked only for the packaged paths

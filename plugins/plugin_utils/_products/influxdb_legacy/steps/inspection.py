@@ -12,7 +12,7 @@ import shlex
 import time
 
 from .....module_utils._version_rules.influxdb import MIGRATED_VERSION_PREFIX
-from ...._node import packages
+from ...._node import live_process, packages
 from ...._node.changes import read_note
 from ...._node.readiness import PROBE_SECONDS
 from ...._node.state import api_answer, node_state, record_state
@@ -35,6 +35,7 @@ def detect(db: InfluxLegacy) -> None:
     path = db.config_path
     db.reset()
     result = node_info(db, files=[path], wait=fleet.swap_timeout)
+    live_process.watch(fleet, result["node"])
     # Only hosts of this run count, so that preflight refuses a cluster that --limit splits.
     hosts = cluster_of(db.host.name, db.host.hostvars, db.variables["ansible_play_hosts_all"])
     db.node = configured(result["node"], result["files"][path], path, {}, hosts)

@@ -17,6 +17,7 @@ from __future__ import annotations
 from .....module_utils._errors import FleetError
 from .....module_utils._verdict import objection, summary
 from ...._ansible import console
+from ...._node import live_process
 from ...._node.gates import fail_on
 from ...._records import Result
 from .. import migration
@@ -136,6 +137,7 @@ def require_idle(db: ToEnterprise) -> None:
 
 def record_stop(db: ToEnterprise) -> None:
     """Record that the server is stopped on purpose, so that the next run continues if this one is interrupted."""
+    live_process.expect_restart(db.fleet)
     _write_state(db, stopping=True)
 
 

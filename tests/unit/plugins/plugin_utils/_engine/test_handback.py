@@ -65,6 +65,40 @@ def test_only_a_missing_hold_fails_an_upgraded_node(hold, status):
     assert "No space" in fleet.handback["error"]
 
 
+def test_the_list_has_the_unit_the_displaced_packages_and_every_setting():
+    names = list("abcdefgh")
+    files = [{"path": "/u.service", "change": "kept"}, {"path": "/c", "change": "edited", "set": names}]
+    server = record()
+    server["service"].update(exec="influxd", unit_files=["/u.service", "/run/hold.conf"])
+    fleet, modules = checked(
+        {"node_handback": {"handback": {"package": "influxdb", "version": "2", "files": files}}},
+        influxdb_node=server,
+        fleet_outcome={"status": "done"},
+        fleet_displaced=[{"name": "influxdb-client"}],
+    )
+    handback.hand_back(fleet)
+    assert modules.arguments("node_handback")[0]["files"] == ["/u.service"]
+    report = build({}, None, [{"name": "a", "outcome": fleet.outcome, "handback": fleet.handback}])
+    assert report["handback"][0]["steps"] == [
+        "Require influxdb at version 2, and no longer influxdb-client.",
+        "Keep /u.service, which differs from what the package installs.",
+        "Adopt the changes to /c (set a, b, c, d, e, f, g, h).",
+    ]
+
+
+@pytest.mark.parametrize(("status", "paths"), [("done", ["/srv/influxdb.conf"]), ("rolled_back", [])])
+def test_the_list_has_the_edited_configuration_of_a_container(status, paths):
+    container = dict.fromkeys(("image_variables", "account", "first_account", "reference", "selection"))
+    fleet, _modules = checked(
+        influxdb_node={**record(), "config_path": "/srv/influxdb.conf"},
+        fleet_runtime={**container, "edits": ["/compose.yml"]},
+        fleet_config={"diff": "+a = 1"},
+        fleet_outcome={"status": status},
+    )
+    handback.hand_back(fleet)
+    assert [file["path"] for file in fleet.handback.get("files", ())] == paths
+
+
 def test_a_migrated_server_must_stay_stopped():
     fleet, _modules = checked(fleet_role="influxdb_to_enterprise", fleet_outcome={"status": "done"})
     handback.hand_back(fleet)
