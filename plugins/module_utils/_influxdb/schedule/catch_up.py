@@ -81,15 +81,15 @@ def _result(account):
 
 def _close_gaps_under_lock(params, state_dir, account):
     # type: (Dict[str, Any], str, Account) -> Dict[str, Any]
-    # The module of a killed run can still be at work on the node.
+    # The backfill of a killed run can still be at work on the node.
     lock = Lock(os.path.join(state_dir, LOCK))
     patience = params["delay"] + 2 * TIME_LIMIT
     if not lock.take({"pid": os.getpid()}, patience):
-        raise FleetError("Another catch-up is still running, in process {0}".format(lock.holder().get("pid")))
+        raise FleetError("An earlier backfill is still waiting for the server")
 
     def work(require_module):
         # type: (Callable[[], None]) -> Dict[str, Any]
-        # The ledger is read again, because that module may have added to it.
+        # The ledger is read again, because that backfill may have added to it.
         _close_gaps(params, Ledger(state_dir), account, require_module)
         end_delete_logs(state_dir)
         return _result(account)
