@@ -368,6 +368,8 @@ def _without_time(condition, masked):
     remainder = TIME_CONDITION.sub(u"true", masked)
     if re.search(r"(?<![\w.])time\b|\w\(", remainder):
         raise FleetError("its condition has a function, or an unusual comparison of the time")
+    if set(re.findall(r"[^ ()]+", remainder)) <= {"true", "AND", "OR"}:  # in 1.4, WHERE true selects nothing
+        return u""
     return condition
 
 

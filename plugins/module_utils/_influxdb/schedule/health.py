@@ -76,7 +76,9 @@ class TaskHealth(object):
         records = {}
         tasks = self._server.tasks()
         moments = {task: task.latest_success or int(self._now()) for task in tasks if not task.last_run_failed}
-        dry_runs = self._dry_runs(moments) if with_dry_runs else {}
+        dry_runs = {}  # type: Dict[str, DryRun]
+        if with_dry_runs:
+            dry_runs = self._dry_runs(moments)
         for task in tasks:
             dry_run = dry_runs.get(task.name, NO_DRY_RUN)
             if task.last_run_failed:
@@ -212,8 +214,10 @@ class TaskHealth(object):
                 continue
             if script.dry_run():
                 candidates.append(Candidate(task, script, moment))
+        if not candidates:
+            return {}
         try:
-            errors = self._dry_run_errors(candidates) if candidates else {}
+            errors = self._dry_run_errors(candidates)
         except (FleetError, EnvironmentError):
             return {}
         return {name: DryRun(has_passed=not error, error=error) for name, error in errors.items()}

@@ -60,7 +60,7 @@ def parts(measurements, usage):
         raise FleetError("it merges measurements of the same name")
     is_float = usage.functions <= ALWAYS_FLOAT
     if is_float:
-        measurements = [each for each in measurements if any(types & NUMBERS for types in each.fields.values())]
+        measurements = [each for each in measurements if _has_numbers(each)]
     types_by_field = collections.defaultdict(list)  # type: Dict[str, List[Set[str]]]
     for each in measurements:
         for field, types in each.fields.items():
@@ -73,6 +73,11 @@ def parts(measurements, usage):
         if len(occurrences) > 1 and len(all_types) > 1 and not is_float and not counts_numbers:
             raise FleetError("a field has different types in its measurements")
     return [each.source for each in measurements]
+
+
+def _has_numbers(measurement):
+    # type: (Measurement) -> bool
+    return any(types & NUMBERS for types in measurement.fields.values())
 
 
 def _mentions(text, field):

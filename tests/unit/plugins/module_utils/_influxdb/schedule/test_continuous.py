@@ -105,6 +105,11 @@ def test_each_execution_can_feed_another_query(resample, expected):
     assert parsed(grouped("time(1h)", resample)).may_run(NOON + 10, NOON + 70) == expected
 
 
+def test_a_condition_only_on_the_time_leaves_nothing_behind():
+    text = grouped("time(1s)")
+    assert statements(text.replace(" GROUP", " WHERE time > now() - 1h GROUP"), 1, 1) == statements(text, 1, 1)
+
+
 def test_quoted_text_stays_text_and_conditions_on_the_time_are_dropped():
     head = u"""SELECT count(v) / 2, mean(/a'b/) INTO d.a.:MEASUREMENT FROM d."ü END".\"m WHERE /\""""
     condition = u"""(a =~ / it's\\/ GROUP BY/ OR b = 'time > q\\'')"""
