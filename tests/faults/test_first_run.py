@@ -7,6 +7,7 @@
 import re
 
 import pytest
+import transcript
 from conftest import packages
 from influxdb2_fleet import NEW, NODE, OLD, SETUP, V1, needs_real_servers
 from test_cloudant_db import Cluster
@@ -55,10 +56,12 @@ def test_one_past_write_is_only_in_the_report(fleet, monkeypatch):
     run = one.run(fleet_target_version="1.12.4", fleet_package=str(min(packages().glob("influxdb_1.12.4*.deb"))))
     assert run.code == 0, run.text
 
-    assert words(run, NODE) <= 250, run.text
+    # This also counts the results of the phases.
+    _title, printed = transcript.of_runs({"Success": run.console}, []).split("\n", 1)
+    assert len(printed.split()) <= 250, run.text
     assert "Not checked" not in run.console
     [note] = run.nodes[NODE]["clients"]["notes"]
-    assert note.startswith("Not seen yet: curl")
+    assert re.match(r"Not seen yet: .*curl.*/write to db", note)
 
 
 @pytest.mark.skipif(
