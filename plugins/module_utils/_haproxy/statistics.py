@@ -59,6 +59,11 @@ TEXT_COLUMNS = (
 # "MAINT (via backend/server)" and "DOWN 1/2" (checks pass again, not often enough yet) begin like MAINT and DOWN.
 OUT = ("NOLB", "MAINT", "DRAIN", "DOWN")
 RECEIVE_BYTES = 65536
+COMMANDS = re.compile(r"(show stat|set server [^\s;]+ state \w*)$")
+"""All that we ask of HAProxy. The page and its form do the same, and offer nothing unbounded.
+
+The statistics have a row for each server, and end when we hang up. A state is set at once, and stays if we are killed.
+"""
 
 
 def spec(**options):
@@ -309,6 +314,8 @@ def server_summary(row):
 def query_socket(params, command):
     # type: (Dict[str, Any], str) -> str
     """Send a command and return the response."""
+    if not COMMANDS.match(command):
+        raise ValueError("{0} is not among the COMMANDS with a known bound".format(command))
     path = params["socket"]
     connection = socket.socket(socket.AF_UNIX)
     connection.settimeout(params["timeout"])

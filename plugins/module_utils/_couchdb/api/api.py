@@ -16,6 +16,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..._errors import FleetError
 from ..._http import connection, session
+from .request_kinds import BUILDS, kind_of
 from .transport import LONGEST_ERROR, RETRY_PAUSE, SERVER, http_error
 
 try:
@@ -32,6 +33,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 TRANSIENT = (409, 500, 502, 503, 504)
 """Statuses that occur briefly while a shard opens (409) or a peer joins or leaves."""
+GATEWAY_TIMEOUT = 504
 READ_BACK_RETRIES = 4
 CHUNK = 1 << 16
 """Bytes of a streamed response that are read at once."""
@@ -195,12 +197,16 @@ class Api(object):
     def _send(self, method, url, body=None, **options):
         # type: (str, str, Any, Any) -> Response
         """Return the response of any status. A GET is retried after a transient one."""
+        kind = kind_of(method, url, body)
         retries_left = 0
         # After a request that ended with a transient status, retries are not expected to help.
         if method == "GET" and not self._is_failing:
             retries_left = self._retries
         response = self._transport.request(method, url, body, **options)
         while response.code in TRANSIENT and retries_left:
+            # A load balancer has hung up, and the query still waits in the server.
+            if response.code == GATEWAY_TIMEOUT and kind.after_hang_up == BUILDS:
+                break
             retries_left -= 1
             self._pause(RETRY_PAUSE)
             response = self._transport.request(method, url, body, **options)

@@ -25,6 +25,7 @@ from ..._version_rules.couchdb import (
 )
 from .api import url_path
 from .database_api import NOT_FOUND_ATTEMPTS, DatabaseApi, document_path
+from .paging import read_pages
 from .transport import RETRY_PAUSE, Transport
 
 try:
@@ -52,6 +53,7 @@ NODE_LOCAL_ARGUMENTS = {"node_local_port": {"type": "int", "default": 5986}}
 
 IN_MEMORY = {"X-Couch-Persist": "false"}
 """The header that keeps a change of the configuration out of the ini file."""
+MAPS_PER_PAGE = 500
 CHECKPOINTS = "_local/shard-sync"
 """Prefix of the documents in which shard replicas record their internal replication."""
 
@@ -164,7 +166,7 @@ class Client(DatabaseApi):
         if not NODE_PROXY.applies_to(self.api()):
             return {}
         with self._parsing("the request for shard maps"):
-            return {row["id"]: _nodes_by_range(row["doc"]) for row in self._list_shard_maps()["rows"]}
+            return {document["_id"]: _nodes_by_range(document) for document in self._list_shard_maps()}
 
     def shard_maps(self):
         # type: () -> Dict[str, Dict[str, Tuple[str, List[str]]]]
@@ -174,24 +176,25 @@ class Client(DatabaseApi):
         """
         with self._parsing("the request for shard maps"):
             maps = {}
-            for row in self._list_shard_maps()["rows"]:
-                document = row["doc"]
+            for document in self._list_shard_maps():
                 if not document["_id"].startswith("_design/"):
                     maps[document["_id"]] = _shards_by_range(document)
             return maps
 
     def _list_shard_maps(self):
-        # type: () -> Dict[str, Any]
-        """Return the response of _all_docs for the node's own database of shard maps."""
-        query = "/_all_docs?include_docs=true"
-        if NODE_PROXY.applies_to(self.api()):
-            return self._fetch(self.url, url_path("_node", "_local", "_dbs") + query)
+        # type: () -> List[Dict[str, Any]]
+        """Return the documents in the node's own database of shard maps."""
         try:
-            return self._fetch(self._node_local_url, "/_dbs" + query)
+            return self._node_documents("_dbs")
         except FleetError as error:
-            if error.facts["reason"] != "not-found":
+            if error.facts["reason"] != "not-found" or NODE_PROXY.applies_to(self.api()):
                 raise
-            return self._fetch(self._node_local_url, "/dbs" + query)  # as Cloudant Local calls it
+            return self._node_documents("dbs")  # as Cloudant Local calls it
+
+    def _node_documents(self, database):
+        # type: (str) -> List[Dict[str, Any]]
+        url, database_path = self._replica("_local", database)
+        return list(read_pages(lambda path: self._fetch(url, path), database_path, MAPS_PER_PAGE))
 
     def shard_info(self, node, shard):
         # type: (str, str) -> Dict[str, Any]

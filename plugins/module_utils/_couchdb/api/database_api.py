@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import json
 
 from ..._errors import FleetError
@@ -25,11 +26,14 @@ SEQ_INTERVAL = 1000
 NO_LIMIT = 2**31 - 1
 DBS_INFO_BATCH = 100
 """The default of max_db_number_for_dbs_info_req."""
-REVS_DIFF_BATCH = 1000
+IDS_PER_REQUEST = 1000
 NOT_FOUND_ATTEMPTS = 5
 """Reads of a database that is listed and not found, as it is while the members create or delete it in turn."""
 ALL_REPLICAS = 99
 """A read quorum, which the server caps at the number of replicas."""
+
+IndexState = collections.namedtuple("IndexState", ["sequence", "lag", "waiting"])
+"""The changes that an index has and lacks, and the queries that wait for it. None: the server does not report it."""
 
 
 def document_path(database, name, *segments):
@@ -130,8 +134,11 @@ class DatabaseApi(Api):
         query = "?include_docs=true"
         if option:
             query += "&{0}=true".format(option)
+        path = url_path(database, "_all_docs") + query
+        rows = []  # type: List[Dict[str, Any]]
         with self._parsing("the request for documents"):
-            rows = self.request("POST", url_path(database, "_all_docs") + query, {"keys": names})["rows"]
+            for start in range(0, len(names), IDS_PER_REQUEST):
+                rows += self.request("POST", path, {"keys": names[start : start + IDS_PER_REQUEST]})["rows"]
             return {row["id"]: row["doc"] for row in rows if row.get("doc")}
 
     def write(self, database, documents, new_edits=True):
@@ -149,8 +156,8 @@ class DatabaseApi(Api):
         path = url_path(database, "_revs_diff")
         names = sorted(revisions)
         lacking = []  # type: List[str]
-        for start in range(0, len(names), REVS_DIFF_BATCH):
-            batch = {name: revisions[name] for name in names[start : start + REVS_DIFF_BATCH]}
+        for start in range(0, len(names), IDS_PER_REQUEST):
+            batch = {name: revisions[name] for name in names[start : start + IDS_PER_REQUEST]}
             lacking += self.request("POST", path, batch)  # the keys of the response
         return lacking
 
@@ -162,8 +169,6 @@ class DatabaseApi(Api):
             if not listing:
                 return []
             listed = [row["id"] for row in listing["rows"]]
-        if not listed:
-            return []
         # The listing comes from one replica, which can lag behind a deletion. A lookup by keys reads a quorum.
         return sorted(self.documents(database, listed))
 
@@ -175,13 +180,13 @@ class DatabaseApi(Api):
             rows = self.request("GET", url_path(database, "_all_docs") + query)["rows"]
             return {row["id"]: row["doc"] for row in rows}
 
-    def unindexed(self, database, design):
-        # type: (str, str) -> Optional[int]
-        """Return how many changes a design document's index lags behind; None if the server does not report it."""
+    def index_state(self, database, design):
+        # type: (str, str) -> IndexState
+        """Return how far a design document's views are built. This starts no build."""
         with self._parsing("the request for views"):
-            index_info = self._get(database, "_design", design[len("_design/") :], "_info")["view_index"]
-            updates_pending = index_info.get("updates_pending") or {}
-            return updates_pending.get("total")
+            info = self._get(database, "_design", design[len("_design/") :], "_info")["view_index"]
+            updates_pending = info.get("updates_pending") or {}
+            return IndexState(info.get("update_seq"), updates_pending.get("total"), info.get("waiting_clients"))
 
     def pending(self, database, since):
         # type: (str, Any) -> Optional[int]

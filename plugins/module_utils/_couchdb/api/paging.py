@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads a database's documents on the node, whose HTTP client cannot stream."""
+"""Reads a database's documents in pages: neither the node's HTTP client nor the server's /_node can stream."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -13,7 +13,7 @@ import json
 from .api import url_path, url_value
 
 try:
-    from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator  # noqa: F401 (read by type comments)
 
     from .api import Api  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
@@ -23,11 +23,17 @@ except ImportError:  # Python 2.7 on the node has no typing
 def documents(client, database, page=2000):
     # type: (Api, str, int) -> Iterator[Dict[str, Any]]
     """Yield the live documents of a database. page is their number per request."""
+    return read_pages(lambda path: client.request("GET", path), url_path(database), page)
+
+
+def read_pages(fetch, database_path, page):
+    # type: (Callable[[str], Any], str, int) -> Iterator[Dict[str, Any]]
+    """Yield the live documents of the database at a path. fetch returns the JSON at a path."""
     # The additional row is where the next page starts.
-    first_page = "{0}?include_docs=true&limit={1}".format(url_path(database, "_all_docs"), page + 1)
+    first_page = "{0}/_all_docs?include_docs=true&limit={1}".format(database_path, page + 1)
     path = first_page
     while True:
-        rows = client.request("GET", path)["rows"]
+        rows = fetch(path)["rows"]
         for row in rows[:page]:
             if row.get("doc"):
                 yield row["doc"]

@@ -19,6 +19,7 @@ from ..._errors import FleetError
 from ..._http import connection
 from ..._http import session as http_session
 from ..._http.client import StdlibSession
+from .request_kinds import BUILDS, STOPS, kind_of
 
 try:
     from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
@@ -36,6 +37,8 @@ RETRY_PAUSE = 0.5
 LONGEST_ERROR = 200
 MARK = "dbfleet=1"
 """Ends the query of each request, because CouchDB's log has no user agent. CouchDB ignores unknown parameters."""
+UNBUFFERED = "buffer_response=false"
+"""Overrides [chttpd] buffer_response, with which the server collects a whole list in memory, even after we hang up."""
 DESIGN_FUNCTION = re.compile(r"/_design/[^/]+/_(view|search|nouveau|show)/")
 """A request that runs a user's code, and so can hang on a healthy server."""
 SLOW_FUNCTION_REMEDY = (
@@ -129,11 +132,14 @@ class Transport(object):
 
     def _send_once(self, session, method, url, body, headers, stream):
         # type: (Any, str, str, Any, Optional[Dict[str, str]], bool) -> Response
+        options = [MARK]
+        if kind_of(method, url, body).after_hang_up in (STOPS, BUILDS):
+            options = [UNBUFFERED, MARK]
         self.requests += 1
         separator = "&" if "?" in url else "?"
         response = session.request(
             method,
-            url + separator + MARK,
+            url + separator + "&".join(options),
             data=None if body is None else json.dumps(body),
             headers=headers,
             timeout=self._params["timeout"],

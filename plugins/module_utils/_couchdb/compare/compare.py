@@ -109,7 +109,9 @@ class Comparison(object):
         different_documents = different_content(self._sides, self._with_designs(tally.sample))
         views = None
         if self._params["views"]:
-            views = compare_views(self._sides, tally.differing, directory, self._is_target_in_use)
+            views = compare_views(
+                self._sides, tally.differing, directory, self._is_target_in_use, self._clock, self._sleep
+            )
         functions = None
         if function_comparison:
             functions = self._compare_functions(function_comparison, tally)

@@ -20,28 +20,32 @@ import tempfile
 
 from ..._errors import FleetError, problem_of
 from .index_reader import IndexReader
-from .view_digest import difference, failure, hashed, summarize
+from .view_digest import VIEW, difference, failure, hashed, is_timeout, summarize
+from .views import Views
 
 try:
     from typing import IO, Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 
+    from ..api.pair import Clock, Sleep  # noqa: F401
     from .compare_revisions import Side  # noqa: F401
     from .view_digest import Digest, Index  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+STALL_SECONDS = 120
+"""How long the build of a view may make no progress."""
 ROW = struct.Struct(">QQQ")
 """A row in a spool file: the hashes of its document id, of its key, and of the whole row."""
 
 
-def compare_views(sides, excluded, directory, is_target_in_use):
-    # type: (List[Side], Optional[Set[int]], str, bool) -> Dict[str, Any]
+def compare_views(sides, excluded, directory, is_target_in_use, clock, sleep):
+    # type: (List[Side], Optional[Set[int]], str, bool, Clock, Sleep) -> Dict[str, Any]
     """Return the number of indexes, and by name those that differ, were skipped, or are broken in the source.
 
     excluded holds the hashed ids of differing documents, or is None if there are too many. The documents that are
     written meanwhile are added to it.
     """
-    comparison = _IndexComparison(sides, directory)
+    comparison = _IndexComparison(sides, directory, clock, sleep)
     indexes = comparison.source_indexes()
     result = {"indexes": len(indexes), "different": {}, "skipped": {}, "broken": {}}  # type: Dict[str, Any]
     for name, index in sorted(indexes.items()):
@@ -68,13 +72,16 @@ def compare_views(sides, excluded, directory, is_target_in_use):
 class _IndexComparison(object):
     """Reads indexes on both sides. directory takes the spool files."""
 
-    def __init__(self, sides, directory):
-        # type: (List[Side], str) -> None
+    def __init__(self, sides, directory, clock, sleep):
+        # type: (List[Side], str, Clock, Sleep) -> None
         source, target = sides
         self._sides = sides
         self._source_reader = IndexReader(source.client, source.database)
         self._target_reader = IndexReader(target.client, target.database)
         self._directory = directory
+        self._clock = clock
+        self._sleep = sleep
+        self._timeouts = {}  # type: Dict[str, FleetError]  # by the design document or search endpoint that is busy
 
     def source_indexes(self):
         # type: () -> Dict[str, Index]
@@ -83,6 +90,34 @@ class _IndexComparison(object):
     def digests(self, index, excluded):
         # type: (Index, Set[int]) -> Tuple[Digest, Digest]
         """Return an index's digests in source and target. The documents written meanwhile are added to excluded."""
+        # The server goes on building after a timeout, so moving on would start one build after the other.
+        builder = index.design if index.endpoint == VIEW else index.endpoint
+        if builder in self._timeouts:
+            raise self._timeouts[builder]
+        try:
+            return self._read_digests(index, excluded)
+        except FleetError as error:
+            if not is_timeout(error):
+                raise
+            self._timeouts[builder] = error
+            if index.endpoint != VIEW:
+                raise
+        self._wait_until_built(index)
+        del self._timeouts[builder]
+        return self._read_digests(index, excluded)
+
+    def _wait_until_built(self, view):
+        # type: (Index) -> None
+        for side in self._sides:
+            views = Views(side.client, side.database, STALL_SECONDS, self._clock, self._sleep, lambda _progress: None)
+            try:
+                views.wait_until_built(view)
+            except FleetError as error:
+                if is_timeout(error):  # any other error becomes a part of the digest
+                    raise
+
+    def _read_digests(self, index, excluded):
+        # type: (Index, Set[int]) -> Tuple[Digest, Digest]
         # The rows go to disk first, because only afterwards is it known which documents were written meanwhile.
         with self._new_spool() as source_spool, self._new_spool() as target_spool:
             source_totals = _spool_rows(self._source_reader, index, source_spool)

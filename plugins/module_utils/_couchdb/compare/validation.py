@@ -40,6 +40,8 @@ ACTIVE = "dbf1ee7dbf1ee7a1"
 """How the hash of the temporary revision begins."""
 REMOVED = "dbf1ee7dbf1ee7de"
 """How the hash of its tombstone begins."""
+INLINE_BYTES = 8 * 1024 * 1024
+"""The most attachments that are requested within a document. The server needs many times their size in memory."""
 REMOVAL_ATTEMPTS = 3
 LEAD = 1000
 """Generations by which the temporary revision is ahead, so that it wins against updates during the replication."""
@@ -66,11 +68,21 @@ def exempt(source, target, databases, user):
         if name in target_designs:
             originals = target.documents(databases.target, [name], "attachments")
         else:
-            originals = source.documents(databases.source, [name], "attachments")
+            originals = _with_small_attachments(source, databases.source, source_designs[name])
         documents = [dict(_with_exemption(design, user), _rev=revision) for design in originals.values()]
         # If the target rejects this revision, it rejects the real one too, and the replication reports that.
         target.request("POST", url_path(databases.target, "_bulk_docs"), {"docs": documents, "new_edits": False})
     return bool(names)
+
+
+def _with_small_attachments(source, database, design):
+    # type: (Client, str, Dict[str, Any]) -> Dict[str, Dict[str, Any]]
+    """Return a design document by its id. Large attachments are left out, and arrive with the real revision."""
+    name = design["_id"]
+    stubs = design.get("_attachments", {}).values()
+    if sum(stub["length"] for stub in stubs) <= INLINE_BYTES:
+        return source.documents(database, [name], "attachments")
+    return {name: dict(design, _attachments={})}
 
 
 def _validating_designs(source, source_database, source_designs, target_designs):

@@ -12,12 +12,14 @@ from ..._errors import FleetError
 from ..api import pair
 from ..api.client import ARGUMENTS
 from .index_reader import IndexReader
+from .metadata import sequence_number
 from .view_digest import VIEW, index_path, is_timeout
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
 
     from ..api.client import Client  # noqa: F401
+    from ..api.database_api import IndexState  # noqa: F401
     from .view_digest import Index  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
@@ -29,7 +31,7 @@ OPTIONS = {
 }
 SPEC = {"argument_spec": dict(ARGUMENTS, **OPTIONS)}
 PAUSE = 2.0
-"""Seconds between a query that timed out and the next."""
+"""Seconds between two requests for the state of a build."""
 WITHOUT_ROWS = "?limit=0&reduce=false"
 
 
@@ -56,6 +58,8 @@ class Views(object):
         self._clock = clock
         self._sleep = sleep
         self._report = report
+        self._position = None  # type: Optional[int]
+        self._last_progress = 0.0
 
     def build(self, check_mode):
         # type: (bool) -> Dict[str, Any]
@@ -66,10 +70,10 @@ class Views(object):
         for design, view in sorted(views.items()):
             try:
                 # A server that does not report the lag (None) is queried anyway.
-                if self._client.unindexed(self._database, design) == 0:
+                if self._client.index_state(self._database, design).lag == 0:
                     continue
                 if not check_mode:
-                    self._wait_until_built(view)
+                    self.wait_until_built(view)
                 changed = True
             except FleetError as error:
                 failures[design] = str(error)
@@ -81,27 +85,50 @@ class Views(object):
         indexes = IndexReader(self._client, self._database).indexes()
         return {index.design: index for _name, index in sorted(indexes.items()) if index.endpoint == VIEW}
 
-    def _wait_until_built(self, view):
+    def wait_until_built(self, view):
         # type: (Index) -> None
         """Query a view until it responds. Raise the timeout once the build has made no progress for the limit."""
-        last_lag = None  # type: Optional[int]
-        last_progress = self._clock()
+        self._position = None
+        self._last_progress = self._clock()
         while True:
             try:
                 self._query(view)
                 return
             except FleetError as error:
-                if not is_timeout(error):
-                    raise
-                # The server keeps building after a timeout.
-                lag = self._client.unindexed(self._database, view.design)
-                if lag != last_lag:
-                    last_lag = lag
-                    last_progress = self._clock()
-                if self._clock() - last_progress >= self._limit:
+                if not is_timeout(error) or not self._outwait_query(view.design):
                     raise error
-            self._report({"design": view.design, "left": last_lag})
+
+    def _outwait_query(self, design):
+        # type: (str) -> bool
+        """Wait until the server has dealt with a query that timed out. Return False if the build stalls first."""
+        # The server keeps the query and goes on building, so further queries would only pile up.
+        state = self._client.index_state(self._database, design)
+        goal = self._goal(state)
+        while self._is_progressing(state):
+            self._report({"design": design, "left": state.lag})
             self._sleep(PAUSE)
+            state = self._client.index_state(self._database, design)
+            # Beyond the goal, the waiting queries are those of clients.
+            if not state.waiting or sequence_number(state.sequence) >= goal:
+                return True
+        return False
+
+    def _goal(self, state):
+        # type: (IndexState) -> int
+        """Return the sequence at which an index has all changes that were made until now."""
+        if state.lag is None:
+            return sequence_number(self._client.database(self._database).get("update_seq"))
+        return sequence_number(state.sequence) + state.lag
+
+    def _is_progressing(self, state):
+        # type: (IndexState) -> bool
+        """Return whether the index has moved within the limit."""
+        # The lag is the second choice, because clients' writes change it too.
+        position = state.lag if state.sequence is None else state.sequence
+        if position != self._position:
+            self._position = position
+            self._last_progress = self._clock()
+        return self._clock() - self._last_progress < self._limit
 
     def _query(self, view):
         # type: (Index) -> None
@@ -111,6 +138,6 @@ class Views(object):
             return
         # A partition query builds only the shard that holds the partition.
         for path in IndexReader(self._client, self._database).paths(view):
-            if self._client.unindexed(self._database, view.design) == 0:
+            if self._client.index_state(self._database, view.design).lag == 0:
                 return
             self._client.request("GET", path + WITHOUT_ROWS)

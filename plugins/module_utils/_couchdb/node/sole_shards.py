@@ -32,6 +32,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+CHANGES_PER_PAGE = 2000
 SHARD_MAP = "_dbs"
 """The node-local database that holds the shard map."""
 REQUIRED_KEYS = ("uuid", "update_seq", "doc_count")
@@ -75,9 +76,15 @@ class SoleShards(object):
         """Return the databases whose entry in the shard map was written after an earlier result, as by a deletion."""
         if earlier.get("maps_seq") is None:
             return set()
-        query = "?since={0}".format(sequence(earlier["maps_seq"]))
-        feed = self._client.node_local("GET", self._name, [SHARD_MAP, "_changes"], query)
-        return {to_native(change["id"]) for change in feed["results"]}
+        databases = set()  # type: Set[str]
+        since = earlier["maps_seq"]
+        while True:
+            query = "?since={0}&limit={1}".format(sequence(since), CHANGES_PER_PAGE)
+            changes = self._client.node_local("GET", self._name, [SHARD_MAP, "_changes"], query)["results"]
+            databases.update(to_native(change["id"]) for change in changes)
+            if len(changes) < CHANGES_PER_PAGE:
+                return databases
+            since = changes[-1]["seq"]
 
     def _maps(self, known):
         # type: (Json) -> Json

@@ -23,6 +23,9 @@ WEATHERREPORT = (
 
 weatherreport needs escript from the Erlang runtime beside it, and briefly creates a file in the data directory.
 A runtime that cannot start it must leave no crash dump.
+
+The checks run in the server, one at a time, and each is at most a pass over its processes or shard maps. After the
+timeout, the server finishes the current one and gets no other (weatherreport_runner.erl).
 """
 
 

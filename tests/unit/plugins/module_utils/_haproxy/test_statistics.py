@@ -357,3 +357,8 @@ def test_a_missing_socket_is_reported(folder):
     with pytest.raises(FleetError, match=r"none.sock does not respond") as caught:
         haproxy.read(dict(PARAMS, url=None, socket=os.path.join(folder, "none.sock")))
     assert caught.value.facts["reason"] == "unreachable"
+
+
+def test_an_unlisted_command_is_not_sent(tmpdir):
+    with pytest.raises(ValueError, match="known bound"):
+        haproxy.query_socket({"socket": str(tmpdir.join("socket")), "timeout": 1}, "show sess all")

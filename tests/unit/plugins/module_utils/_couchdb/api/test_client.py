@@ -291,13 +291,13 @@ ALL_MAPS = answer({"rows": [{"id": "_design/x", "doc": {"_id": "_design/x"}}, {"
 @pytest.mark.parametrize(
     ("version", "answers"),
     [
-        ("3.4.3", {"GET /_node/_local/_dbs/_all_docs?include_docs=true": ALL_MAPS}),
-        ("2.3.1", {"GET " + NODE_LOCAL + "/_dbs/_all_docs?include_docs=true": ALL_MAPS}),
+        ("3.4.3", {"GET /_node/_local/_dbs/_all_docs?include_docs=true&limit=501": ALL_MAPS}),
+        ("2.3.1", {"GET " + NODE_LOCAL + "/_dbs/_all_docs?include_docs=true&limit=501": ALL_MAPS}),
         (
             "2.0.0",
             {
-                "GET " + NODE_LOCAL + "/_dbs/_all_docs?include_docs=true": MISSING,
-                "GET " + NODE_LOCAL + "/dbs/_all_docs?include_docs=true": ALL_MAPS,
+                "GET " + NODE_LOCAL + "/_dbs/_all_docs?include_docs=true&limit=501": MISSING,
+                "GET " + NODE_LOCAL + "/dbs/_all_docs?include_docs=true&limit=501": ALL_MAPS,
             },
         ),
     ],
@@ -307,7 +307,9 @@ def test_the_maps_of_databases_are_found_in_each_version(version, answers):
 
 
 def test_malformed_shard_map_fails():
-    answers = {"GET /_node/_local/_dbs/_all_docs?include_docs=true": answer({"rows": [{"doc": {"_id": "db"}}]})}
+    answers = {
+        "GET /_node/_local/_dbs/_all_docs?include_docs=true&limit=501": answer({"rows": [{"doc": {"_id": "db"}}]})
+    }
     with pytest.raises(FleetError) as caught:
         client_of(Transport(dict(welcome("3.4.3"), **answers))).shard_maps()
     assert caught.value.facts["reason"] == "server"
@@ -318,7 +320,7 @@ def test_malformed_shard_map_fails():
 )
 def test_missing_maps_are_a_failure(places, code, reason):
     refusal = answer({"error": "not_found", "reason": "missing"}, code)
-    answers = {"GET " + NODE_LOCAL + place + "/_all_docs?include_docs=true": refusal for place in places}
+    answers = {"GET " + NODE_LOCAL + place + "/_all_docs?include_docs=true&limit=501": refusal for place in places}
     with pytest.raises(FleetError) as caught:
         client_of(Transport(dict(welcome("2.1.0"), **answers))).shard_maps()
     assert caught.value.facts["reason"] == reason and NODE_LOCAL in str(caught.value)
@@ -444,7 +446,7 @@ def test_credentials_are_in_the_header_and_in_no_url(monkeypatch):
     [(request, settings)] = network.sent
     expected = "Basic " + base64.b64encode(u"\xe4dmin:p\u20acw".encode("utf-8")).decode("ascii")
     assert header(request, "Authorization") == expected
-    assert request.url == "http://db:5984/_all_dbs?dbfleet=1"
+    assert request.url == "http://db:5984/_all_dbs?buffer_response=false&dbfleet=1"
     assert not settings["proxies"] and settings["timeout"] == 7
 
 
@@ -518,7 +520,7 @@ def test_a_connection_that_fails_for_good_says_why(monkeypatch, method, outcome,
     network = Network(outcome)
     transport, _pauses = transport_over(monkeypatch, network)
     with pytest.raises(FleetError) as caught:
-        transport.request(method, "http://db:5984/_all_dbs")
+        transport.request(method, "http://db:5984/db")
     assert len(network.sent) == attempts
     assert caught.value.facts["reason"] == reason
     assert words in str(caught.value) and "http://db:5984" in str(caught.value)

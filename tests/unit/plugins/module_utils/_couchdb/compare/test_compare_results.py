@@ -239,3 +239,11 @@ def test_identical_functions_run_in_five_databases_and_the_rest_inherit_a_differ
     results = servers.compare(functions=True, databases=names, parallel=1)["databases"]
     assert [name for name in names if not results[name]["equal"]] == ["db2", "db5", "db6"]
     assert len(servers.new.bodies(PROBE)) == 5
+
+
+def test_no_further_search_index_is_built_after_a_timeout(servers):
+    servers.put("_design/app", indexes={"a": {"index": "i"}, "b": {"index": "i"}})
+    servers.old.on("GET /$", {"couchdb": "Welcome", "version": "3.5.0", "features": ["search"]})
+    servers.old.on(".*/_search/", failing(504, "gateway"))
+    assert len(servers.compare()["views"]["skipped"]) == 2
+    assert len(servers.old.bodies(".*/_search/")) == 1

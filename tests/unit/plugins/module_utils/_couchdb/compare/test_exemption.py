@@ -97,3 +97,14 @@ def test_check_mode_only_reports_and_an_exemption_that_stays_is_an_error():
     with pytest.raises(FleetError, match="still exempts the administrator from validation in _design/rules"):
         validation.restore(target.client(), "db", True, False)
     assert not validation.restore(target.client(), "missing", True, False)
+
+
+@pytest.mark.parametrize(("excess", "downloads"), [(0, 1), (1, 0)])
+def test_the_source_encodes_no_large_attachment(excess, downloads):
+    source, target = Scripted("old"), Scripted("new")
+    attachments = {"film": {"length": validation.INLINE_BYTES + excess}}
+    source.db.put(RULES, "1-a", validate_doc_update=CODE, _attachments=attachments)
+    target.on(WRITE, [])
+    assert validation.exempt(source.client(), target.client(), DB, "admin")
+    assert len(source.bodies(".*attachments=true")) == downloads
+    assert len(target.bodies(WRITE)[0]["docs"][0]["_attachments"]) == downloads

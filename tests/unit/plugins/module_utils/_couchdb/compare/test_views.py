@@ -86,7 +86,7 @@ def test_built_views_are_skipped_and_check_mode_builds_nothing():
 
 @pytest.mark.parametrize("late", [LATE, FleetError("Read timed out", reason="unreachable")])
 def test_waits_while_the_build_progresses(late):
-    left = [pending(number) for number in range(100, 0, -1)]
+    left = [pending(number) for number in range(200, 0, -1)]
     building = Building(**{INFO: left, VIEWED: [late] * 90 + [BUILT]})
     assert building.run() == {"changed": True, "design_documents": 2, "failures": {}}
     assert building.time == 180
@@ -104,3 +104,19 @@ def test_version_without_a_pending_count_is_still_queried():
     silent = answer({"name": "x", "view_index": {"updater_running": False}})
     building = Building(**{INFO: silent})
     assert building.run()["changed"] and VIEWED in building.server.asked
+
+
+def awaited(sequence, lag):
+    return answer({"view_index": {"update_seq": sequence, "updates_pending": {"total": lag}, "waiting_clients": 1}})
+
+
+def test_the_next_query_follows_when_the_first_is_served_although_clients_write_and_wait():
+    building = Building(**{INFO: [awaited(sequence, 50) for sequence in range(100)], VIEWED: [LATE, BUILT]})
+    assert building.run()["changed"]
+    assert building.time == 100
+
+
+def test_clients_writes_are_no_progress():
+    building = Building(**{INFO: [awaited(0, lag) for lag in range(1, 100)], VIEWED: LATE})
+    assert building.run()["failures"]
+    assert (building.time, building.server.asked.count(VIEWED)) == (60, 1)
