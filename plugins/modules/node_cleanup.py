@@ -73,7 +73,7 @@ removed:
       description: Disk space that its removal frees. A hard-linked file counts for the entry that holds its last link.
       type: int
 kept:
-  description: What stays, with the keys of RV(removed) and a C(reason).
+  description: What stays, with the keys of RV(removed) and a C(reason). The kind V(setting) is a file that is left for you to delete.
   returned: success, or with RV(blockers)
   type: list
   elements: dict

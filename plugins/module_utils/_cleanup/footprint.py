@@ -20,7 +20,7 @@ from .._host.paths import matches, path_text
 from .._host.store import read_json
 from .._packages.deb.conffiles import REBUILT
 from .._packages.rpm.rpm_file import BUILD_HOST
-from . import leftovers
+from . import former_formats, leftovers
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -31,7 +31,6 @@ FILES = (
     "/etc/default/*.dbfleet",
     "/etc/systemd/system/*.service.d/dbfleet-*.conf",
     "/run/systemd/system/*.service.d/dbfleet-*.conf",
-    "/opt/couchdb/etc/default.d/00-dbfleet-rollback.ini",
     "/etc/haproxy/haproxy.cfg.cast-*",
     "/tmp/dbfleet-rehearsal-*",
     execution.COPIES,
@@ -56,11 +55,11 @@ def find(state_dir, run, root=""):
 
 def _files(state_dir, root):
     # type: (str, str) -> List[str]
-    """Return the matches of FILES, and our entries beside the service's directories."""
+    """Return the file of CouchDB's former formats, the matches of FILES, and our entries beside the service's directories."""
     directories = set()
     for backup in leftovers.backups(state_dir):
         directories.update(leftovers.service_directories(backup))
-    paths = []  # type: List[str]
+    paths = former_formats.find(state_dir, root)
     for pattern in FILES:
         paths += sorted(glob.glob(root + pattern))
     for directory in sorted(directories):

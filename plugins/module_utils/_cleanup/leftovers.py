@@ -46,6 +46,8 @@ CONVERTED_SHARDS = "converted-shards"
 DERIVED = "derived"
 NEWER_DATA = "newer-data"
 
+RECORD = "cleanup.json"
+"""In the state directory: the changes whose backups were removed, and the paths that only those named."""
 RETIRED_MARK = "~"
 """In the name of an earlier attempt's backup: CHANGE~RUN."""
 MOVED_BY_ROLLBACK = re.compile(r"\.dbfleet-(?:newer|aside)-\d+$")

@@ -32,16 +32,15 @@ from .._host.job import try_flock
 from .._host.paths import list_dir, os_path, path_text
 from .._host.store import make_dir, read_json, write_json
 from .._influxdb.trial.workspace import Workspace
-from . import blockers, drift, in_use, leftovers
+from . import blockers, drift, former_formats, in_use, leftovers
 from .container import remove_view
+from .leftovers import RECORD
 
 try:
     from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-RECORD = "cleanup.json"
-"""In the state directory: the changes whose backups were removed, and the service directories that those named."""
 CHANGE_RECORDS = (journal.NAME, "swap.json", "influxdb_to_enterprise.json", RECORD)
 """Any of these files shows that a directory is a state directory, and not one that was named by mistake."""
 BLOCK_BYTES = 512
@@ -102,6 +101,7 @@ def _clean(state_dir, params, check_mode):
     _mark_items_to_keep(items, state_dir, used, params["remove_newer_data"])
     removable = [item for item in items if not item.kept]
     kept = [item for item in items if item.kept]
+    kept += [leftovers.Item("setting", path, kept=former_formats.ADVICE) for path in former_formats.find(state_dir)]
 
     # A rollback needs the backup, the snapshot and the staged package. So the removal of any item ends all rollbacks.
     backups = []  # type: List[str]
@@ -254,6 +254,7 @@ def _withdraw_backups(state_dir, changes, directories, backups):
     record = {
         "changes": sorted(set(earlier_changes + changes)),
         "directories": [path_text(directory) for directory in directories],
+        "former_formats": [path_text(ini_file) for ini_file in former_formats.find(state_dir)],
     }
     write_json(path, record, durable=True)
     for backup in backups:

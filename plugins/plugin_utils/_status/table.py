@@ -9,6 +9,7 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Sequence
 
+from ...module_utils._cleanup import former_formats
 from ...module_utils._errors import name_list
 from ...module_utils._runtime.health import HEALTHY, STARTING
 from .._report.formatting import columns, size
@@ -50,7 +51,12 @@ def _notes(node: Status) -> list[str]:
         notes.append(f"Also managed by {', '.join(node['owners'])}")
     notes.append(node["route_detail"])
     notes.append(node.get("route_note", ""))
-    leftovers = [leftover["name"] for leftover in node.get("footprint", ())]
+    leftovers = []
+    for leftover in node.get("footprint", ()):
+        if leftover["name"].endswith(former_formats.NAME):
+            notes.append(f"Still there: {leftover['name']}. {former_formats.ADVICE}")
+        else:
+            leftovers.append(leftover["name"])
     if leftovers:
         notes.append(f"Still there: {', '.join(leftovers)}")
     return [note for note in notes if note]

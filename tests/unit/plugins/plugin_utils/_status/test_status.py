@@ -138,3 +138,10 @@ def test_a_check_without_evidence_is_shown_and_is_no_pass(monkeypatch, findings,
     node = node_status(facts, {"staged": []}, failure)
     assert (node["survives_restart"], objections(node)) == (survives, expected)
     assert ("Could not check" in table([node])) == bool(findings or failure)
+
+
+@pytest.mark.parametrize(("name", "has_advice"), [("/x/00-dbfleet-rollback.ini", True), ("/x/influxdb.dbfleet", False)])
+def test_weak_password_hashing_comes_with_its_remedy(name, has_advice):
+    text = " ".join(table([status("1.8.10", footprint=[{"kind": "file", "name": name}])]).split())
+    assert text.count(name) == 1
+    assert ("delete it on every node" in text) is has_advice
