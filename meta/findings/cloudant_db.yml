@@ -207,7 +207,7 @@ product-differs:
   action: Correct `cloudant_db_flavour`.
 search-used:
   severity: warning
-  meaning: Design documents use Clouseau or Nouveau, which the run does not manage.
+  meaning: Design documents use Clouseau or Nouveau. The run replaces and restarts only the Nouveau in Apache's rpm.
   action: Check that the service works with both versions of CouchDB.
 security-changed:
   severity: blocker

@@ -196,6 +196,7 @@ class CouchdbObserver(CloudantObserver):
         # type: (Json, Json) -> None
         super(CouchdbObserver, self).__init__(params, baseline)
         self._live_settings = {}  # type: Settings
+        self.patience += search.start_seconds(baseline)
 
     # Observing
 

@@ -42,6 +42,12 @@ AS_BUILT = {"search": "stale=ok", "nouveau": "update=false"}
 PROBED = 20
 """Indexes that are queried for each service."""
 NAMED_IN_FINDING = 5
+MANAGEMENT = {
+    "search": "which this run neither upgrades nor restarts",
+    # On Debian and in containers, it has a package or an image of its own (apache/couchdb-pkg, couchdb.spec.in).
+    "nouveau": "which this run replaces and restarts only if it came with CouchDB's rpm",
+}
+NOUVEAU_START_SECONDS = 60
 
 
 def find(client, databases, survey=None):
@@ -162,6 +168,15 @@ def _http_status(client, path):
     return 200
 
 
+def start_seconds(baseline):
+    # type: (Dict[str, Any]) -> int
+    """Return how long the baseline's search services may take to answer again after a change."""
+    # systemd does not wait for Nouveau's JVM.
+    if FEATURE.format("nouveau") in baseline.get("features", ()):
+        return NOUVEAU_START_SECONDS
+    return 0
+
+
 def was_edited(client, index):
     # type: (Any, Dict[str, str]) -> bool
     """Return whether a tombstone or a later revision shows that a client removed an index of the baseline."""
@@ -210,7 +225,7 @@ def findings(indexes, features):
         if not names:
             continue
         if any(features.get(name) == rule.RUNS for name in names):
-            state = "which this run neither upgrades nor restarts"
+            state = MANAGEMENT[feature]
         else:
             state = "which does not answer their queries now"
         message = "Design documents use {0}, {1}: {2}".format(service, state, name_list(names, NAMED_IN_FINDING))

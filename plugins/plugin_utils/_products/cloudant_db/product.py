@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ....module_utils._version_rules.couchdb import READS_BOTH
+from ....module_utils._version_rules.couchdb import NOUVEAU, READS_BOTH
 from ..._node.product import (
     Health,
     Installation,
@@ -76,6 +76,8 @@ def _restart_footprint(facts: Facts) -> Iterator[str]:
         yield "Copies _security objects that the node missed from its peers"
     if summary_of(facts).get("package_manager") == "dpkg":
         yield "Sets the debconf answer couchdb/mode to none during the installation"
+    if summary_of(facts).get("package_manager") == "rpm" and crosses(facts, NOUVEAU.at).before:
+        yield "Runs the rpm's script that restarts couchdb-nouveau, if that service is active"
 
 
 def health(node: Facts) -> Health:

@@ -122,3 +122,14 @@ def test_the_plan_of_a_rollback_announces_its_edits(source, edits_hashes):
     announced = "\n".join(rollback_footprint(facts))
     assert "Removes 00-dbfleet-rollback.ini" in announced
     assert ("password hashes" in announced) is edits_hashes
+
+
+@pytest.mark.parametrize("announce", [footprint, rollback_footprint])
+@pytest.mark.parametrize(
+    ("manager", "version", "restarts"), [("rpm", "3.4.3", True), ("rpm", "3.3.3", False), ("dpkg", "3.4.3", False)]
+)
+def test_the_plan_announces_the_restart_of_nouveau(announce, manager, version, restarts):
+    node = {"version": version, "package_manager": manager}
+    last = {"source": "3.3.1", "target": version}
+    facts = {"fleet_node": node, "fleet_wish": {"target_version": "3.5.2"}, "fleet_kept": {"last": last}}
+    assert ("couchdb-nouveau" in "\n".join(announce(facts))) is restarts
