@@ -4,7 +4,7 @@
 
 """Every kind of request that we send to CouchDB and Cloudant Local, its bound, and what it leaves if we hang up.
 
-The transport sends nothing that has no row here, and tests/integration/couchdb/test_abandonment.py needs a case for
+The transport sends nothing that has no row here, and test_couchdb_abandonment.py needs a case for
 each row. Mango queries, filtered or waiting feeds, and users' show, list and update functions have none.
 
 The server notices a closed connection when it next writes to it. Only from 3.3.3 does it also look for one, and only

@@ -140,6 +140,14 @@ def bytes_read(server):
     return int(re.search(r"rchar: (\d+)", Path(f"/proc/{server.process.pid}/io").read_text())[1])
 
 
+def is_at_rest(server):
+    """Return whether the server reads next to nothing while it answers some requests."""
+    before = bytes_read(server)
+    for _request in range(50):
+        server.get("/_up")
+    return bytes_read(server) - before < 10_000
+
+
 def sockets(server):
     """Return the server's sockets. It holds that of a request until it has stopped working on it."""
     targets = set()
@@ -152,13 +160,14 @@ def sockets(server):
 @pytest.mark.parametrize("kind", [kind.name for kind in KINDS])
 def test_a_request_that_is_cut_off_leaves_no_work(wide, kind):
     pattern, send = CASES[kind]
+    # After a database is created, the server reads all shard maps of its own accord (custodian_server.erl).
+    wait_until("the server reads no more", lambda: is_at_rest(wide))
     idle_sockets = sockets(wide)
     read_before = bytes_read(wide)
     with killed_after_sending(pattern) as sent:
         send(client_of(wide))
     wide.get("/_up")  # by now, the server has accepted the earlier connection
     wait_until("the server is idle", lambda: sockets(wide) <= idle_sockets and not wide.get("/_active_tasks"))
-    print(kind, bytes_read(wide) - read_before)
     assert wide.process.poll() is None
     assert bytes_read(wide) - read_before < 0.8 * WIDE_BYTES
     assert kind_of(sent[-1]["method"], sent[-1]["url"].removesuffix("?" + MARK), {"keys": []}).name == kind
