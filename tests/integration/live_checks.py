@@ -40,16 +40,16 @@ class LiveChecks:
         else:
             self.options["meta_dir"] = str(server.meta_dir)
 
-    def _params(self, arguments, **options):
+    def params(self, arguments, **options):
         defaults = {name: spec.get("default") for name, spec in arguments.items()}
         return defaults | self.options | options
 
     def data_check(self):
         """Query every series, as the verification does at most."""
-        return Check(self._params(job.ARGUMENTS, query_all=True)).run()
+        return Check(self.params(job.ARGUMENTS, query_all=True)).run()
 
     def trial(self, **options):
-        params = self._params(control.ARGUMENTS, run_id="live", verify_files=False, **options)
+        params = self.params(control.ARGUMENTS, run_id="live", verify_files=False, **options)
         try:
             result = control.trial(params, False)
         finally:
@@ -59,9 +59,9 @@ class LiveChecks:
 
     def service_baseline(self):
         observer = Influxdb2Observer if self.is_v2 else InfluxdbObserver
-        return baseline.record(observer, self._params(node_service.ARGUMENTS), False)
+        return baseline.record(observer, self.params(node_service.ARGUMENTS), False)
 
     def fingerprint(self, level):
         """This replaces the data check for shards that are not TSM."""
-        params = self._params(influxdb_fingerprint.SPEC["argument_spec"], level=level, values=level == "points")
+        params = self.params(influxdb_fingerprint.SPEC["argument_spec"], level=level, values=level == "points")
         return influxdb_fingerprint.execute(params, False)

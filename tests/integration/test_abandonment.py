@@ -21,15 +21,22 @@ from live_checks import LiveChecks
 from test_answers import vendor_binaries
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api import live
-from dbfleet_lab.datasets import telegraf
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node_client import ARGUMENTS, Api
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.continuous import query_jobs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.outages import Account
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.tasks import TaskServer
+from dbfleet_lab.clients import influxdb2_api
+from dbfleet_lab.datasets import influxdb2_fixture, telegraf
 from dbfleet_lab.loopback.influxd import Influxd
 from dbfleet_lab.loopback.influxd2 import Influxd2
 from dbfleet_lab.shell import wait_until
 
 SHARES = (0, 0.05, 0.1, 0.2, 0.35, 0.5, 0.75)
 PANEL = {"database": telegraf.DATABASE, "query": "SELECT max(*) FROM /^m[0-3]$/ WHERE time > now() - 1h GROUP BY *"}
-KINDS_OF_V1 = {"syntax", "metadata", "statistics", "names", "series", "values", "counts", "plan"}
-KINDS_OF_V2 = {"metadata", "names", "series", "values", "counts", "status", "objects", "flux"}
+SHARED_KINDS = {"metadata", "names", "series", "values", "counts"}
+KINDS_OF_V1 = SHARED_KINDS | {"syntax", "statistics", "plan", "backfill", "definition", "values by pattern"}
+KINDS_OF_V2 = SHARED_KINDS | {"status", "objects", "flux", "script", "resumed run"}
+TASK = 'option task = {name: "t", every: 1h} from(bucket: "telegraf/autogen") |> range(start: -1h) |> limit(n: 1)'
 
 
 def record_requests(patch, port, file):
@@ -107,6 +114,29 @@ def add_retired_measurement(server, hosts):
     server.write(telegraf.DATABASE, lines, "autogen")
 
 
+def send_other_requests_of_v1(checks):
+    """Send those of the fingerprints, the backfill and a migration."""
+    checks.fingerprint("series")
+    checks.fingerprint("points")
+    api = Api(checks.params(ARGUMENTS))
+    [job] = query_jobs(api, Account())
+    [row] = api.query("SELECT f0_0 FROM m0 WHERE time > 0 LIMIT 1", telegraf.DATABASE)
+    written = row["time"] // telegraf.SECOND
+    next_minute = written - written % 60 + 60
+    assert job.preview(next_minute)
+    job.execute(next_minute)
+    api.query("CREATE DATABASE copied")
+    api.query("SELECT *::field FROM autogen./^a_us.+$/ WHERE time >= 0 GROUP BY *", telegraf.DATABASE)
+
+
+def send_other_requests_of_v2(checks):
+    """Send those that concern tasks."""
+    api = TaskServer(checks.params(ARGUMENTS))
+    [task] = api.tasks()
+    api.script(task)
+    api.start_run(task, int(time.time()))
+
+
 @pytest.mark.parametrize(
     ("version", "index"),
     [("lab", "tsi1"), ("1.8.10", "inmem"), ("1.8.10", "tsi1"), ("1.12.4", "tsi1"), ("2.7.12", "tsi1")],
@@ -119,7 +149,10 @@ def test_the_process_stays_the_same_whatever_request_is_cut_off(version, index, 
         telegraf.Telegraf(hosts=hosts, points=3).load(server.client())
         add_retired_measurement(server, 30 * hosts)
         server.flush()
-        if not checks.is_v2:
+        if checks.is_v2:
+            organization = influxdb2_fixture.set_up(server.client())
+            influxdb2_api.call(server.client(), "POST", "tasks", {"orgID": organization, "flux": TASK})
+        else:
             telegraf.add_downsampling(server.client())
 
         recording = tmp_path / "requests"
@@ -128,9 +161,10 @@ def test_the_process_stays_the_same_whatever_request_is_cut_off(version, index, 
             checks.data_check()
             trial = checks.trial(queries=[PANEL])
             checks.service_baseline()
-            if not checks.is_v2:
-                checks.fingerprint("series")
-                checks.fingerprint("points")
+            if checks.is_v2:
+                send_other_requests_of_v2(checks)
+            else:
+                send_other_requests_of_v1(checks)
         assert trial["queries"][0]["result"] == "same"
 
         recorded = {json.loads(line) for line in recording.read_text().splitlines()}
@@ -149,9 +183,8 @@ def test_the_process_stays_the_same_whatever_request_is_cut_off(version, index, 
 
 
 def test_every_kind_of_request_is_cut_off():
-    changes = {"backfill", "definition"}  # no check sends these
     listed = {kind.name for kind in (live.SYNTAX, *live.STATEMENTS, *live.PATHS)}
-    assert listed - changes - {"values by pattern"} == KINDS_OF_V1 | KINDS_OF_V2
+    assert listed == KINDS_OF_V1 | KINDS_OF_V2
 
 
 def test_a_limit_of_the_server_does_not_let_a_count_crash_it(tmp_path):
