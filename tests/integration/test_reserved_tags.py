@@ -28,3 +28,13 @@ def test_a_reserved_tag_is_written_until_its_client_renames_it(server):
     }
     server.stop()
     assert reserved_tags.find(api, databases, 3600)["errors"]
+
+
+def test_a_wide_measurement_is_searched_in_parts(start_server):
+    server = start_server({"data": {"query-log-enabled": True}})
+    server.query("CREATE DATABASE db")
+    server.write("db", [f"m,_field=t,host={host} a=1,b=1 1" for host in range(1500)])
+    api = Api({**dict.fromkeys(ARGUMENTS), "url": server.url, "timeout": 30})
+    databases = meta_file.load(str(server.meta_dir / "meta.db"))["databases"]
+    assert reserved_tags.find(api, databases, 3600)["stored"] == ['_field in measurement "m" of "db"']
+    assert server.log_file.read_text().count("SELECT *::field") > 1

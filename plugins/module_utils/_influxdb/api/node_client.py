@@ -77,6 +77,11 @@ class Api(QueryReader):
             raise self._unreachable(describe(ping))
         self.version = version_tuple(ping.version) or list(ASSUMED_API_VERSION)
 
+    def ping(self):
+        # type: () -> Dict[str, str]
+        """Return the version in the form of the library's client, without a further request."""
+        return {"version": ".".join(str(number) for number in self.version)}
+
     def shards(self):
         # type: () -> List[Dict[str, Any]]
         """Return id, database, policy, start, end and expiry of each shard. The first three name its directory."""

@@ -17,6 +17,8 @@ from ..._errors import FleetError
 
 BILLION = 10**9
 DAY = 86400 * BILLION
+LAST_TIME = 2**63 - 2
+"""The latest time that a point can have."""
 EPOCH = datetime.datetime(1970, 1, 1)
 TIME = re.compile(r"^(\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(?:[Zz]|([+-])(\d\d):(\d\d))$")
 

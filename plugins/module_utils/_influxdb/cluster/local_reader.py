@@ -13,8 +13,8 @@ from ..api.index import ANY_NAME
 from ..api.query import Row, quote, rows_of  # noqa: F401 (read by type comments)
 from ..api.selection import Selection
 from ..api.splitter import Splitter
-from ..api.timestamps import parse_time
-from ..fingerprint.buckets import FIRST_TIME, LAST_TIME
+from ..api.timestamps import LAST_TIME, parse_time
+from ..fingerprint.buckets import FIRST_TIME
 
 try:
     from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)

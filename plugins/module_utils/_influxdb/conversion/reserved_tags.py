@@ -12,11 +12,16 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import time
+
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError, problem_of
 from ..api.metadata import INTERNAL
 from ..api.query import quote
+from ..api.selection import Selection
+from ..api.splitter import Splitter
+from ..api.timestamps import BILLION, LAST_TIME
 
 try:
     from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
@@ -34,6 +39,8 @@ def find(api, databases, period):
     databases: those of the metastore.
     """
     found = {"written": [], "stored": [], "errors": []}  # type: Dict[str, List[str]]
+    splitter = Splitter(api)
+    since = int(time.time() - period) * BILLION
     for database in databases:
         name = database["name"]
         policies = [policy["name"] for policy in database["retention_policies"] if policy["shard_groups"]]
@@ -41,15 +48,25 @@ def find(api, databases, period):
             continue
         try:
             for measurement, key in _uses(api, name):
-                sources = u", ".join(quote(policy, measurement) for policy in policies)
-                text = u"SELECT *::field FROM {0} WHERE {1}::tag != '' AND time > now() - {2}s LIMIT 1"
-                is_written = bool(api.query(text.format(sources, quote(key), period), name))
+                recent = [Selection.of((name, policy), measurement, since, LAST_TIME) for policy in policies]
+                is_written = any(_has_point(api, splitter, selection, key) for selection in recent)
                 use = u"{0} in measurement {1} of {2}".format(key, quote(measurement), quote(name))
                 found["written" if is_written else "stored"].append(to_native(use))
         except FleetError as error:
             if "database not found" not in str(error):  # otherwise a client has just dropped it
                 found["errors"].append("{0}: {1}".format(name, problem_of(error)))
     return found
+
+
+def _has_point(api, splitter, selection, key):
+    # type: (Any, Splitter, Selection, str) -> bool
+    """Return whether a selection has a point with a tag key."""
+
+    def first_point(part):
+        # type: (Selection) -> Any
+        return api.query(u"{0} AND {1}::tag != '' LIMIT 1".format(part.select(u"*::field"), quote(key)), part.database)
+
+    return any(splitter.read(selection, first_point))
 
 
 def _uses(api, database):

@@ -26,7 +26,6 @@ FIRST_TIME = -(2**63)
 """The server's minimum time. Its shard group (September 1677) is not counted, because results vary between queries and
 restarts (observed).
 """
-LAST_TIME = 2**63 - 2
 
 BUCKET = ("database", "policy", "start", "end")
 """The keys that identify a bucket: the time range of a shard group."""

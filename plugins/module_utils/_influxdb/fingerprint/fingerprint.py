@@ -25,8 +25,8 @@ from ..._errors import FleetError
 from ..._text import plural
 from ..._version_rules.influxdb import RESTART_HIDES_NAMES
 from ..api.metadata import INTERNAL, read_metadata, read_shards, version_tuple
-from ..api.timestamps import BILLION, format_time, parse_time
-from .buckets import LAST_TIME, describe, expired
+from ..api.timestamps import BILLION, LAST_TIME, format_time, parse_time
+from .buckets import describe, expired
 from .comparison import Comparison, check_options, uncovered
 from .contents import Contents
 from .digests import Digests, outcomes

@@ -17,8 +17,8 @@ __metaclass__ = type
 
 from ..api.index import Index
 from ..api.splitter import Splitter
-from ..api.timestamps import BILLION, DAY
-from .buckets import LAST_TIME, expired, first_rows, selection_of
+from ..api.timestamps import BILLION, DAY, LAST_TIME
+from .buckets import expired, first_rows, selection_of
 from .comparison import Comparison  # noqa: F401 (read by type comments)
 
 try:

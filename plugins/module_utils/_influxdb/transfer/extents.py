@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import collections
 
-from ..api.timestamps import BILLION
+from ..api.timestamps import BILLION, LAST_TIME
 
 try:
     from typing import Iterable, Iterator, List, Set  # noqa: F401 (read by type comments)
@@ -18,7 +18,6 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 FIRST_TIME = -(2**63) + 2
-LAST_TIME = 2**63 - 2
 HOUR = 3600 * BILLION
 YEAR_ONE = -62135596800 * BILLION
 """Shard groups start at multiples of their duration, counted from this time."""

@@ -27,13 +27,12 @@ from ansible.module_utils.common.text.converters import to_bytes
 from ..._errors import FleetError, name_list
 from ..._host.paths import os_path, path_text
 from ..api.metadata import INTERNAL
-from ..api.timestamps import parse_time
+from ..api.timestamps import LAST_TIME, parse_time
 from ..formats import meta_file, tsm_file
 from ..formats.shard import set_aside, storage_files
 from .extents import (
     FIRST_TIME,
     HOUR,
-    LAST_TIME,
     Extent,
     Interval,
     extent,

@@ -34,7 +34,7 @@ from .spool import Spool
 from .statements import closed
 
 try:
-    from typing import Any, Dict, Iterable, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterable, Iterator, List, Mapping, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -248,7 +248,7 @@ def _read_new(comparisons, new):
 
 
 def why_unfinished(record):
-    # type: (Dict[str, Any]) -> str
+    # type: (Mapping[str, Any]) -> str
     """Return the cause of the result UNFINISHED."""
     if record["live"]["error"]:
         return "no result from the running version on a clone: {0}".format(record["live"]["error"])
