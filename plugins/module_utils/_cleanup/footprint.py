@@ -39,6 +39,7 @@ LOCKS = (
     ("swap", "swap.lock"),
     ("trial", "trial/lock"),
     ("transfer", "transfer/lock"),
+    ("backfill", "catch_up.lock"),
     ("snapshot", "backup/*/snapshots/*/activity/lock"),
 )
 """The name of each background process, and the pattern of its lock file in the state directory."""
