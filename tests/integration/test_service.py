@@ -141,16 +141,16 @@ def test_a_lost_variable_closes_an_input(service, monkeypatch):
     assert "[[graphite]] 1: enabled: true -> not in effect" in objection
 
 
-def test_changes_by_operators_and_clients_are_notes_unless_they_widen_access(service):
+def test_changes_by_operators_and_clients_are_notes(service):
     service.call("recorded")
     service.server.query("CREATE USER second WITH PASSWORD 'p' WITH ALL PRIVILEGES")
     service.server.query('DROP CONTINUOUS QUERY "hourly" ON "db"')
     service.restart(by_operator=True, http={"max-row-limit": 5})
     result = service.call("compared")
-    assert ids(result) == ["access-administrators"]
+    assert result["objection"] == ""
     assert [(one["kind"], one["status"]) for one in result["changes"]] == [
         ("settings", "edited"),
-        ("administrators", "unexpected"),
+        ("administrators", "edited"),
         ("jobs", "edited"),
     ]
 

@@ -306,7 +306,9 @@ def _judge(observer, container, baseline, after, reads):
     before = dict(before)
     after = dict(after)
     announced = announced + _add_answers(observer, _recorded_answers(baseline), reads, before, after)
-    return rule.judge(before, after, announced, is_edit, observer.params["accept"], observer.same)
+    return rule.judge(
+        before, after, announced, is_edit, observer.params["accept"], observer.same, observer.client_kinds
+    )
 
 
 def _add_answers(observer, recorded, reads, before, after):

@@ -95,6 +95,8 @@ class Observer(object):
     """The names of further programs that listen for the service."""
     variables = "="
     """Matches the lines of the service's unit and environment files that change its settings."""
+    client_kinds = ()  # type: Any
+    """The kinds that are changed only through the API, and that a rollback therefore keeps."""
     patience = 10.0
     """Seconds after the first response in which the server may still be opening ports and starting jobs."""
 

@@ -515,21 +515,23 @@ def _may_widen_access(difference):
     return finding_id(difference).startswith("access-")
 
 
-def judge(before, after, announced, is_edit, accept, same=operator.eq):
-    # type: (Observation, Observation, List[Announcement], Callable[[Difference], bool], Any, Same) -> Dict[str, Any]
+def judge(before, after, announced, is_edit, accept, same=operator.eq, client_kinds=()):
+    # type: (Observation, Observation, List[Announcement], Callable[[Difference], bool], Any, Same, Any) -> Dict[str, Any]
     """Return the comparison record: compared, not_compared, not_checked, changes, findings and objection.
 
     is_edit returns whether there is evidence that an operator or a client made a difference. accept is fleet_accept.
+    client_kinds: those that only a client can edit, so that the edit excuses even wider access.
     """
     accepted = accepted_ids(accept)
     changes = []
     unexpected = []
     for difference in differences(before, after, same):
+        may_be_edit = difference.kind in client_kinds or not _may_widen_access(difference)
         if _is_announced(difference, announced):
             status = ANNOUNCED
         elif finding_id(difference) in accepted:
             status = ACCEPTED
-        elif not _may_widen_access(difference) and is_edit(difference):
+        elif may_be_edit and is_edit(difference):
             status = EDITED
         else:
             status = UNEXPECTED

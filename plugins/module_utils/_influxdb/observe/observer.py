@@ -61,6 +61,7 @@ class InfluxdbObserver(Observer):
     """The observer of a single server, and the base of those for the nodes of a cluster."""
 
     variables = "INFLUXD"
+    client_kinds = ("administrators",)
     api_class = Api  # type: Any
     """The client for queries, or None for a server that takes none."""
     explains = True
