@@ -167,7 +167,7 @@ def test_continuous_queries_are_compared_and_write_nothing(server, run, tmp_path
     limited.write_text(server.config_file.read_text() + "[coordinator]\nmax-select-buckets = 2\n")
     result = run(config=str(limited), running_config=str(server.config_file))
     message = result["messages"]["trial-continuous-queries"]
-    assert 'continuous query "recent" on "db" fails: max-select-buckets' in message
+    assert 'continuous query "wide" on "db" fails: max-select-buckets' in message
 
 
 def test_the_live_server_runs_no_statement_of_a_user(server, run):

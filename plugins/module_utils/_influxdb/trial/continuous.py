@@ -4,7 +4,7 @@
 
 """Runs the SELECT of each continuous query with both versions, on clones (see queries.py).
 
-The INTO clause is removed, so nothing is written. The time range is closed, and a few of the query's intervals long.
+The INTO clause is removed, so nothing is written. The time range is the last complete interval, if that has rows.
 It is a finding if only the new version cannot parse the stored text or rejects the SELECT, or if it has other rows.
 
 A query passes only with equal rows. It is reported as not checked if it has no rows, and so has shown only that it
@@ -24,7 +24,7 @@ from . import statements
 from .queries import CHANGING, DIFFERS, FAILS, INVALID, LATENESS, UNFINISHED, Comparison, Query, why_unfinished
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -32,7 +32,7 @@ ID = "trial-continuous-queries"
 MINUTE = 60 * BILLION
 DAY = 86400 * BILLION
 RANGES = ((3, DAY), (1000, 7 * DAY))
-"""The number of intervals in a time range, and its greatest length. The second is used if the first has no rows."""
+"""The number of intervals in a time range, and its greatest length. Each is used if the shorter ones have no rows."""
 BUDGET = 3
 """No further query starts when they have together taken so many times the limit of one."""
 
@@ -96,18 +96,26 @@ class ContinuousQueries(object):
 
     def _begin_one(self, running, query):
         # type: (Any, Query) -> Comparison
-        """Begin the comparison for the first of RANGES that gives rows or an error, or else for the last."""
-        interval = statements.interval_of(query.text) or MINUTE
-        for intervals, longest in RANGES:
-            start = self._end - min(intervals * interval, longest)
-            if interval <= longest:  # as in a real run, the first interval is complete
-                start -= start % interval
-            in_range = query._replace(text=statements.closed(query.text, self._end, start))
+        """Begin the comparison for the first range that gives rows or an error, or else for the last."""
+        for start, end in self._ranges(statements.interval_of(query.text) or MINUTE):
+            in_range = query._replace(text=statements.closed(query.text, end, start))
             reading = running.read(in_range)
             self._seconds_left -= reading.facts["seconds"]
             if reading.rows or reading.error:
                 break
         return Comparison(in_range, reading)
+
+    def _ranges(self, interval):
+        # type: (int) -> Iterator[Tuple[int, int]]
+        """Yield the start and the end of ever longer time ranges."""
+        if interval <= DAY:  # this one costs as much as a run, which the node is known to afford
+            last_end = self._end - self._end % interval
+            yield last_end - interval, last_end
+        for intervals, longest in RANGES:
+            start = self._end - min(intervals * interval, longest)
+            if interval <= longest:  # as in a real run, the first interval is complete
+                start -= start % interval
+            yield start, self._end
 
     def _leave_out(self, name, cause):
         # type: (str, str) -> None

@@ -80,7 +80,7 @@ class QueryServer(object):
         """Return the reading of a query that has raised an error."""
         if isinstance(error, TimedOut):  # a crash after our hanging up would not be the query's fault
             self.close()
-            return Reading((), seconds, _cause(error), is_unfinished=True)
+            return Reading((), seconds, _cause(error) + "; a higher influxdb_timeout allows more", is_unfinished=True)
 
         ending = self._ending()
         if ending:

@@ -175,6 +175,12 @@ def test_only_a_verdict_of_the_new_version_counts_against_it(running, new, expec
     assert words in finding["message"]
 
 
+def test_a_query_with_rows_is_run_for_one_interval():
+    running = query_server.QueryServer(lambda: Clone([ROWS]), Clone.start)
+    [comparison] = ContinuousQueries(Server(ANSWERS["shown"], None), now=650, seconds=60).begin(running)
+    assert "time >= '1970-01-01T00:09:00Z' AND time < '1970-01-01T00:10:00Z'" in comparison.query.text
+
+
 def test_the_query_after_a_slow_one_gets_a_fresh_server():
     running = Clone([TimedOut(60), ROWS])
     outcome = compare_clones(running, Clone([ROWS]), TWO_QUERIES)
