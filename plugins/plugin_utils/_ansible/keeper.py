@@ -56,6 +56,9 @@ def forget(host: str, command: str) -> str:
         with suppress(FileNotFoundError):
             entry.unlink()
             error = _error_file(entry).read_text(encoding="utf-8")
+        # If the keeper removed it later, it could race with Ansible's cleanup, which then prints an error.
+        with suppress(OSError):  # it has other locks
+            directory.rmdir()
     return error
 
 

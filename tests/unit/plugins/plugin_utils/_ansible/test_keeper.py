@@ -55,6 +55,7 @@ def test_one_keeper_renews_every_lock_in_time_until_the_run_ends(directory, host
 def test_the_keeper_ends_with_the_last_lock_and_a_later_lock_gets_a_new_one(directory):
     keeper._register(directory, "a", "renew")
     keeper.forget("a", "renew")
+    assert not directory.exists()
     assert Simulation().run(directory, lifetime=1500).now == 1
     assert keeper._register(directory, "a", "renew")
 
