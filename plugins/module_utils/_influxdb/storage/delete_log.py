@@ -90,7 +90,7 @@ class Follower(object):
         # type: (str, Dict[str, Any]) -> None
         self._directory = directory
         self._sizes = {_number(name): file["size"] for name, file in files_at_stop.items() if name.endswith(wal.SUFFIX)}
-        self._number = max(self._sizes or [1])
+        self._number = max(self._sizes) if self._sizes else 1
         if self._sizes.get(self._number) == 0:  # a start removes it (WAL.Open in tsm1/wal.go)
             self._number += 1
         self._stream = None  # type: Any

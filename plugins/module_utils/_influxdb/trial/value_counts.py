@@ -201,8 +201,8 @@ class ValueCounter(object):
         if not whole.fields:
             return
         sample = self._sample(whole.shard)
-        sparse = sparse_measurements(whole, sample) if is_routine else []
-        if sparse:
+        sparse = sparse_measurements(whole, sample)
+        if is_routine and sparse:
             self.sparse.add(whole.shard)
             whole = whole._replace(fields=tuple(entry for entry in whole.fields if entry[0] not in sparse))
         # Cut at the present, so that points that arrive before the snapshot cannot make up for lost ones.

@@ -265,7 +265,9 @@ class Worker(object):
         new = QueryServer(lambda: self._factory.new_version(binary).server, self._serve)
         with contextlib.closing(running):
             of_operator = [queries.Comparison(query, running.read(query)) for query in self._queries]
-            of_continuous = self._continuous.begin(running) if self._continuous else []
+            of_continuous = []
+            if self._continuous:
+                of_continuous = self._continuous.begin(running)
         queries.compare(of_operator + of_continuous, running, new, self._workspace.storage)
         self._report(queries=[comparison.record for comparison in of_operator])
         return of_continuous
