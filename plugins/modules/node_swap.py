@@ -734,14 +734,13 @@ def _snapshots(parameters, store, node):
     if not parameters["snapshot"]:
         return [], NO_SNAPSHOTS
     backup_dir = os.path.dirname(store.backup_dir)
-    address = (node.probe.host, node.probe.port)
     if parameters["conversion"]:
         from ..module_utils._influxdb.conversion import snapshots as converted_snapshots
 
-        return converted_snapshots.from_options(parameters, backup_dir, address)
+        return converted_snapshots.from_options(parameters, backup_dir, node.probe)
     from ..module_utils._influxdb.swap import swap_snapshots
 
-    return swap_snapshots.from_options(parameters, backup_dir, address)
+    return swap_snapshots.from_options(parameters, backup_dir, node.probe)
 
 
 def _hooks(parameters, store, node):

@@ -14,6 +14,8 @@ from contextlib import contextmanager
 from functools import partial
 from unittest import mock
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import delete_log
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap import swap_snapshots
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import job, start
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.check import Check
@@ -67,7 +69,7 @@ class Change:
 
     def hooks(self, rollback=False, restore=False):
         options = self.swap_options(rollback, restore)
-        return swap_snapshots.from_options(options, str(self.backup_dir), (self.server.host, self.server.port))
+        return swap_snapshots.from_options(options, str(self.backup_dir), Probe(f"{self.server.url}/ping"))
 
     def restart(self, damage=None, at_stop=None, rollback=False, restore=False):
         """damage runs between the snapshot and the start, at_stop between the stop and the snapshot."""
@@ -118,3 +120,5 @@ class Change:
     def conclude(self, record=None):
         """Save a verdict, as the playbook does."""
         (self.backup_dir / "proved.json").write_text(json.dumps(record or {}))
+        for log in self.backup_dir.glob(f"snapshots/*/activity/{delete_log.NAME}"):
+            log.unlink()  # as the backfill does, which ends the process that writes it

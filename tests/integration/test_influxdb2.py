@@ -14,6 +14,7 @@ from change import Change
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import Account
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion import read_back, snapshots
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import bolt, integrity
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.protobuf import encode
@@ -324,7 +325,7 @@ def test_a_conversion_and_its_rollback_serve_every_value_despite_changed_duratio
     setup = {"org": fixture.ORG, "username": "root", "password": "root-password", "user": getpass.getuser()}
     options = {"conversion": {**change.dirs, **setup, "program": str(server2.binary), "index_version": "inmem"}}
     [conversion], taken = snapshots.from_options(
-        {**change2.swap_options(), **options}, str(change.backup_dir), (server2.host, server2.port)
+        {**change2.swap_options(), **options}, str(change.backup_dir), Probe(f"{server2.url}/ping")
     )
     conversion.before_stop()
     server.stop()
@@ -343,7 +344,7 @@ def test_a_conversion_and_its_rollback_serve_every_value_despite_changed_duratio
         server2.write("süd", [f"m value={day} {day * DAY}" for day in (8, 100)], "shorter")
 
     [conversion], taken = snapshots.from_options(
-        {**change2.swap_options(True), **options}, str(change.backup_dir), (server.host, server.port)
+        {**change2.swap_options(True), **options}, str(change.backup_dir), Probe(f"{server.url}/ping")
     )
     taken.begin_rollback(print)
     conversion.undo(print)

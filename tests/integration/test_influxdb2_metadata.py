@@ -12,6 +12,7 @@ import pytest
 from test_influxdb2 import Change2
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import Account
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion import losses, snapshots
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import settings, startup, store, translation
 from dbfleet_lab.clients import influxdb2_api as api
@@ -43,7 +44,7 @@ def test_each_edit_under_2_x_is_carried_back_or_named(server, change, tmp_path):
     setup = {"org": fixture.ORG, "username": ROOT[0], "password": ROOT[1], "user": getpass.getuser()}
     options = {"conversion": {**change.dirs, **setup, "program": str(server2.binary), "index_version": "inmem"}}
     options |= Change2(server2, change.backup_dir).swap_options()
-    [conversion], _taken = snapshots.from_options(options, backup, (server2.host, server2.port))
+    [conversion], _taken = snapshots.from_options(options, backup, Probe(f"{server2.url}/ping"))
     server.stop()
     conversion.perform(print)
     found = store.Store(str(server2.bolt_file))

@@ -51,6 +51,7 @@ BODY_LIMIT = 1 << 20
 ATTEMPT_LIMIT = 5.0
 DEFAULT_PORTS = {"http": 80, "https": 443}
 UNAUTHORIZED = 401
+STARTING = 503
 HTTP_1_0 = 10
 """As http.client numbers the versions of the protocol."""
 OTHER_CERTIFICATE = "the server's certificate is not the one in"

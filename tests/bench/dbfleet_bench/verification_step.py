@@ -45,7 +45,8 @@ def check(options: Options) -> Iterator[Any]:
 def snapshot(options: Options) -> Iterator[Any]:
     swap = {"snapshot": {**options, "restore": False}, "state": "swapped"}
     hooks = _plugin("module_utils._influxdb.swap.swap_snapshots")
-    _changes, snapshots = hooks.from_options(swap, options["backup_dir"], (options["host"], options["port"]))
+    probe = _plugin("module_utils._http.ready").Probe(f"http://{options['host']}:{options['port']}/ping")
+    _changes, snapshots = hooks.from_options(swap, options["backup_dir"], probe)
     yield snapshots.prepare()
     yield snapshots.take()
     yield snapshots.seal()

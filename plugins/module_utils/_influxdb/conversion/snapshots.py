@@ -28,21 +28,21 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def from_options(parameters, backup_dir, address):
-    # type: (Dict[str, Any], str, Tuple[str, int]) -> Tuple[List[Any], SwapSnapshots]
+def from_options(parameters, backup_dir, probe):
+    # type: (Dict[str, Any], str, Any) -> Tuple[List[Any], SwapSnapshots]
     """Return the data changes and the snapshots for the options conversion and snapshot of node_swap."""
     discards = parameters["snapshot"]["restore"] and parameters["state"] == "restored"
     params = dict(parameters["conversion"], token=parameters["token"])
     conversion = Conversion(snapshot.directories(parameters["snapshot"]), params, backup_dir, discards)
-    return [conversion], ConvertedSnapshots(conversion, backup_dir, address)
+    return [conversion], ConvertedSnapshots(conversion, backup_dir, probe)
 
 
 class ConvertedSnapshots(SwapSnapshots):
     """The snapshots of one swap with a conversion. The base class sets _warn when a rollback begins."""
 
-    def __init__(self, conversion, backup_dir, address):
-        # type: (Conversion, str, Tuple[str, int]) -> None
-        super(ConvertedSnapshots, self).__init__(conversion.new, backup_dir, address, conversion)
+    def __init__(self, conversion, backup_dir, probe):
+        # type: (Conversion, str, Any) -> None
+        super(ConvertedSnapshots, self).__init__(conversion.new, backup_dir, probe, conversion)
         self._conversion = conversion
 
     def _starting_dirs(self):

@@ -33,7 +33,7 @@ from ..._host.command import PATH
 from ..._host.error_output import error_line
 from ..._host.job import finish, monotonic
 from ..._host.procfs import read_text
-from ..._http.ready import Probe
+from ..._http.ready import STARTING, Probe
 from ..._runtime.current import runtime
 from ..._runtime.host import Limits
 from . import settings
@@ -63,7 +63,6 @@ LISTENERS = ("GRAPHITE", "COLLECTD", "OPENTSDB", "UDP")
 MAX_LISTENERS = 20
 """So many inputs of each kind get a free port."""
 PAUSE = 0.02
-STARTING = 503
 EXIT_SECONDS = 3
 """The time from closing its port to the exit, for a server whose start fails."""
 ORPHAN_MARGIN = 10

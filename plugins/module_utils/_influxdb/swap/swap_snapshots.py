@@ -37,8 +37,8 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def from_options(parameters, backup_dir, address):
-    # type: (Dict[str, Any], str, Tuple[str, int]) -> Tuple[List[DataChange], Snapshots]
+def from_options(parameters, backup_dir, probe):
+    # type: (Dict[str, Any], str, Any) -> Tuple[List[DataChange], Snapshots]
     """Return the data changes and the snapshots that the option snapshot of node_swap asks for."""
     dirs = snapshot.directories(parameters["snapshot"])
     is_restore_requested = parameters["snapshot"]["restore"] and parameters["state"] == "restored"
@@ -50,20 +50,20 @@ def from_options(parameters, backup_dir, address):
         changes.append(restore)
     if "bolt" in dirs:
         changes.append(Downgrade(dirs, backup_dir, parameters["token"] or ""))
-    return changes, SwapSnapshots(dirs, backup_dir, address, restore)
+    return changes, SwapSnapshots(dirs, backup_dir, probe, restore)
 
 
 class SwapSnapshots(Snapshots):
     """The snapshots of one swap.
 
-    address: where the server accepts clients. restore: the change of the same swap that can bring back the old data.
+    probe: that of the server's API. restore: the change of the same swap that can bring back the old data.
     """
 
-    def __init__(self, dirs, backup_dir, address, restore):
-        # type: (Dict[str, str], str, Tuple[str, int], DataChange) -> None
+    def __init__(self, dirs, backup_dir, probe, restore):
+        # type: (Dict[str, str], str, Any, DataChange) -> None
         self._dirs = dirs
         self._backup_dir = backup_dir
-        self._address = address
+        self._probe = probe
         self._restore = restore
         self._builder = None  # type: Optional[snapshot.Builder]
         self._taken = []  # type: List[snapshot.Snapshot]
@@ -123,7 +123,7 @@ class SwapSnapshots(Snapshots):
             taken = self._finish()
             self._taken.append(taken)
             self._builder = None
-            start.watch(taken, self._address)
+            start.watch(taken, self._probe)
 
     def _finish(self):
         # type: () -> snapshot.Snapshot

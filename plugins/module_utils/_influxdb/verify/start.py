@@ -35,6 +35,7 @@ from ..._host.files import remove_entry
 from ..._host.job import Lock, detach
 from ..._host.paths import os_path, status
 from ..._host.store import make_dir, replace, write_json
+from ..._http.ready import STARTING
 from ..._runtime.current import runtime
 from ..formats import bolt, integrity, meta_file, tombstones, tsm_file, wal
 from ..formats.shard import ATTEMPTS, names, unless_removed
@@ -63,9 +64,9 @@ MetadataCopy = collections.namedtuple("MetadataCopy", ["version", "content"])
 """version: a value that changes with each commit; None for meta.db, which is read every time."""
 
 
-def watch(snapshot, address):
-    # type: (Snapshot, Tuple[str, int]) -> None
-    """Start the process for a server that is about to listen at an address."""
+def watch(snapshot, probe):
+    # type: (Snapshot, Any) -> None
+    """Start the process for a server that is about to answer a Probe."""
     metadata = _read_metadata(snapshot, {})
 
     def work():
@@ -73,7 +74,7 @@ def watch(snapshot, address):
         _release_inherited_files()
         Lock(os.path.join(snapshot.activity, "lock")).take({"pid": os.getpid()}, LIFETIME)
         detach(lambda: _log_deletes(snapshot), os.devnull)
-        _wait_and_capture(snapshot, address, metadata)
+        _wait_and_capture(snapshot, probe, metadata)
 
     detach(work, os.path.join(snapshot.activity, "log"))
 
@@ -112,8 +113,16 @@ def _accepts_connections(address):
     return True
 
 
-def _wait_and_capture(snapshot, address, metadata):
-    # type: (Snapshot, Tuple[str, int], Dict[str, MetadataCopy]) -> None
+def _serves_clients(probe, is_v2):
+    # type: (Any, bool) -> bool
+    """Return whether a client may have reached the data. 2.x can open its port before its shards."""
+    if not _accepts_connections((probe.host, probe.port)):
+        return False
+    return not is_v2 or bool(probe.request(CONNECT_TIMEOUT).status != STARTING)
+
+
+def _wait_and_capture(snapshot, probe, metadata):
+    # type: (Snapshot, Any, Dict[str, MetadataCopy]) -> None
     """Poll the port, and capture the server when it accepts a connection. Give up if the snapshot is no longer current.
 
     The time and the metadata that are saved are those from before the last connection that failed, so no client can
@@ -131,7 +140,7 @@ def _wait_and_capture(snapshot, address, metadata):
 
         now = time.time()
         current_metadata = _read_metadata(snapshot, metadata)
-        if _accepts_connections(address):
+        if _serves_clients(probe, is_v2="bolt" in snapshot.manifest["dirs"]):
             for name, copy in metadata.items():
                 replace(os.path.join(snapshot.activity, name), copy.content)
             capture(snapshot, closed_until)

@@ -36,7 +36,7 @@ def server(monkeypatch, tmpdir):
 
 
 def take(server, is_rollback=False):
-    snapshots = ConvertedSnapshots(server.conversion(), str(server.backup), ("", 0))
+    snapshots = ConvertedSnapshots(server.conversion(), str(server.backup), probe=None)
     if is_rollback:
         snapshots.begin_rollback(server.notes.append)
     snapshots.take()

@@ -12,6 +12,7 @@ import io
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe, ProbeResult
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import bolt
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.snapshot import snapshot
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import store
@@ -69,3 +70,10 @@ def test_the_copy_of_the_sqlite_file_waits_for_the_end_of_a_transaction(taken, t
 def test_a_damaged_bolt_file_gives_no_copy(taken, tmpdir):
     tmpdir.join("bolt").write("damaged")
     assert start._read_metadata(taken, {}) == {}
+
+
+@pytest.mark.parametrize("status, serves", [(503, False), (204, True), (0, True)])
+def test_an_open_port_of_2x_counts_unless_the_server_says_that_it_is_starting(monkeypatch, status, serves):
+    monkeypatch.setattr(start, "_accepts_connections", lambda _address: True)
+    monkeypatch.setattr(Probe, "request", lambda _probe, _limit: ProbeResult(status, "", ""))
+    assert start._serves_clients(Probe("http://127.0.0.1/ping"), is_v2=True) == serves
