@@ -1,3 +1,32 @@
 ---
+release_summary: Checks no longer run users' queries on a live server, and their own requests are bounded. Read the porting guide.
+minor_changes:
+  - If a server stops or restarts while a run only inspects it, the result says so first (``server-interrupted``).
+  - The plan of a conversion to InfluxDB 2 names the replacement of ``influxd backup``.
+  - Between InfluxDB 0.x and 1.x, the plan names the clients that depend on the name of a new database's policy, or that send ``IF NOT EXISTS``.
+  - A client that wrote only once before the change is listed only in the report. Under "Not checked", equal clients are counted.
+security_fixes:
+  - Wider access fails the node even if it looks like an edit during the run. A package's start script could turn off authentication.
 bugfixes:
-  - InfluxDB - the trial could crash a live 1.8 server. Continuous queries and ``influxdb_trial_queries`` now run only on clones, and a slow one refuses no node.
+  - InfluxDB - the trial could crash a live 1.8. Continuous queries and ``influxdb_trial_queries`` run only on clones, and a slow one refuses no node.
+  - InfluxDB - the trial's counts and the backfill could crash 1.8 too. They now read one measurement at a time.
+  - InfluxDB - checks, verification and migration read a wide measurement in parts. One query could take gigabytes of the live server's memory.
+  - InfluxDB - the report names the range of data that a continuous query has missed, instead of the times of its runs.
+  - InfluxDB - neither a flush of the cache nor an unrelated task or query that is not understood prevents a backfill.
+  - InfluxDB - sizes keep their value in a conversion, a rollback and a join, even if the next version reads units differently.
+  - InfluxDB - a silent OpenTSDB sender is named, and those that use HTTP are detected.
+  - InfluxDB 0.7 and 0.8 - future points, and columns with a dot in their name, are read in smaller responses.
+  - InfluxDB 1.4 - the backfill overlooked a continuous query whose only condition is on the time.
+  - InfluxDB 2 - a slow reader or scraper delays the stop by about 3 seconds instead of 30, unless a deletion is unsaved. The plan then says so.
+  - InfluxDB 2 - dry runs of tasks use an empty test server. A server counts as started only once ``/ping`` says so.
+  - CouchDB - checks no longer make the server hold all shard maps in memory or, with ``buffer_response``, a whole view or database.
+  - CouchDB - ``couchdb_views`` and ``couchdb_compare`` wait for a slow view without piling up queries and builds.
+  - CouchDB - ``cleanup`` and ``status`` name the file that keeps the weak password hashing, and say when to delete it.
+  - CouchDB - the plan says that Apache's rpm replaces and restarts Nouveau, and the run waits a minute longer for it.
+  - A package from a repository gets the same preflight checks as a file. CouchDB lost edits of ``default.ini`` with only a warning.
+  - When apt, dnf, yum or zypper cannot list or download a package, the finding quotes its error. One that stalls is stopped after five minutes.
+  - A rollback package is rebuilt although a mount hides a packaged file in the data or log directory, such as ``.gitkeep``.
+  - With the coreutils of Ubuntu 26.04, a file that the service reads through a supplementary group no longer counts as unreadable.
+  - The error for a node whose Python is too old names an ansible-core that supports it.
+  - The list for configuration management names every changed setting, a kept unit, removed packages and a container's InfluxDB configuration.
+  - With certificate validation off, Ansible no longer warns of data on stderr.

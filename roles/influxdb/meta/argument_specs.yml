@@ -66,7 +66,7 @@ argument_specs:
         type: str
         default: ""
       influxdb_timeout:
-        description: Timeout in seconds for one HTTP response.
+        description: Timeout in seconds for one HTTP response. In a trial, a continuous query may take twice as long, and one of yours ten times.
         type: int
         default: 30
       influxdb_ready_timeout:
