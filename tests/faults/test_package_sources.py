@@ -68,7 +68,7 @@ def couchdb_with_edited_defaults(fleet: Start) -> Case:
     one = couchdb.start(fleet, couchdb.OLD)
     couchdb.restart(
         one,
-        "sed -i '/^bind_address/d' local.ini local.d/*.ini default.d/*.ini;"
+        "find . -name '*.ini' -exec sed -i '/^bind_address/d' {} +;"
         " printf '\\n[chttpd]\\nbind_address = 0.0.0.0\\nenable_cors = true\\n' >> default.ini",
     )
     _version, file = one.release
