@@ -7,6 +7,7 @@ from __future__ import annotations
 import hashlib
 import re
 from collections.abc import Callable
+from functools import partial
 from typing import Any, NamedTuple
 
 import influxdb2_fleet
@@ -29,7 +30,10 @@ echo 'deb [trusted=yes] file:/srv/lab ./' > /etc/apt/sources.list
 apt-get update
 printf 'Package: %s\\nPin: version *\\nPin-Priority: -1\\n' $name > /etc/apt/preferences.d/pin"""
 """A repository of one package. The pin against it is a finding only for a run that has read the package."""
-DNF = f"{REPOSITORIES['dnf']}\ncreaterepo_c -q .\n{FRESH['dnf']}"
+DNF = f"mkdir -p /etc/yum.repos.d\n{REPOSITORIES['dnf']}\ncreaterepo_c -q .\n{FRESH['dnf']}"
+DEPENDENT = """cd /root; printf '%s\\n' 'Name: dashboards' 'Version: 1' 'Release: 1' 'Summary: x' 'License: x' 'BuildArch: noarch' \\
+    'Requires: influxdb = 1.3.9' %description x %files > other.spec
+rpmbuild --quiet -bb other.spec && rpm -U rpmbuild/RPMS/noarch/dashboards-1-1.noarch.rpm"""
 
 
 class Case(NamedTuple):
@@ -37,7 +41,8 @@ class Case(NamedTuple):
     files: dict[str, str]
     """Each node's package."""
     expected: str = FindingId("package-pinned")
-    playbook: str = ""
+    start: Callable[..., Run] | None = None
+    """Starts the playbook, if the fleet's default is not the product's."""
 
 
 def standalone(fleet: Start, *options: str, kind: type[Fleet] = Fleet) -> Case:
@@ -56,12 +61,13 @@ def joining_server(fleet: Start) -> Case:
     server = join.simulated(fleet, "debian12")
     join.prepare(server)
     join.add_names(server)
-    return Case(server, {"old1": "influxdb-data_1.2.0_amd64.deb"})
+    return Case(server, {"old1": "influxdb-data_1.2.0_amd64.deb"}, start=server.move)
 
 
 def balancers(fleet: Start) -> Case:
     files = dict.fromkeys(("lb1", "lb2"), "haproxy_2.6.13_amd64.deb")
-    return Case(haproxy.start(fleet), files, playbook="cloudant_lb")
+    pair = haproxy.start(fleet)
+    return Case(pair, files, start=partial(pair.start, playbook="cloudant_lb"))
 
 
 def couchdb_with_edited_defaults(fleet: Start) -> Case:
@@ -75,10 +81,10 @@ def couchdb_with_edited_defaults(fleet: Start) -> Case:
     return Case(one, {"db1": file}, FindingId("default-changed"))
 
 
-def rpm_host_with_a_replaced_path(fleet: Start) -> Case:
+def rpm_host_with_a_dependent(fleet: Start) -> Case:
     one = fleet("--image", "rhel8", "--with", TOOLS["dnf"], "--data", "none")
-    one.sh("influx1", "mv /usr/bin/influx /opt/influx; ln -s /opt/influx /usr/bin/influx")
-    return Case(one, {"influx1": "influxdb-1.4.3.x86_64.rpm"}, FindingId("path-replaced"))
+    one.sh("influx1", DEPENDENT)
+    return Case(one, {"influx1": "influxdb-1.4.3.x86_64.rpm"}, FindingId("package-conflicts"))
 
 
 CASES: dict[str, Callable[[Start], Case]] = {
@@ -89,7 +95,7 @@ CASES: dict[str, Callable[[Start], Case]] = {
     "join": joining_server,
     "haproxy": balancers,
     "couchdb": couchdb_with_edited_defaults,
-    "rpm": rpm_host_with_a_replaced_path,
+    "rpm": rpm_host_with_a_dependent,
 }
 
 
@@ -122,10 +128,11 @@ def test_every_source_gives_the_same_findings(fleet: Start, product: str) -> Non
     one = case.fleet
     sources = {node: publish(one, node, file) for node, file in case.files.items()}
     before = [one.effects(node) for node in case.files]
+    start = case.start or one.start
     findings = {}
     for source in ("file", "url", "repository"):
         package = f"{{{{ sources[inventory_hostname].{source} | default({{}}) }}}}"
-        run = one.run("--check", playbook=case.playbook, sources=sources, fleet_package=package)
+        run = start("--check", sources=sources, fleet_package=package).wait()
         assert run.is_stopped_by(case.expected), run.text
         findings[source] = findings_of(run)
     assert findings["url"] == findings["file"]

@@ -65,7 +65,7 @@ def readable_by(version: str, text: str) -> str:
 
 
 def require_readable_variables(version: str, environment: Mapping[str, str]) -> None:
-    """Raise FleetError if a version would not start because of a unit in the service's environment."""
+    """Raise FleetError if a version cannot read a unit in the service's environment."""
     places = {keys.variable(place): place for place in PLACES}
     assignments = []
     for name, value in sorted(environment.items()):
@@ -77,7 +77,7 @@ def require_readable_variables(version: str, environment: Mapping[str, str]) -> 
             assignments.append(f"{name}={number}")
     if assignments:
         raise FleetError(
-            f"{version} does not start with a unit that the service's environment uses",
+            f"{version} cannot read a unit that the service's environment uses",
             remedy=f"set {', '.join(assignments)}, which means the same, and restart the service",
         )
 
