@@ -18,8 +18,8 @@ from .._host.urls import mask_urls
 MAX_QUOTE = 600
 """How many characters of a tool's output an error quotes."""
 
-Listing = collections.namedtuple("Listing", ["versions", "error"])
-"""The versions of a package, newest first. error: why there may be others, or ""."""
+Listing = collections.namedtuple("Listing", ["versions", "error", "has_failed"])
+"""The versions of a package, newest first. error: the quoted error output, which may be harmless, or ""."""
 
 
 def error_of(tool, result):

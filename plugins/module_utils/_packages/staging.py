@@ -413,12 +413,12 @@ class Repository(object):
         for version in listing.versions:
             if _is_wanted_version(version, wanted):
                 return version
+        if listing.has_failed:
+            raise ListingError(listing.error)
         offer = "the node's repositories offer {0}".format(", ".join(listing.versions) or "no version of it")
-        if not listing.error:
-            raise FleetError(offer)
-        if listing.versions:
-            raise ListingError("{0}, but {1}".format(offer, listing.error))
-        raise ListingError(listing.error)
+        if listing.error:
+            offer += "; " + listing.error
+        raise FleetError(offer)
 
 
 class Installed(object):

@@ -84,7 +84,7 @@ class Archives(object):
 
     def available(self, _name):
         # type: (str) -> Listing
-        return Listing([], error="")
+        return Listing([], error="", has_failed=False)
 
     def installed(self, _name):
         # type: (str) -> Dict[str, str]

@@ -117,7 +117,7 @@ class Debs(object):
             _name, version, origin = cells[:3]
             if origin.endswith("Packages"):  # not a source package
                 versions.append(version)
-        return Listing(newest_first(versions, "dpkg"), error_of("apt-cache", result))
+        return Listing(newest_first(versions, "dpkg"), error_of("apt-cache", result), has_failed=result.rc != 0)
 
     def download(self, name, version, directory):
         # type: (str, str, str) -> str

@@ -43,7 +43,8 @@ NAMED_FILES = 5
 COPIED = ("NAME", "VERSION", "RELEASE", "ARCH", "SUMMARY", "DESCRIPTION", "VENDOR", "LICENSE", "GROUP", "URL")
 """The header tags that a rebuilt package inherits."""
 LISTINGS = (
-    ["dnf", "-q", "repoquery", "--qf", "%{name}.%{arch} %{version}-%{release} %{repoid}\n"],
+    # With -q, dnf would not say that it has skipped a repository.
+    ["dnf", "repoquery", "--qf", "%{name}.%{arch} %{version}-%{release} %{repoid}\n"],
     ["repoquery", "-q", "--show-duplicates", "--qf", "%{name}.%{arch} %{version}-%{release} %{repoid}"],
     ["yum", "-q", "list", "available", "--showduplicates"],
     ["zypper", "-q", "-n", "search", "--details", "--match-exact", "--type=package"],
@@ -181,12 +182,12 @@ class Rpms(object):
     def available(self, name):
         # type: (str) -> Listing
         """Return the versions in the node's repositories."""
-        listed, error = self._list_available(name)
-        return Listing(newest_first([available.version for available in listed], "rpm"), error)
+        _listed, listing = self._list_available(name)
+        return listing
 
     def _list_available(self, name):
-        # type: (str) -> Tuple[List[Available], str]
-        """Return each version with its repository, and the errors or "", using the first tool that the node has."""
+        # type: (str) -> Tuple[List[Available], Listing]
+        """Return each version with its repository, and their summary, using the first tool that the node has."""
         for command in LISTINGS:
             tool = command[0]
             result = self.run(command + [name])
@@ -194,8 +195,10 @@ class Rpms(object):
                 continue
             if tool == "zypper" and result.rc == ZYPPER_NO_MATCH:
                 result = result._replace(rc=0)
-            return versions(result.out, name), error_of(tool, result)
-        return [], NO_TOOL
+            listed = versions(result.out, name)
+            ordered = newest_first([available.version for available in listed], "rpm")
+            return listed, Listing(ordered, error_of(tool, result), has_failed=result.rc != 0)
+        return [], Listing([], NO_TOOL, has_failed=True)
 
     def download(self, name, version, directory):
         # type: (str, str, str) -> str
@@ -215,10 +218,10 @@ class Rpms(object):
     def _repositories_of(self, name, version):
         # type: (str, str) -> List[str]
         """Return the repositories that are known to have a version. Their settings decide about its signature."""
-        listed, error = self._list_available(name)
+        listed, listing = self._list_available(name)
         repositories = [available.repository for available in listed if available.version == version]
-        if error and not repositories:
-            raise FleetError("the repository of {0} {1} is unknown: {2}".format(name, version, error))
+        if listing.error and not repositories:
+            raise FleetError("the repository of {0} {1} is unknown: {2}".format(name, version, listing.error))
         return [repository for repository in repositories if repository]
 
     # Rebuilding

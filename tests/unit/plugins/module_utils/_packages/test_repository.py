@@ -116,8 +116,6 @@ def only_tool(tool, result):
     [
         ("apt-cache", Result(100, "", "E: Malformed line 1\n"), "apt-cache failed with exit code 100: E: Malformed"),
         ("dnf", Result(1, "", "Error:\n  https://u:secret@h/r?secret"), "1: Error: https://u:********@h/r?********"),
-        ("dnf", Result(0, "", "Failed to download metadata"), "dnf reported: Failed to download metadata"),
-        ("dnf", Result(0, "influxdb.x86_64 1.2-1 own", "Failed"), "offer 1.2-1, but dnf reported: Failed"),
         ("repoquery", Result(1, "", u"D\xe9p\xf4t " * 500 + "is gone"), "is gone"),
         ("yum", Result(124, "", "Existing lock"), "yum was stopped for lack of progress: Existing lock"),
         ("zypper", Result(7, "System management is locked", ""), "7: System management is locked"),
@@ -137,6 +135,12 @@ def test_a_package_manager_that_fails_is_quoted(tool, result, expected):
 def test_an_unknown_package_is_no_failure_of_the_package_manager(tool, result):
     with pytest.raises(FleetError, match="offer no version of it"):
         repository.describe_candidate(WANTED, only_tool(tool, result))
+
+
+def test_a_warning_is_quoted_beside_the_offer():
+    packages = only_tool("dnf", Result(0, "influxdb.x86_64 1.2-1 own", "Ignoring repositories: lab"))
+    with pytest.raises(FleetError, match=r"offer 1\.2-1; dnf reported: Ignoring repositories: lab.*yum makecache"):
+        repository.describe_candidate(WANTED, packages)
 
 
 def test_a_failed_download_quotes_every_tool(tmp_path):

@@ -36,7 +36,7 @@ class Packages(object):
         return {"version": self._installed}
 
     def available(self, _name):
-        return Listing(self._available, error="")
+        return Listing(self._available, error="", has_failed=False)
 
     def file_name(self, _record):
         return "db.deb"
