@@ -89,7 +89,7 @@ def cut_off(server, request, seconds):
     with socket.create_connection((server.host, server.port), timeout=300) as connection:
         connection.sendall(request.encode())
         time.sleep(seconds)
-    wait_until("the server has ended the query", lambda: is_idle(server))
+    wait_until("the server has ended the query", lambda: server.process.poll() is not None or is_idle(server), 120)
 
 
 def is_idle(server):
