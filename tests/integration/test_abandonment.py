@@ -103,7 +103,9 @@ def new_server(version, index, directory):
     if version.startswith("2."):
         return Influxd2(directory, binary=vendor_binaries(version) / "influxd")
     binary = None if version == "lab" else vendor_binaries(version) / "influxd"
-    return Influxd(directory, binary, {"data": {"index-version": index}, "continuous_queries": {"enabled": False}})
+    return Influxd(
+        directory, binary, {"data": {"index-version": index}, "continuous_queries": {"run-interval": "1000h"}}
+    )
 
 
 def add_retired_measurement(server, hosts):
