@@ -17,6 +17,7 @@ from __future__ import annotations
 
 import posixpath
 import re
+import time
 
 from ansible.errors import AnsibleConnectionFailure
 
@@ -29,7 +30,7 @@ from .checks import finding
 from .fleet import Fleet
 
 REMEDY = (
-    "check that the server serves, and find the cause in its log and the kernel's before you run any playbook again."
+    "check that the server serves, and find the cause in its log and the kernel's before you repeat the run."
     " If a request of this run was the cause, the next run repeats it"
 )
 _GONE = "process=gone"
@@ -130,7 +131,12 @@ def _follow(fleet: Fleet, when: str) -> str:
     fleet.live_process = _server_of(info["node"])
     if not fleet.live_process:
         return f"{message}, and the server was still down afterwards"
-    return f"{message}, and the server started again as process {fleet.live_process['pid']}"
+    pid = fleet.live_process["pid"]
+    message += f", and the server started again as process {pid}"
+    successor = next(process for process in info["node"]["processes"] if process["pid"] == pid)
+    if successor.get("started"):
+        message += time.strftime(" at %H:%M:%S UTC", time.gmtime(successor["started"]))
+    return message
 
 
 def _report(fleet: Fleet, message: str, blocks: bool) -> str:

@@ -16,7 +16,7 @@ from . import formatting as fmt
 F = TypeVar("F", bound=Facts)
 
 TITLE = "Server interrupted"
-STEP = "Check that the server serves. Find out from its log why it stopped, before you run any playbook again."
+STEP = "Check that the server serves. Find out from its log why it stopped, before you repeat the run."
 
 
 def among(findings: Iterable[F]) -> list[F]:

@@ -64,7 +64,7 @@ def _planned_tile(plan: PlanReport) -> Tile:
 def _findings_tile(plan: PlanReport) -> Tile:
     blocking = [finding for finding in plan["findings"] if stops(finding)]
     note = f"{len(blocking)} blocking" if blocking else "none blocking"
-    return Tile("Findings", str(len(plan["findings"])), note)
+    return Tile("Preflight findings", str(len(plan["findings"])), note)
 
 
 def _disk_tile(plan: PlanReport) -> Tile:

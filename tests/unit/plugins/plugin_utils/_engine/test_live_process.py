@@ -26,7 +26,7 @@ def stat(state="S", ticks=100):
 
 
 def node(*pids, **state):
-    processes = [{"pid": pid, "ticks": 100, "exe": "/bin/influxd", "service": True} for pid in pids]
+    processes = [{"pid": pid, "ticks": 100, "started": 3723, "exe": "/bin/influxd", "service": True} for pid in pids]
     return {"package": {"name": "influxdb"}, "service": {"name": "influxdb"}, "processes": processes, "state": state}
 
 
@@ -79,6 +79,7 @@ def test_a_failed_staging_does_not_blame_the_version():
     stage.record_stage_failure(fleet)
     assert ids(fleet) == ["server-interrupted"]
     assert fleet.outcome["reason"].startswith("Process 7 of influxdb ended during staging")
+    assert "as process 8 at 01:02:03 UTC" in fleet.outcome["reason"]
 
 
 @pytest.mark.parametrize(("expects_restart", "reason"), [(False, "Process 7"), (True, "x.")])
