@@ -55,6 +55,7 @@ FAILS = "fails"  # only the new version rejects the query
 INVALID = "invalid"  # the running version rejects it
 CHANGING = "changing"  # its rows differ in each run
 UNFINISHED = "unfinished"  # a version has given no answer
+NOT_RUN = {"rows": None, "seconds": None, "error": ""}
 
 Row = collections.namedtuple("Row", ["exact", "numbers", "rounded", "shown"])
 """exact: a hash of all but its numbers. rounded: a hash of all of it, with floats to ten digits.
@@ -186,7 +187,7 @@ class Comparison(object):
     def __init__(self, query, reading):
         # type: (Query, Reading) -> None
         self.query = query
-        self.record = {"name": query.name, "live": reading.facts, "trial": Reading().facts}  # type: Dict[str, Any]
+        self.record = {"name": query.name, "live": reading.facts, "trial": NOT_RUN}  # type: Dict[str, Any]
         self._digest = reading.digest
         if reading.is_unfinished:
             self.record["result"] = UNFINISHED

@@ -130,6 +130,8 @@ def upgrade(check: Facts, conversion_seconds: float = 0) -> list[Finding]:
     )
     if possible_counting >= 1:
         message += f", and up to {rough(possible_counting)} more for recently changed shards"
+    if check.get("has_queries"):
+        message += ". Comparing queries can add minutes"
     used_endpoints = {use["endpoint"] for use in check.get("usage", {}).get("uses", ())}
     if stalling_inputs := sorted(used_endpoints & STALLS_STOP):
         message += f". The stop can take 30 s longer while clients send to {' and '.join(stalling_inputs)}"

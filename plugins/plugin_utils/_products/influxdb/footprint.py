@@ -111,7 +111,7 @@ def may_have_continuous_queries(node: Facts) -> bool:
     """Return False only if the server has said that it has none."""
     server = node.get("server") or {}
     databases = server.get("metadata", {}).get("databases")
-    return databases is None or any(database["continuous_queries"] for database in databases)
+    return databases is None or any(database.get("continuous_queries", True) for database in databases)
 
 
 def is_backfill_pending(node: Facts) -> bool:

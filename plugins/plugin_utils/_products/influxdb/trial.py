@@ -22,7 +22,7 @@ from ....module_utils._errors import name_list, split_remedy
 from ....module_utils._evidence import is_gap, not_checked
 from ....module_utils._influxdb.trial.resources import size
 from ....module_utils._verdict import accepted_ids, gaps, objection
-from ....module_utils._version_rules.influxdb import FIRST_WITHOUT_TRIAL
+from ....module_utils._version_rules.influxdb import FIRST_WITHOUT_TRIAL, V2
 from ..._inputs.values import target_version
 from ..._node.checks import blocker_messages, finding
 from ..._records import Facts, Finding
@@ -111,6 +111,10 @@ def _rehearsal_refusal(node: InfluxNode, target: str, package: PackageInfo) -> s
         return "An upgrade of this node is unfinished. Finish it, or run dbfleet.upgrade.recover."
     if error := node["config_error"] or node.get("folders_error"):
         return str(error)
+    if not node["server"] and node["api"].get("reason") == "credentials" and not V2.applies_to(release(running)):
+        return (
+            "The server refuses the login. Set influxdb_admin_user and influxdb_admin_password to an administrator's."
+        )
     if not node["server"]:
         return f"A rehearsal needs a running server: {node['api']['message']}"
     if "conffiles" not in package:

@@ -21,8 +21,9 @@ from ...._node.gates import require_complete
 from ...._node.query_record import query_record
 from ...._records import Facts, Finding, Result
 from ...._records.change import Verification
+from ..footprint import may_have_continuous_queries
 from ..node import has_raft
-from ..scope import InfluxServer
+from ..scope import InfluxDB, InfluxServer
 from ..verification import (
     combined,
     data_findings,
@@ -68,7 +69,8 @@ def check_data(db: InfluxServer, trial_follows: bool = False) -> None:
         survey=db.survey,
     )
     fleet.usage = result.get("usage", {})
-    check = {**result, "full_census": db.trial_full_census}  # the estimate reads it
+    # The estimate reads these two.
+    check = {**result, "full_census": db.trial_full_census, "has_queries": _has_trial_queries(db)}
     db.data_check = check
 
     obstacle = snapshot_obstacle(db.node, check["snapshot"], db.verify_method)
@@ -76,6 +78,15 @@ def check_data(db: InfluxServer, trial_follows: bool = False) -> None:
     snapshot_bytes = 0 if obstacle else check["snapshot"]["bytes"]
     fleet.node = {**fleet.node, "snapshot_bytes": snapshot_bytes}
     db.uses_snapshot = not obstacle
+
+
+def _has_trial_queries(db: InfluxServer) -> bool:
+    """Return whether a trial would compare the operator's queries or continuous ones."""
+    if not isinstance(db, InfluxDB):  # a cluster node has no trial
+        return False
+    if db.trial_queries:
+        return True
+    return db.fleet.role == "influxdb" and may_have_continuous_queries(db.node)
 
 
 def _must_query_all_series(db: InfluxServer) -> bool:

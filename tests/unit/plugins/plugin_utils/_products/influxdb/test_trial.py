@@ -188,3 +188,8 @@ def test_a_node_that_an_error_refuses_misses_no_trial():
 def test_the_remedy_of_a_loss_also_works_without_portable_backups():
     found = trial.trial_outcome(LOSS, "1.12.4", [], "auto")["findings"][0]
     assert "influxd backup -database NAME DIR" in found["remedy"]
+
+
+def test_a_rehearsal_names_the_variables_for_a_refused_login():
+    node = NODE | {"server": None, "api": {"reason": "credentials", "message": "set username and password"}}
+    assert "influxdb_admin_user" in trial.trial_refusal(node, "1.12.4", {})
