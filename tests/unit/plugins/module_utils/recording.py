@@ -55,6 +55,9 @@ def releases(product):
 def question(method, path, query, user="", body="", node=""):
     """A question as it stands in a recording. user: the name only, as passwords are in no recording; node: which of several was asked."""
     query.pop("dbfleet", None)  # only marks the request in the server's log
+    query.pop("buffer_response", None)  # only decides how CouchDB sends the body
+    if path.endswith("/_dbs/_all_docs"):  # a session has fewer databases than a page
+        query.pop("limit", None)
     asked = collections.OrderedDict([("ask", u"{0} {1}".format(method, path))])
     try:
         body = json.loads(body)
