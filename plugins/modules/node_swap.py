@@ -272,7 +272,7 @@ options:
       - For InfluxDB with TSM shards. Takes a snapshot before each start of the service, in C(backup/ID/snapshots) below O(state_dir), for
         M(dbfleet.upgrade.influxdb_data_verify). It is prepared while the server runs, with hard links where they are possible.
       - After the start, a background process records what clients write and delete. It ends when C(backup/ID/proved.json) exists, or
-        after 24 hours.
+        after 24 hours. With scheduled work, another logs deletes until the backfill, for at most an hour.
       - A snapshot that fails stops an upgrade, but not a rollback.
     type: dict
     suboptions:

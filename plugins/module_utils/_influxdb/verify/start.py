@@ -85,6 +85,8 @@ def _log_deletes(snapshot):
     _release_inherited_files()
     if "bolt" in snapshot.manifest["dirs"]:
         has_work = any(store.Store(snapshot.dirs["bolt"], only=[store.TASKS]).each(store.TASKS))
+    elif os.path.exists(os.path.join(snapshot.dirs["meta"], "client.json")):
+        has_work = False  # a data node of a cluster gets no backfill, which would end the log
     else:
         databases = meta_file.load(os.path.join(snapshot.dirs["meta"], "meta.db"))["databases"]
         has_work = any(database["continuous_queries"] for database in databases)
