@@ -422,3 +422,11 @@ def test_a_logged_query_with_a_new_keyword_names_its_client(server, run):
     result = run(usage=usage, program=str(REAL_1_12))
     assert "1.12.4 cannot parse queries of forecast/1 at 127.0.0.1 (found FUTURE" in result["messages"]["trial-queries"]
     assert "quoted/1" not in str(result) and "hush" not in str(result)
+
+
+@extra
+def test_the_operators_query_is_compared_across_a_conversion(server, run, conversion):
+    server.write("db", "m v=1 1")
+    queries = [{"database": "db", "query": "SELECT mean(v) FROM m"}]
+    [query] = run(queries=queries, running_config=str(server.config_file), **conversion)["queries"]
+    assert (query["result"], query["trial"]["rows"]) == ("same", 1), query
