@@ -9,11 +9,13 @@ With DBFLEET_BINARIES, the conversions are to the real 2.x, and the tests of 1.1
 
 from __future__ import annotations
 
+import errno
 import getpass
 import itertools
 import os
 import select
 import shutil
+import signal
 import socket
 import time
 from pathlib import Path
@@ -24,12 +26,20 @@ import test_clients
 from trial import Trial, lose_wal_in_new_version
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import new_usage, new_use
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node_client import ARGUMENTS, Api
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.server import rehearsal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import clone, control, service_limits
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import (
+    clone,
+    control,
+    resources,
+    running_binary,
+    service_limits,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.logged_queries import LoggedQueries
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.outcome import Outcome
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.server import Server
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.server_factory import ServerFactory
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.subscriptions import EmptyServer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.supervisor import Supervisor
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._runtime.host import Host, Launcher
@@ -196,6 +206,58 @@ def test_a_query_that_exhausts_the_memory_ends_only_its_own_server(server, run, 
     )
     result = run(queries=[{"database": "db", "query": text} for text in (greedy, "SELECT v FROM m")], memory_limit=400)
     assert (result["problem"], [query["result"] for query in result["queries"]]) == ("", ["unfinished", "same"])
+    assert "trial-queries" not in result["messages"]
+
+
+def fail_to_clone(_factory, _unneeded):
+    raise OSError(errno.ENOSPC, "No space left on device")
+
+
+def kill_worker(_factory, _unneeded):
+    os.kill(os.getpid(), signal.SIGKILL)
+
+
+@pytest.mark.parametrize("freeze", [fail_to_clone, pytest.param(kill_worker, marks=extra)])
+def test_a_loss_is_reported_although_the_queries_cannot_run(server, run, monkeypatch, freeze):
+    server.write("db", "m v=1 1")
+    create_query(server, "recent", "SELECT mean(v) INTO means FROM m GROUP BY time(1h)")
+    lose_wal_in_new_version(monkeypatch)
+    monkeypatch.setattr(ServerFactory, "freeze", freeze)
+    result = run(queries=[{"database": "db", "query": "SELECT v FROM m"}])
+    assert (result["problem"], len(result["served"]["lost_shards"])) == ("", 1)
+    assert "Could not check" in result["messages"]["trial-queries"]
+    assert '"recent"' in result["messages"]["not-checked"]
+
+
+def test_a_full_disk_ends_only_the_queries(server, run, monkeypatch, tmp_path):
+    full = tmp_path / "full"
+
+    def fill_disk(_factory, _unneeded):
+        full.touch()
+        signal.pause()
+
+    create_query(server, "recent", "SELECT mean(v) INTO means FROM m GROUP BY time(1h)")
+    monkeypatch.setattr(ServerFactory, "freeze", fill_disk)
+    monkeypatch.setattr(resources, "shortage", lambda *_paths: full.exists() and resources.Abort("It is full.", "disk"))
+    result = run()
+    assert (result["problem"], result["reason"], result["served"]["differences"]) == ("", None, [])
+    assert list(result["messages"]) == ["not-checked"]
+    assert "It is full" in result["messages"]["not-checked"]
+
+
+def test_the_running_binary_is_not_copied_into_the_reserve(server, tmp_path, monkeypatch):
+    monkeypatch.setattr(resources, "disk_reserve", lambda disk: disk["free"])
+    params = {"program": str(server.binary), "process": server.process.pid}
+    with pytest.raises(FleetError, match="Not enough disk space"), running_binary.copied(params, str(tmp_path)):
+        pass
+
+
+def test_the_operators_queries_block_if_their_server_does_not_start(run, tmp_path):
+    broken = tmp_path / "broken.conf"
+    broken.write_text("[data")
+    result = run(queries=[{"database": "db", "query": "SELECT v FROM m"}], running_config=str(broken))
+    [blocker] = [finding for finding in result["findings"] if finding["severity"] == "blocker"]
+    assert blocker["id"] == "trial-queries"
 
 
 @extra

@@ -38,7 +38,7 @@ BUDGET = 3
 
 
 class ContinuousQueries(object):
-    """Lists the live server's queries. Call parse(), begin(), queries.compare() and report(), in this order.
+    """Lists the live server's queries. Call parse(), begin() and queries.compare(), in this order.
 
     seconds: how long one may take. selects: the queries to run. earliest: the first time that any of them can read.
     """
@@ -80,6 +80,11 @@ class ContinuousQueries(object):
             if error and not self._live.parse_error(stored):
                 self._problems.append("{0} does not parse: {1}".format(query.name, error))
                 self.selects.remove(query)
+
+    def question(self, version):
+        # type: (str) -> str
+        """Return what stays unknown if no query runs."""
+        return _question([query.name for query in self.selects], version)
 
     def begin(self, running):
         # type: (Any) -> List[Comparison]
@@ -123,7 +128,7 @@ class ContinuousQueries(object):
 
     def report(self, comparisons, version, outcome):
         # type: (List[Comparison], str, Any) -> None
-        """Add the results to an Outcome."""
+        """Add the results to an Outcome. Without comparisons, these are what is known before any query runs."""
         problems = list(self._problems)
         passed = 0
         for comparison in comparisons:
@@ -143,7 +148,12 @@ class ContinuousQueries(object):
             remedy = "drop each of these and create it in a form that gives the same rows on both versions"
             outcome.differs(ID, "On {0}, {1}".format(version, name_list(problems, 5)), remedy)
         for cause, names in sorted(self._gaps.items()):
-            outcome.not_checked("the results of {0} on {1}".format(_listing(names), version), cause)
+            outcome.not_checked(_question(names, version), cause)
+
+
+def _question(names, version):
+    # type: (List[str], str) -> str
+    return "the results of {0} on {1}".format(_listing(names), version)
 
 
 def _listing(names):

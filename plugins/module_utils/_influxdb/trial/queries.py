@@ -248,6 +248,19 @@ def _read_new(comparisons, new):
             yield number, reading.rows
 
 
+def give_up(pending, cause, outcome):
+    # type: (Mapping[str, Any], str, Any) -> None
+    """Add to an Outcome that queries could not run. Those that the operator has asked for then block the change.
+
+    pending: of_operator says whether there are such, and continuous is the question that the others leave open.
+    """
+    cause = cause.rstrip(".")
+    if pending.get("of_operator"):
+        outcome.unknown("trial-queries", "the results of influxdb_trial_queries", cause, "fix the cause")
+    if pending.get("continuous"):
+        outcome.not_checked(pending["continuous"], cause)
+
+
 def why_unfinished(record):
     # type: (Mapping[str, Any]) -> str
     """Return the cause of the result UNFINISHED."""

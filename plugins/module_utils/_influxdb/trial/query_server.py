@@ -31,7 +31,7 @@ class QueryServer(object):
     """The server of one version.
 
     prepare() returns a Server on a fresh clone. start(server) starts it, and returns the options that reach it.
-    version: the one that it must report, or None for any.
+    version: the one that it must report, or None for any. start_error: why it could not start, or "".
     """
 
     def __init__(self, prepare, start, version=None):
@@ -41,15 +41,15 @@ class QueryServer(object):
         self._version = version
         self._server = None  # type: Any
         self._options = {}  # type: Dict[str, Any]
-        self._start_error = ""
+        self.start_error = ""
 
     def read(self, query):
         # type: (Query) -> Reading
         """Return the rows of a query, or why there are none."""
-        if not self._server and not self._start_error:
+        if not self._server and not self.start_error:
             self._open()
-        if self._start_error:
-            return Reading(error=self._start_error, is_unfinished=True)
+        if self.start_error:
+            return Reading(error=self.start_error, is_unfinished=True)
 
         begun = monotonic()
         try:
@@ -73,7 +73,7 @@ class QueryServer(object):
                 raise FleetError("its binary has been replaced by another version")
         except (FleetError, EnvironmentError) as error:
             self.close()
-            self._start_error = _cause(error)
+            self.start_error = _cause(error)
 
     def _failed(self, error, seconds):
         # type: (FleetError, float) -> Reading

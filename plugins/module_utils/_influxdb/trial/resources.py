@@ -9,7 +9,8 @@ disk is a tenth of its size, between DISK_RESERVE and LARGEST_DISK_RESERVE. A tr
 the reserves untouched, and is stopped when half of one is used up, no matter by whom.
 
 The needs are estimates. Unless the operator sets a limit, the trial server is taken to need as much memory as the live
-one, and at least SMALLEST_LIMIT. The disk space for the trial server's compactions is not counted.
+one, and at least SMALLEST_LIMIT. The disk space for the trial server's compactions is not counted. Nor is that for
+users' queries, which is checked as they take it: the data is compared even if they do not fit.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -124,6 +125,13 @@ def disk_plan(dirs, storage, work_dir, package_bytes):
     # Mutable files count a second time: the trial server may rewrite them.
     rewritten_bytes = sum(placement.mutable_bytes_in(path) for path in dirs.values())
     needs = {storage: snapshot_plan["copied_bytes"] + rewritten_bytes, work_dir: package_bytes}
+    require_space(needs)
+    return {"snapshot_mode": snapshot_plan["mode"], "disk_bytes": sum(needs.values())}
+
+
+def require_space(needs):
+    # type: (Dict[str, int]) -> None
+    """Raise FleetError unless the bytes for each path fit on its disk, beside the reserve."""
     for path in sorted(needs):
         disk = free_space(path)
         needed = placement.bytes_on_device(needs, disk["device"])
@@ -138,7 +146,6 @@ def disk_plan(dirs, storage, work_dir, package_bytes):
                 remedy="free some disk space",
                 reason="disk",
             )
-    return {"snapshot_mode": snapshot_plan["mode"], "disk_bytes": sum(needs.values())}
 
 
 def shortage(*paths):

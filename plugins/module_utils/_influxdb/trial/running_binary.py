@@ -13,6 +13,7 @@ import os
 
 from ..._host import execution, files, procfs
 from ..._runtime.current import runtime
+from . import resources
 
 try:
     from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
@@ -37,6 +38,7 @@ def _copy(params, directory):
     source = _path(params)
     if not os.path.isfile(source):  # only the queries need it, and their server's start reports that
         return source
+    resources.require_space({directory: os.path.getsize(source)})
     copy = os.path.join(directory, "running", PROCESS_NAME)
     os.mkdir(os.path.dirname(copy))
     os.chmod(os.path.dirname(copy), 0o755)

@@ -9,8 +9,9 @@ or disk space, if the controller stops renewing the lease, or on SIGTERM. The wo
 group, which is killed in every case, even if the supervisor is killed itself. A server for users' queries is
 expendable: if it takes too much memory, it is killed alone, and only its query stays unfinished.
 
-The result is written only after the servers and their data are gone. It has no comparison if there was a problem. A
-supervisor that is killed leaves its files behind, for the next call of the module to remove.
+The result is written only after the servers and their data are gone. It has no comparison if there was a problem,
+except for one during the queries, which leaves only those unchecked. A supervisor that is killed leaves its files
+behind, for the next call of the module to remove.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -22,11 +23,13 @@ import signal
 import subprocess
 import time
 
+from ..._errors import problem_of
 from ..._host import procfs
 from ..._host.job import fork
 from ..._host.paths import status
 from ..._host.store import read_json, write_json
-from . import resources
+from . import queries, resources
+from .outcome import Outcome
 from .worker import Worker
 from .workspace import wait_for_exit
 
@@ -136,7 +139,8 @@ class Supervisor(object):
             return
         node = resources.node_memory()
         if server_memory > self._memory_limit or node.available < node.reserve:
-            _kill(reported["pid"])
+            procfs.send_signal(self._servers[reported["pid"]], signal.SIGKILL)
+            wait_for_exit(reported["pid"])  # until then, its memory would stop the whole trial
 
     def _is_still_the_server(self, pid):
         # type: (int) -> bool
@@ -154,14 +158,19 @@ class Supervisor(object):
         if abort:
             problem = abort.message
             reason = abort.reason or reason
-        if not problem and "comparison" not in reported:
+        if not problem:
             problem = "The trial ended unexpectedly: {0}.".format(self._last_error())
+        unanswered = Outcome()
+        if "comparison" in reported:  # whatever has ended the worker, only its pending queries are lost
+            queries.give_up(reported["pending_queries"], problem_of(problem), unanswered)
+            problem = ""
+            reason = None
 
         result = dict(
             self._plan,
             problem=problem,
             queries=reported.get("queries", []),
-            findings=reported.get("findings", []),
+            findings=reported.get("findings", []) + unanswered.findings,
             passed=reported.get("passed", []),
             reason=reason,
             seconds=round(time.time() - self._begun, 1),
@@ -186,16 +195,6 @@ class Supervisor(object):
         if len(lines) > 1 and lines[-1]:
             return lines[-1]
         return "its worker was killed"
-
-
-def _kill(pid):
-    # type: (int) -> None
-    """Kill a server, and wait until its memory is free."""
-    try:
-        os.kill(pid, signal.SIGKILL)
-    except OSError:  # it has just ended
-        return
-    wait_for_exit(pid)
 
 
 def _has_exited(child_pid):

@@ -10,8 +10,9 @@ Later rounds, each on a fresh clone, compare only the data that is still in ques
 1.x follow on an empty server, and users' queries on clones for both versions (queries.py). The live server and its
 files are only read.
 
-The worker reports through the workspace's status file, which ends with a comparison or a problem. It does not clean up
-after itself: the supervisor kills what is left of its servers, and removes their files.
+The worker reports through the workspace's status file, which ends with a comparison or a problem. The comparison is
+there before the queries begin, so that it outlasts whatever happens to them. The worker does not clean up after itself:
+the supervisor kills what is left of its servers, and removes their files.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -19,6 +20,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import contextlib
+import copy
 import os
 import time
 
@@ -122,11 +124,12 @@ class Worker(object):
         served.add_gaps(self._outcome)
         if not self._is_v2:
             self._check_subscriptions(binary)
-        self._check_queries(binary)
 
         record = served.record()
         comparison = _combined(self._file_comparison, record) if self._file_comparison else record
-        self._report(served=record, comparison=comparison, findings=self._outcome.findings, passed=self._outcome.passed)
+        # These are written together with the findings, without which they would be a pass.
+        self._status.update(served=record, comparison=comparison)
+        self._check_queries(binary)
 
     def _read_service_limits(self):
         # type: () -> None
@@ -248,15 +251,25 @@ class Worker(object):
     def _check_queries(self, binary):
         # type: (str) -> None
         """Compare the operator's queries and the continuous ones."""
-        continuous = self._continuous
-        of_continuous = []  # type: List[queries.Comparison]
-        if self._queries or (continuous and continuous.selects):
-            self._report(phase="queries", pid=None, is_expendable=True)
-            self._factory.freeze(self._shards_without_queries())
-            with running_binary.copied(self._params, self._workspace.storage) as old_binary:
-                of_continuous = self._compare_queries(old_binary, binary)
-        if continuous:
-            continuous.report(of_continuous, self._status["version"], self._outcome)
+        pending = {"of_operator": bool(self._queries), "continuous": ""}
+        if self._continuous and self._continuous.selects:
+            pending["continuous"] = self._continuous.question(self._status["version"])
+        self._report_outcome([], pending)
+        if not any(pending.values()):
+            return
+        self._report(phase="queries", pid=None, is_expendable=True)
+        self._factory.freeze(self._shards_without_queries())
+        with running_binary.copied(self._params, self._workspace.storage) as old_binary:
+            of_continuous = self._compare_queries(old_binary, binary)
+        self._report_outcome(of_continuous, pending={})
+
+    def _report_outcome(self, of_continuous, pending):
+        # type: (List[queries.Comparison], Dict[str, Any]) -> None
+        """Report the findings so far. pending: the queries that are still to run, as queries.give_up() takes them."""
+        outcome = copy.deepcopy(self._outcome)
+        if self._continuous:
+            self._continuous.report(of_continuous, self._status["version"], outcome)
+        self._report(findings=outcome.findings, passed=outcome.passed, pending_queries=pending)
 
     def _compare_queries(self, old_binary, binary):
         # type: (str, str) -> List[queries.Comparison]
@@ -270,6 +283,10 @@ class Worker(object):
                 of_continuous = self._continuous.begin(running)
         queries.compare(of_operator + of_continuous, running, new, self._workspace.storage)
         self._report(queries=[comparison.record for comparison in of_operator])
+        start_error = running.start_error or new.start_error
+        is_incomplete = any(comparison.record["result"] == queries.UNFINISHED for comparison in of_operator)
+        if start_error and is_incomplete:
+            queries.give_up({"of_operator": True}, start_error, self._outcome)
         return of_continuous
 
     def _shards_without_queries(self):
