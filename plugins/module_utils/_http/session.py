@@ -173,4 +173,7 @@ def is_retryable(error):
     """Return whether the connection was refused or reset. Timeouts and TLS failures are not worth a retry."""
     if isinstance(error, (TLS_ERRORS, requests.exceptions.Timeout)):
         return False
+    # requests reports a timeout within the body as a ConnectionError. The server is then still at work on the request.
+    if any(isinstance(cause, urllib3.exceptions.ReadTimeoutError) for cause in error.args):
+        return False
     return isinstance(error, requests.exceptions.ConnectionError)

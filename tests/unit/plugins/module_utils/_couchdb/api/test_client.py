@@ -35,6 +35,7 @@ except ImportError:  # Python 2.7
     from BaseHTTPServer import BaseHTTPRequestHandler, HTTPServer
 
 requests = pytest.importorskip("requests")
+urllib3 = pytest.importorskip("urllib3")
 
 KEY = ("couchdb", "maintenance_mode")
 FLAG = "/_node/_local/_config/couchdb/maintenance_mode"
@@ -388,6 +389,7 @@ PARAMS = {
     "retries": 2,
 }
 REFUSED = requests.exceptions.ConnectionError("('x', [Errno 111] Connection refused)")
+SLOW_BODY = requests.exceptions.ConnectionError(urllib3.exceptions.ReadTimeoutError(None, None, "Read timed out."))
 
 
 class Network(requests.adapters.BaseAdapter):
@@ -510,6 +512,7 @@ def test_reading_is_tried_again_when_the_connection_fails(monkeypatch):
             "unreachable",
             "timed out",
         ),
+        ("GET", SLOW_BODY, 1, "unreachable", "timed out"),
         ("GET", requests.exceptions.ConnectTimeout("timed out"), 1, "unreachable", "timed out"),
         ("GET", requests.exceptions.SSLError("certificate has expired"), 1, "tls", "has expired"),
         ("GET", requests.exceptions.SSLError("EOF occurred in violation of protocol"), 1, "tls", "does not use HTTPS"),
