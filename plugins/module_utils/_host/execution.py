@@ -55,8 +55,7 @@ def runnable(path):
         _copy(path, copy)
         yield copy
     finally:
-        files.remove_entry(os.path.dirname(copy))
-        remove_abandoned()
+        _remove_own(copy)
 
 
 def _copy(path, copy):
@@ -78,9 +77,16 @@ def self_extracting(argv):
     links.make_dirs(directory, 0o755)
     yield ["env", "TMPDIR=" + directory] + argv
     # After an error the command may still be running. remove_abandoned() then cleans up.
-    files.remove_entry(directory)
-    if not list_dir(os.path.dirname(directory)):
-        os.rmdir(os.path.dirname(directory))
+    _remove_own(directory)
+
+
+def _remove_own(path):
+    # type: (str) -> None
+    """Remove an entry of this process in COPIES, and the directories that this leaves empty."""
+    files.remove_entry(path)
+    directory = os.path.dirname(path)
+    if not list_dir(directory):
+        files.remove_entry(directory)
     remove_abandoned()
 
 

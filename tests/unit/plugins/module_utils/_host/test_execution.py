@@ -36,6 +36,16 @@ def test_with_noexec_a_copy_runs_and_none_stays(program, tmpdir, monkeypatch):
     assert not os.path.exists(execution.COPIES)
 
 
+def test_a_copy_outlasts_that_of_another_program(program, tmpdir, monkeypatch):
+    other = str(tmpdir.ensure("other"))
+    monkeypatch.setattr(execution, "is_noexec", lambda path: path in (program, other))
+    with execution.runnable(program) as path:
+        with execution.runnable(other):
+            pass
+        assert os.path.isfile(path)
+    assert not os.path.exists(execution.COPIES)
+
+
 def test_without_any_place_the_error_names_the_variable(program, monkeypatch):
     monkeypatch.setattr(execution, "is_noexec", lambda path: True)
     with pytest.raises(FleetError, match=r"noexec.*fleet_state_dir"), execution.runnable(program):
