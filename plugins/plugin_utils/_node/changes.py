@@ -172,6 +172,8 @@ def package_facts(package: PackageInfo) -> PlanPackage | None:
             fields[key] = package[key]
     if "size" in package:
         fields["size"] = package["size"]
+    if package.get("source") == "repository":
+        fields["source"] = "repository"
     return fields
 
 

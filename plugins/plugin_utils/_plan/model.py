@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 from .._records.packages import PlanPackage
@@ -94,6 +94,7 @@ class Package:
     arch: str
     sha256: str
     size: int
+    source: str = field(default="", compare=False)  # a saved plan does not have it
 
     @property
     def image(self) -> str:
@@ -109,7 +110,9 @@ def read_package_facts(data: Reader | None) -> Package | None:
     if data is None:
         return None
     name = data.text("image") or data.text("name")
-    return Package(name, data.text("version"), data.text("arch"), data.text("sha256"), data.number("size"))
+    return Package(
+        name, data.text("version"), data.text("arch"), data.text("sha256"), data.number("size"), data.text("source")
+    )
 
 
 @dataclass(frozen=True)

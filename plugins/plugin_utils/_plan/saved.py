@@ -103,8 +103,7 @@ def _different_work(before: PlannedNode, now: PlannedNode) -> Iterable[str]:
     yield from _different_hooks(before, now)
     if before.image and before.image != now.image:
         yield f"The image of {now.name} changed from {before.image} to {now.image or 'a package'}"
-    # For some products, a plan of 0.5.0 has no package if that comes from a repository.
-    elif before.package and _digest(before) != _digest(now):
+    elif not _is_approved_package(before, now):
         yield f"The package sha256 of {now.name} changed from {_digest(before)} to {_digest(now)}"
     if before.from_version != now.from_version:
         version_before = before.from_version or "an unknown version"
@@ -121,6 +120,13 @@ def _different_hooks(before: PlannedNode, now: PlannedNode) -> Iterable[str]:
     for approved, hook in zip(before.hooks, now.hooks, strict=True):
         if approved.sha256 and approved.sha256 != hook.sha256:
             yield f"The {hook.name} hook of {now.name} was edited ({hook.file})"
+
+
+def _is_approved_package(before: PlannedNode, now: PlannedNode) -> bool:
+    # For some products, a plan of 0.5.0 has no package if that comes from a repository.
+    if not before.package and now.package and now.package.source == "repository":
+        return True
+    return _digest(before) == _digest(now)
 
 
 def _digest(node: PlannedNode) -> str:

@@ -78,6 +78,7 @@ class PlanPackage(TypedDict, total=False):
     sha256: str
     size: int
     image: str  # only in the planner's input; a plan has it as the name
+    source: str  # only in the planner's input
 
 
 class UnmetRelation(TypedDict):

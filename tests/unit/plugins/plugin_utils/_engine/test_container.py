@@ -187,10 +187,12 @@ def test_a_saved_plan_approves_one_image():
     ]
 
 
-def test_a_saved_plan_that_names_no_package_still_matches():
+@pytest.mark.parametrize(("source", "differences"), [("repository", 0), ("file", 1), ("url", 1)])
+def test_a_saved_plan_that_names_no_package_approves_only_a_repository(source, differences):
     node = test_planner.node("a")
     saved = test_planner.plan(node, package=None)
-    assert plan_differences(saved, test_planner.plan(node, package=test_planner.PACKAGE)) == []
+    package = package_facts({**test_planner.PACKAGE, "source": source})
+    assert len(plan_differences(saved, test_planner.plan(node, package=package))) == differences
 
 
 def test_a_saved_plan_that_names_no_image_still_matches():
