@@ -44,18 +44,24 @@ def of_deb(control, read_payload):
     conffiles = {line.strip() for line in control["conffiles"].splitlines()}
     sizes, texts = read_payload(conffiles | {DEFAULTS})
     declared_kib = fields.get("Installed-Size", "")
+    installed_size = sum(sizes.values())
+    if re.match(r"[0-9]+$", declared_kib):
+        installed_size = int(declared_kib) * KIB
+    scripts = []
+    if DEFAULTS in texts:  # only the checks of CouchDB read them
+        scripts = [control["config"], control["postinst"]]
     return {
         "manager": "dpkg",
         "name": fields["Package"],
         "package_version": fields["Version"],
         "version": canonical(fields["Version"]),
         "arch": fields["Architecture"],
-        "installed_size": int(declared_kib) * KIB if re.match(r"[0-9]+$", declared_kib) else sum(sizes.values()),
+        "installed_size": installed_size,
         "relations": {name: fields[name] for name in RELATIONS if name in fields},
         "files": tuple(sizes),
         "conffiles": {path: text for path, text in texts.items() if path in conffiles},
         "defaults": texts.get(DEFAULTS, ""),
-        "scripts": [control["config"], control["postinst"]] if DEFAULTS in texts else [],
+        "scripts": scripts,
         "rpm_traits": [],
     }
 

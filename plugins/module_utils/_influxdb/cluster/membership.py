@@ -20,14 +20,13 @@ import collections
 
 from ..._errors import FleetError, problem_of
 from ..api.metadata import INTERNAL
+from ..formats.shards import CLIENT_FILE
 
 try:
     from typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-CLIENT_FILE = "client.json"
-"""In a data node's meta directory. It holds the addresses of the meta nodes, and is read only at the start."""
 REATTACH = (
     "copy {0} from the meta directory of another data node, make it readable for the service's user, and restart the node"
 ).format(CLIENT_FILE)

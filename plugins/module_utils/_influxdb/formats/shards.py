@@ -51,7 +51,9 @@ FOLLOWED = {"meta": (), "data": (SHARD_DEPTH,), "wal": (DATABASE_DEPTH, POLICY_D
 
 It skips linked databases and policies in the data directory, but not in the WAL directory (tsdb/store.go, 0.10 to 1.8).
 """
-OWN_FILES = ("meta.db", "meta.dbtmp", "raft.db", "node.json", "peers.json", "client.json")
+CLIENT_FILE = "client.json"
+"""In a data node's meta directory. It holds the addresses of the meta nodes, and is read only at the start."""
+OWN_FILES = ("meta.db", "meta.dbtmp", "raft.db", "node.json", "peers.json", CLIENT_FILE)
 """The server opens no other file at the top of its directories, where operators leave their copies."""
 
 

@@ -39,6 +39,7 @@ from ..._http.ready import STARTING
 from ..._runtime.current import runtime
 from ..formats import bolt, integrity, meta_file, tombstones, tsm_file, wal
 from ..formats.shard import ATTEMPTS, names, unless_removed
+from ..formats.shards import CLIENT_FILE
 from ..snapshot import mirror
 from ..snapshot.snapshot import VERDICTS, Snapshot, is_same_file
 from ..storage import delete_log
@@ -85,7 +86,7 @@ def _log_deletes(snapshot):
     _release_inherited_files()
     if "bolt" in snapshot.manifest["dirs"]:
         has_work = any(store.Store(snapshot.dirs["bolt"], only=[store.TASKS]).each(store.TASKS))
-    elif os.path.exists(os.path.join(snapshot.dirs["meta"], "client.json")):
+    elif os.path.exists(os.path.join(snapshot.dirs["meta"], CLIENT_FILE)):
         has_work = False  # a data node of a cluster gets no backfill, which would end the log
     else:
         databases = meta_file.load(os.path.join(snapshot.dirs["meta"], "meta.db"))["databases"]

@@ -16,7 +16,7 @@ import base64
 import json
 
 from ....module_utils._evidence import unknown
-from ....module_utils._influxdb.cluster.membership import CLIENT_FILE
+from ....module_utils._influxdb.formats.shards import CLIENT_FILE
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding
 from ..._records.node import Slurped
