@@ -71,7 +71,7 @@ def kinds_of(request):
     path, _, query = target.partition("?")
     if path == "/query":
         [text] = parse_qs(query or request.partition("\r\n\r\n")[2])["q"]
-        return {kind.name for kind in live.admit(text)}
+        return {kind.name for kind in live.admit(text, is_backfill=True)}
     return {kind.name for kind in live.PATHS if re.match(kind.pattern, f"{method} {target}")}
 
 
@@ -120,7 +120,7 @@ def send_other_requests_of_v1(checks):
     """Send those of the fingerprints, the backfill and a migration."""
     checks.fingerprint("series")
     checks.fingerprint("points")
-    api = Api(checks.params(ARGUMENTS))
+    api = Api(checks.params(ARGUMENTS) | {"is_backfill": True})
     [job] = query_jobs(api, Account())
     [row] = api.query("SELECT f0_0 FROM m0 WHERE time > 0 LIMIT 1", telegraf.DATABASE)
     written = row["time"] // telegraf.SECOND
@@ -185,7 +185,7 @@ def test_the_process_stays_the_same_whatever_request_is_cut_off(version, index, 
 
 
 def test_every_kind_of_request_is_cut_off():
-    listed = {kind.name for kind in (live.SYNTAX, *live.STATEMENTS, *live.PATHS)}
+    listed = {kind.name for kind in (live.SYNTAX, live.BACKFILL, *live.STATEMENTS, *live.PATHS)}
     assert listed == KINDS_OF_V1 | KINDS_OF_V2
 
 

@@ -124,9 +124,9 @@ def test_small_statements_give_the_result_of_a_large_one(wide, params, monkeypat
     sent = []
     admit = live.admit
 
-    def recording(text):
+    def recording(text, *options):
         sent.extend(statement.strip() for statement in text.split(";"))
-        return admit(text)
+        return admit(text, *options)
 
     monkeypatch.setattr(live, "admit", recording)
     monkeypatch.setattr(splitter, "CURSORS", CURSORS)

@@ -100,18 +100,19 @@ STATEMENTS = (
         FINISHES,
     ),
     Kind(
-        "backfill",
-        r"SELECT ((?! FROM ).)+ FROM {name} {in_range}\d+ AND time < \d+ GROUP BY .*\btime\(".format(**_PARTS),
-        "one measurement of one run of a continuous query; no check sends it",
-        STOPS + "; but schedule/worker.py never hangs up",
-    ),
-    Kind(
         "definition",
         r"(CREATE|ALTER|GRANT|REVOKE|SET PASSWORD|DROP CONTINUOUS QUERY|DROP RETENTION POLICY dbfleet_placeholder) ",
         "one change of the metastore; no check sends it",
         FINISHES,
     ),
 )
+BACKFILL = Kind(
+    "backfill",
+    r"SELECT ((?! FROM ).)+ FROM {name} {in_range}\d+ AND time < \d+ GROUP BY .*\btime\(".format(**_PARTS),
+    "one measurement of one run of a continuous query",
+    STOPS + "; but schedule/worker.py never hangs up",
+)
+"""A user's statement, which the clients of the checks refuse."""
 PATHS = (
     Kind("status", r"GET /(ready|metrics|api/v2/setup|api/v2/config)$", "a few lines for each shard", FINISHES),
     Kind(
@@ -134,14 +135,17 @@ PATHS = (
 """The other requests to 2.x. The probes of /ping and of anonymous access read no data, and do not pass here."""
 
 
-def admit(text):
-    # type: (str) -> List[Kind]
+def admit(text, is_backfill=False):
+    # type: (str, bool) -> List[Kind]
     """Return the kind of each statement in a request. Raises FleetError if one has none."""
     text = to_text(text)
     if text.endswith(u"; " + NOT_A_STATEMENT):
         return [SYNTAX]
     outline = QUOTED.sub(lambda quoted: u"#" if quoted.group().startswith(u"/") else u"?", text)
-    return [kind_of(statement.strip(), STATEMENTS) for statement in outline.split(u";")]
+    kinds = list(STATEMENTS)
+    if is_backfill:
+        kinds.append(BACKFILL)
+    return [kind_of(statement.strip(), kinds) for statement in outline.split(u";")]
 
 
 def admit_path(method, path):

@@ -53,7 +53,7 @@ SIZES = {
 class Api(QueryReader):
     """The client for the server on this node. Creating it pings the server, and raises FleetError if that fails.
 
-    params: ARGUMENTS, and is_clone for a test server.
+    params: ARGUMENTS; is_clone for a test server, and is_backfill for a client that may run continuous queries.
     With HTTPS the server must present the certificate that its configuration names.
     """
 
@@ -61,6 +61,7 @@ class Api(QueryReader):
         # type: (Dict[str, Any]) -> None
         super(Api, self).__init__(params["timeout"])
         self.is_clone = bool(params.get("is_clone"))
+        self.is_backfill = bool(params.get("is_backfill"))
         self._url = params["url"].rstrip("/")
         self._probe = Probe(self._url + "/ping", certificate=params["certificate"])
         self._timeout = params["timeout"]

@@ -126,6 +126,7 @@ class QueryReader(object):
 
     is_clone = False
     """Only a clone takes statements that live.py does not list."""
+    is_backfill = False
 
     def __init__(self, patience):
         # type: (float) -> None
@@ -148,7 +149,7 @@ class QueryReader(object):
         A response that is not chunked costs both sides less, but is silently cut off at max-row-limit.
         """
         if not self.is_clone:
-            live.admit(text)
+            live.admit(text, self.is_backfill)
         params = dict(options, q=text, chunked="true" if chunked else "false")
         if database is not None:
             params["db"] = database

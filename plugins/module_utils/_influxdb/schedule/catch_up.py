@@ -113,7 +113,7 @@ def _close_gaps(params, ledger, account, require_module):
 
     policy = Policy(params["enabled"], params["limit"], checkpoint=checkpoint)
     is_v2 = bool(params["bolt_path"])
-    connection = dict(params, timeout=REQUEST_LIFETIME)
+    connection = dict(params, timeout=REQUEST_LIFETIME, is_backfill=True)
     server = TaskServer(connection) if is_v2 else node_client.Api(connection)  # type: Any
     gaps = ledger.gaps(params["delay"], _start_time(server, policy))
     if gaps and params["conversion"]:

@@ -26,6 +26,7 @@ RANGE = u" WHERE time >= 1 AND time <= 2"
         u"SELECT count(*) FROM (SELECT * FROM a, b)" + RANGE,
         u'SELECT * FROM "rp"./.*/' + RANGE + u" LIMIT 1",
         u"SELECT median(v) FROM m" + RANGE,
+        u"SELECT mean(*) FROM m WHERE time >= 1 AND time < 2 GROUP BY time(1m), *",
         u"SELECT * FROM m LIMIT 1",
         u"SELECT * FROM m WHERE a = ' time > 1'",
         u"SHOW SERIES EXACT CARDINALITY",

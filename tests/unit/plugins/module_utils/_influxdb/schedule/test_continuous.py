@@ -41,7 +41,7 @@ class Api(object):
         self.rows, self.executed = rows, []
 
     def query(self, text, _database=None):
-        live.admit(text)
+        live.admit(text, is_backfill=True)
         self.executed.append(text)
         return self.rows
 
