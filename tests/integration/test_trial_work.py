@@ -32,12 +32,15 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.server i
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import (
     clone,
     control,
+    query_server,
     resources,
     running_binary,
     service_limits,
+    wide_queries,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.logged_queries import LoggedQueries
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.outcome import Outcome
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.queries import read as read_query
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.server import Server
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.server_factory import ServerFactory
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.subscriptions import EmptyServer
@@ -207,6 +210,30 @@ def test_a_query_that_exhausts_the_memory_ends_only_its_own_server(server, run, 
     result = run(queries=[{"database": "db", "query": text} for text in (greedy, "SELECT v FROM m")], memory_limit=400)
     assert (result["problem"], [query["result"] for query in result["queries"]]) == ("", ["unfinished", "same"])
     assert "trial-queries" not in result["messages"]
+
+
+@pytest.mark.parametrize(("most_cursors", "statement_count"), [(3, 2), pytest.param(4, 1, marks=extra)])
+def test_only_a_wide_continuous_query_is_compared_in_parts(
+    server, run, monkeypatch, tmp_path, most_cursors, statement_count
+):
+    sent = tmp_path / "sent"
+
+    def recording(api, query):
+        sent.write_text(query.text)
+        return read_query(api, query)
+
+    server.config["continuous_queries"] = {"enabled": False}
+    server.restart()
+    moment = time.time_ns() - 60 * 10**9
+    server.write("db", [f"a v=1 {moment}", f'b/\\ INTO\\ " w=1 {moment}'])
+    server.flush()
+    server.write("db", f'b/\\ INTO\\ " w=2 {moment}')
+    create_query(server, "wide", "SELECT mean(*) INTO db.autogen.:MEASUREMENT FROM /.*/ GROUP BY time(1h), *")
+    lose_wal_in_new_version(monkeypatch)
+    monkeypatch.setattr(query_server, "read", recording)
+    monkeypatch.setattr(wide_queries, "MOST_CURSORS", most_cursors)
+    assert 'differs in 1 row, such as b/ INTO " mean_w=2' in run()["messages"]["trial-continuous-queries"]
+    assert sent.read_text().count("SELECT") == statement_count
 
 
 def fail_to_clone(_factory, _unneeded):

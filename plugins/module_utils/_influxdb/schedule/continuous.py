@@ -208,6 +208,22 @@ class ContinuousQuery(Job):
         for statement in self._statements(self._select + self._into, moment, self._tail):
             self._api.query(statement, self._database)
 
+    def has_one_measurement(self):
+        # type: () -> bool
+        return len(self._source_texts) == 1 and bool(self.sources[0].measurements)
+
+    def fields(self):
+        # type: () -> Set[str]
+        """Return the fields that the query may read, in any of its measurements."""
+        return {field for each in self._measurements() for field in each.fields}
+
+    def parts(self):
+        # type: () -> List[str]
+        """Return each measurement as a source. Raises FleetError if the query cannot be split."""
+        if self.has_one_measurement():
+            return self._source_texts
+        return measurements.parts(self._measurements(), self._usage)
+
     def _measurements(self):
         # type: () -> List[measurements.Measurement]
         if not self._found:
@@ -217,11 +233,8 @@ class ContinuousQuery(Job):
     def _statements(self, head, moment, tail):
         # type: (str, int, str) -> List[str]
         """Return the statements of a run, one for each measurement."""
-        sources = self._source_texts
-        if len(sources) != 1 or not self.sources[0].measurements:
-            sources = measurements.parts(self._measurements(), self._usage)
         where = _where(self.time_range(moment), self._condition)
-        return [head + u" FROM " + source + where + tail for source in sources]
+        return [head + u" FROM " + source + where + tail for source in self.parts()]
 
     def _collect(self, statements):
         # type: (List[str]) -> Dict[Key, Any]

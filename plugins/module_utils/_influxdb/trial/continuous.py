@@ -20,7 +20,7 @@ from ..._text import plural
 from ..api.query import QueryFailed
 from ..api.timestamps import BILLION
 from ..server.settings import query_name
-from . import statements
+from . import statements, wide_queries
 from .queries import CHANGING, DIFFERS, FAILS, INVALID, LATENESS, UNFINISHED, Comparison, Query, why_unfinished
 
 try:
@@ -102,8 +102,10 @@ class ContinuousQueries(object):
     def _begin_one(self, running, query):
         # type: (Any, Query) -> Comparison
         """Begin the comparison for the first range that gives rows or an error, or else for the last."""
+        parts = wide_queries.parts(running, query, self._stored[query.name])
         for start, end in self._ranges(statements.interval_of(query.text) or MINUTE):
-            in_range = query._replace(text=statements.closed(query.text, end, start))
+            text = u"; ".join(statements.closed(part, end, start) for part in parts)
+            in_range = query._replace(text=text)
             reading = running.read(in_range)
             self._seconds_left -= reading.facts["seconds"]
             if reading.rows or reading.error:

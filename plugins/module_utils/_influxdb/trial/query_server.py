@@ -46,17 +46,23 @@ class QueryServer(object):
     def read(self, query):
         # type: (Query) -> Reading
         """Return the rows of a query, or why there are none."""
-        if not self._server and not self.start_error:
-            self._open()
+        self._open()
         if self.start_error:
             return Reading(error=self.start_error, is_unfinished=True)
 
         begun = monotonic()
         try:
-            api = connect(dict(self._options, timeout=query.seconds))
-            return read(api, query)
+            return read(self.client(query.seconds), query)
         except FleetError as error:
             return self._failed(error, monotonic() - begun)
+
+    def client(self, seconds):
+        # type: (float) -> Any
+        """Return a client with a timeout. Raises FleetError."""
+        self._open()
+        if self.start_error:
+            raise FleetError(self.start_error)
+        return connect(dict(self._options, timeout=seconds))
 
     def close(self):
         # type: () -> None
@@ -66,6 +72,8 @@ class QueryServer(object):
 
     def _open(self):
         # type: () -> None
+        if self._server or self.start_error:
+            return
         try:
             self._server = self._prepare()
             self._options = self._start(self._server)

@@ -180,6 +180,15 @@ def continuous_select(stored):
     return _text(select).strip()
 
 
+def with_source(select, source):
+    # type: (str, str) -> str
+    """Return a SELECT with a quoted name in place of all its sources."""
+    tokens = _tokens(select)
+    before = tokens[: _position(tokens, ["FROM"])]
+    after = tokens[_position(tokens, ("WHERE",) + AFTER_WHERE) :]
+    return u"{0} FROM {1}{2}".format(_text(before), source, _text(after))
+
+
 def interval_of(select):
     # type: (str) -> Optional[int]
     """Return the nanoseconds of GROUP BY time(), or None."""
