@@ -55,6 +55,10 @@ def execute(params, check_mode, run=run_command, root=""):
     observation = _observe(baseline or params, package, run, root)
     # Without a baseline, nothing counts as changed.
     handback = _differences(baseline or observation, observation)
+    for definition in _kept_definitions(baseline or observation, observation):
+        # Cloudant Local's balancer, for one, runs the unit of the distribution's haproxy.
+        if installed.owner_of(definition, package["manager"], run) in (None, package["name"]):
+            handback["files"].append({"path": definition, "change": "kept", "set": [], "unset": []})
     handback["held"] = result.pop("held")
     handback["pins"] = _pins(package, run, root)
     result["handback"] = handback
@@ -115,7 +119,6 @@ def _differences(before, now):
         # No other tool manages a file that only ever had its package's content.
         if _is_edited(change["path"], before) or _is_edited(change["path"], now):
             files.append(change)
-    files += [{"path": path, "change": "kept", "set": [], "unset": []} for path in _kept_definitions(before, now)]
     replaces = before["package"] if before["package"] != now["package"] else None
     return {"package": now["package"], "version": now["version"], "replaces": replaces, "files": files}
 

@@ -179,3 +179,16 @@ def _is_modified(path, md5):
             return hashlib.md5(stream.read()).hexdigest() != md5
     except (IOError, OSError, ValueError):  # missing, or no MD5 on a machine in FIPS mode
         return None
+
+
+def owner_of(path, manager, run):
+    # type: (str, str, Callable[[List[str]], Any]) -> Optional[str]
+    """Return the name of the package that lists a file, or None."""
+    if manager == "rpm":
+        result = run(["rpm", "-qf", "--qf", "%{NAME}\n", path])
+        return None if result.rc else str(result.out.splitlines()[0])
+    # With a merged /usr, dpkg knows a file by only one of its two names.
+    outside_usr = re.sub(r"^/usr(?=/lib/)", "", path)
+    listing = run(["dpkg-query", "-S", outside_usr, "/usr" + outside_usr]).out
+    owner = re.search(r"(?m)^([^\s:,]+)[:,]", listing)
+    return owner.group(1) if owner else None

@@ -183,11 +183,13 @@ def test_the_rpm_cache_is_read_only_for_an_enabled_updater(tmp_path, files, comm
     assert " ".join(calls) == command
 
 
-def execute(root, state, installed, check_mode=False, **params):
-    """Run the module on an rpm node. installed is NAME=VERSION."""
+def execute(root, state, installed, check_mode=False, owner="", **params):
+    """Run the module on an rpm node. installed is NAME=VERSION. owner: the package that has every file."""
     name, version = installed.split("=")
 
     def run(argv):
+        if "-qf" in argv:
+            return Result(int(not owner), owner or "file is not owned by any package", "")
         return Result(127 if argv[0] != "rpm" else int(argv[-1] != name), version + "\nx86_64\n", "")
 
     defaults = {
@@ -223,14 +225,21 @@ def test_a_resumed_run_reports_the_whole_change_without_values(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("version", "is_packaged", "changes"), [("2", False, ["kept"]), ("2", True, []), ("1", False, [])]
+    ("version", "is_packaged", "owner", "changes"),
+    [
+        ("2", False, "", ["kept"]),
+        ("2", False, "influxdb", ["kept"]),
+        ("2", False, "units", []),
+        ("2", True, "", []),
+        ("1", False, "", []),
+    ],
 )
-def test_a_unit_that_outlasts_its_package_is_handed_back(tmp_path, monkeypatch, version, is_packaged, changes):
+def test_a_unit_that_outlasts_its_package_is_handed_back(tmp_path, monkeypatch, version, is_packaged, owner, changes):
     unit = "/lib/systemd/system/influxdb.service"
     monkeypatch.setattr(Rpm, "brought", lambda _self, _name, _path: is_packaged)
     put(tmp_path, {unit: "[Service]\nNice=1"})
     execute(tmp_path, "recorded", "influxdb=1", files=[unit])
-    files = execute(tmp_path, "returned", "influxdb=" + version)["handback"]["files"]
+    files = execute(tmp_path, "returned", "influxdb=" + version, owner=owner)["handback"]["files"]
     assert [one["change"] for one in files] == changes
 
 
