@@ -24,6 +24,7 @@ from .node import has_raft
 SNAPSHOT = (
     "Keeps a snapshot of the data as hard links, in the state directory or in DATA_DIR.dbfleet-snapshots",
     "Starts a detached process that lists the data files when the server accepts connections again, and then ends",
+    "Starts another on a single server with scheduled work, which notes deletes until the backfill or for an hour",
 )
 RESTORES_SNAPSHOT = (
     "Replaces the data and the metadata with the snapshot, and moves the current files to PATH.dbfleet-newer-N"
@@ -94,7 +95,7 @@ def _rollback_writes(is_raft: bool) -> Iterator[str]:
 
 
 def _test_servers(facts: Facts) -> str:
-    test_data = "one of them on a clone of the data" if facts.get("influxdb_tries") else "on empty directories"
+    test_data = "some of them on clones of the data" if facts.get("influxdb_tries") else "on empty directories"
     return f"Starts test servers on loopback ports, {test_data}"
 
 

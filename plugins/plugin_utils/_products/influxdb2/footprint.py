@@ -88,4 +88,4 @@ def _backfill_of_tasks(facts: Facts) -> Iterator[str]:
 def _verification(facts: Facts) -> Iterator[str]:
     yield from SNAPSHOT
     if facts.get("influxdb_tries"):
-        yield "Starts a test server on a loopback port, on a clone of the data"
+        yield "Starts test servers on loopback ports, on clones of the data"

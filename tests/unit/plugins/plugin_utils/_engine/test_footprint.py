@@ -35,6 +35,7 @@ TSI = {"influxdb_node": {**NODE, "shards": {"shards": [{"index": "tsi1"}]}}}
         ({"fleet_config": {"diff": "-x"}}, "Edits /etc/own.conf"),
         ({"fleet_config": {}}, "Edits /etc/own.conf, if"),
         ({"influxdb_uses_snapshot": True}, "lists the data files"),
+        ({"influxdb_uses_snapshot": True}, "notes deletes"),
         ({"fleet_installation": {"noexec": True}}, "/usr/lib/dbfleet"),
         ({"fleet_role": "cloudant_to_new_cluster"}, "validate_doc_update"),
     ],
