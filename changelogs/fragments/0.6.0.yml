@@ -16,6 +16,7 @@ bugfixes:
   - InfluxDB - sizes keep their value in a conversion, a rollback and a join, even if the next version reads units differently.
   - InfluxDB - a silent OpenTSDB sender is named, and those that use HTTP are detected.
   - InfluxDB 0.7 and 0.8 - future points, and columns with a dot in their name, are read in smaller responses.
+  - InfluxDB 0.7 and 0.8 - in a cluster, a series with a slash in its name, or a column whose name needs quotes, failed the checks with "Cannot find user".
   - InfluxDB 1.4 - the backfill overlooked a continuous query whose only condition is on the time.
   - InfluxDB 2 - a slow reader or scraper delays the stop by about 3 seconds instead of 30, unless a deletion is unsaved. The plan then says so.
   - InfluxDB 2 - dry runs of tasks use an empty test server. A server counts as started only once ``/ping`` says so.

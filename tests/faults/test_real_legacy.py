@@ -105,6 +105,9 @@ def test_every_write_that_0_8_acknowledged_arrives(fleet: Callable[..., Any]) ->
 
 def test_a_cluster_is_rolled_back(fleet: Callable[..., Any]) -> None:
     one = start(fleet, 3)
+    # A member garbles these names when it forwards a query.
+    for column in ("in", "used %"):
+        write(one, "disk/var", [END - 1], column)
     before = one.holdings()
     done(one, one.run(), before)
     run = rollback(one)

@@ -26,7 +26,7 @@ from ..._errors import FleetError
 from ..._version_rules.influxdb import SHARD_SPACES
 from .client import parse_version
 from .info import shards_of
-from .pages import PAGE, Range, is_within, read_tables, within
+from .pages import Range, read_tables, within
 from .shard_regex import query_regex
 from .shard_space import MICROSECONDS, ordered, same_length
 
@@ -49,6 +49,13 @@ QUERYABLE = re.compile(r'^[^."\\]+$')
 
 The server reads a dot as a series prefix, drops a backslash, and overflows on a quote.
 """
+PLAIN_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*\Z")
+KEYWORD = re.compile(
+    r"(and|as|asc|by|delete|desc|drop|explain|false|from|group|in|include|inner|into|join|limit|list|merge|or|order"
+    r"|select|series|spaces|true|where)\Z",
+    re.IGNORECASE,
+)
+"""Plain names that need quotes too (parser/query.lex in v0.8.8)."""
 PUNCTUATION = re.compile(r"([!-/:-@\[-`{-~])")
 
 ALL_SERIES = u"/.*/"
@@ -206,7 +213,7 @@ def count(client, bucket, columns, series_spaces):
     space_by_series = series_spaces.get(bucket["database"], {})
     counts = {}  # type: Counts
     all_columns = {column for series in columns for column in columns[series]}
-    queryable = {column for column in all_columns if QUERYABLE.match(column)}
+    queryable = _queryable_columns(client, all_columns)
     for column in sorted(queryable):
         with_column = [name for name in columns if column in columns[name]]
         can_query_all = len(with_column) == len(columns) and not space_by_series
@@ -224,11 +231,22 @@ def count(client, bucket, columns, series_spaces):
         unqueryable = set(columns[name]) - queryable
         if unqueryable:
             other_counts = [counts.get(name, {}).get(column, 0) for column in queryable.intersection(columns[name])]
-            expected_rows = max(other_counts) if other_counts else None
+            expected_rows = max(other_counts) if other_counts else 0
             by_column = _count_by_reading(client, bucket, name, expected_rows)
             for column in unqueryable.intersection(by_column):
                 counts.setdefault(name, {})[column] = by_column[column]
     return counts
+
+
+def _queryable_columns(client, columns):
+    # type: (Any, Set[str]) -> Set[str]
+    """Return the columns that the server can count by name."""
+    queryable = {column for column in columns if QUERYABLE.match(column)}
+    needing_quotes = {column for column in queryable if KEYWORD.match(column) or not PLAIN_NAME.match(column)}
+    # A cluster forwards a name without its quotes (parser/value.go).
+    if needing_quotes and len(client.servers()) > 1:
+        return queryable - needing_quotes
+    return queryable
 
 
 def _count_on_server(client, bucket, column, names, regex):
@@ -279,22 +297,14 @@ def _count_all_by_reading(client, bucket, names):
     return counts
 
 
-def _count_by_reading(client, bucket, series, expected_rows=None):
-    # type: (Any, Bucket, str, Optional[int]) -> Dict[str, int]
+def _count_by_reading(client, bucket, series, expected_rows=0):
+    # type: (Any, Bucket, str, int) -> Dict[str, int]
     """Count the values in each column of one series by reading its rows. expected_rows: as its other columns show."""
     start = bucket["start"]
     end = bucket["end"]
     counts = {}  # type: Dict[str, int]
-    regex = one_of([series])
-    if expected_rows is not None and expected_rows < PAGE:
-        tables = client.query(bucket["database"], u"select * from {0} {1}".format(regex, within(start, end)))
-    else:
-        tables = read_tables(client, bucket["database"], regex, Range(start, end, expected_rows or 0), start)
-    for table in tables:
+    for table in read_tables(client, bucket["database"], one_of([series]), Range(start, end, expected_rows), start):
         for row in table["points"]:
-            # A cluster of 0.7 may return whole shards.
-            if not is_within(row, start, end):
-                continue
             for column, value in zip(table["columns"], row):
                 if value is not None and column not in KEYS:
                     counts[column] = counts.get(column, 0) + 1
@@ -305,7 +315,9 @@ def one_of(names):
     # type: (List[str]) -> str
     """Return a regular expression for exactly these series. Quoted names have the same defects as column names."""
     escaped = [PUNCTUATION.sub(r"\\\1", name) for name in names]
-    return u"/^({0})$/".format(u"|".join(escaped))
+    # A cluster forwards an escaped slash without its backslash (parser/value.go). The other member cannot parse that.
+    alternatives = u"|".join(escaped).replace(u"\\/", u"\\x2f")
+    return u"/^({0})$/".format(alternatives)
 
 
 def regexes(names):

@@ -28,7 +28,6 @@ from ansible.module_utils.common.text.converters import to_bytes, to_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import extract_version
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy import (
-    fingerprint_counts,
     fingerprint_values,
     pages,
 )
@@ -400,8 +399,7 @@ def test_a_column_that_the_server_cannot_count_is_read_in_pages(start, monkeypat
         return tables
 
     monkeypatch.setattr(Client, "query", measured)
-    for module in (fingerprint_counts, pages):
-        monkeypatch.setattr(module, "PAGE", 4)
+    monkeypatch.setattr(pages, "PAGE", 4)
     assert server.fingerprint()["fingerprint"]["totals"] == before["totals"]
     assert max(sizes) <= 4
 

@@ -302,14 +302,29 @@ def test_columns_that_cannot_be_queried_are_read(column):
     assert client.asked[1].startswith("select * from /^(cpu)$/ where time > ")
 
 
+@pytest.mark.parametrize("members", [1, 2])
+@pytest.mark.parametrize("column", ["a b", "a-b", u"\xe9", "5m", "95", "in", "Group", "a\n"])
+def test_only_a_cluster_reads_columns_that_need_quotes(column, members):
+    client = Client(servers=lambda: [{"id": number} for number in range(members)])
+    client.answers["select *"][0]["columns"][-1] = column
+    client.answers["select count"] = client.answers['select count("value")']
+    assert fingerprint(client)["fingerprint"]["totals"]["values"] == (3 if members == 1 else 1)
+
+
+def test_a_sparse_column_does_not_lift_the_limit_for_another():
+    client = Client()
+    counting.count(client, BUCKET, {"cpu": {"value", "a.b"}}, {})
+    assert re.match(r"select \* .* limit \d+$", client.asked[-1])
+
+
 @pytest.mark.parametrize(
     "name", ["a.b", 'say "hi"', "a/b", "back\\slash", "\\/", u"\xe9t\xe9 1", "a'b", "[x]^$*(y)|{z}+?", "under_score-"]
 )
 def test_a_regular_expression_for_one_name(name):
     text = counting.one_of([name])
     assert text.startswith("/^(") and text.endswith(")$/")
-    assert not re.search(r"(^|[^\\])(\\\\)*/", text[1:-1]), "the expression would end here"
-    assert re.search(text[1:-1].replace("\\/", "/"), name) and not re.search(text[1:-1], name + "x")
+    assert "/" not in text[1:-1], "in a cluster, even an escaped slash ends the expression"
+    assert re.search(text[1:-1], name) and not re.search(text[1:-1], name + "x")
     assert not re.search(counting.one_of(["a.b"])[1:-1], "axb")
 
 
