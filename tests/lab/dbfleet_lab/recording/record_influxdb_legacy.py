@@ -13,6 +13,7 @@ from pathlib import Path
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.legacy import session
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.recording import Relay, Serving, path_of
 from dbfleet_lab.loopback.processes import HOST, change, ports, running
+from dbfleet_lab.provisioning.influxdb import disable_reporting
 from dbfleet_lab.shell import LabError, wait_until
 
 
@@ -47,7 +48,7 @@ def record(programs: Mapping[str, Path], folder: Path) -> None:
 
 def _configuration(packaged: str, folder: Path, found: list[int]) -> str:
     """Adapt the packaged 0.7.3 configuration to loopback and a directory."""
-    text = packaged.replace("/opt/influxdb/shared", str(folder)).replace("0.0.0.0", HOST)
+    text = disable_reporting(packaged).replace("/opt/influxdb/shared", str(folder)).replace("0.0.0.0", HOST)
     for former, port in zip((8086, 8090, 8099), found, strict=True):
         text = re.sub(rf"(?m)^(\w*port *= *){former}", rf"\g<1>{port}", text)
     return f'hostname = "{HOST}"\n' + re.sub(r"(?m)^port *= *8083.*", "", text)
