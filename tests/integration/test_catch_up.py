@@ -159,6 +159,20 @@ def test_a_query_that_is_never_backfilled_is_listed_only_if_it_has_input(server,
     assert "lacking" in missed and not result["changed"]
 
 
+@pytest.mark.parametrize(("other", "backfilled"), [("max(*)", 1), ("max(total) AS mean_total", 0)])
+def test_a_query_with_mixed_types_stops_only_those_that_write_its_fields(server, tmp_path, other, backfilled):
+    server.query("CREATE DATABASE db; CREATE RETENTION POLICY long ON db DURATION 1d REPLICATION 1")
+    moment = int(time.time()) // 60 * 60 - 600
+    server.write("db", [f"{point} {(moment - 30) * BILLION}" for point in ("disk total=1i", "load total=1.5")])
+    for name, fields in (("means", "mean(*)"), ("peaks", other)):
+        select = f"SELECT {fields} INTO long.:MEASUREMENT FROM /.*/ GROUP BY time(1m), *"
+        server.query(f"CREATE CONTINUOUS QUERY {name} ON db BEGIN {select} END")
+    record_outage(tmp_path, moment - 2, moment + 2)
+    result = catch_up.catch_up(options(server, tmp_path), False)
+    assert (len(result["made_up"]), len(result["missed"])) == (backfilled, 2 - backfilled)
+    assert 'the field "total" has different types' in str(result["missed"])
+
+
 @pytest.mark.parametrize("killed", ["module", "worker"])
 def test_a_killed_backfill_of_a_wide_query_spares_the_server_and_is_continued(server, tmp_path, killed):
     server.query("CREATE DATABASE db")

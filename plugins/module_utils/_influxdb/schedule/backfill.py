@@ -29,7 +29,7 @@ from .losses import NO_SHARD, Loss, Losses  # noqa: F401 (Loss and Losses are re
 from .outages import Account, Gap  # noqa: F401 (read by type comments)
 
 try:
-    from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -256,7 +256,7 @@ class Backfill(object):
                 continue
             if other not in self._series and self._due(other):
                 try:
-                    self._series[other] = _series_of(other.preview(min(self._due(other))))
+                    self._series[other] = _series_of(other.possible_keys(min(self._due(other))))
                 except FleetError:
                     raise FleetError("{0} may write the same series, and has no preview".format(other.name))
             if own.intersection(self._series.get(other, ())):
@@ -275,9 +275,9 @@ class Backfill(object):
                 self._account.missed(job, list(times), outcome)
 
 
-def _series_of(values):
-    # type: (Dict[Key, Any]) -> Set[int]
-    return {hash(key._replace(time=None)) for key in values}
+def _series_of(keys):
+    # type: (Iterable[Key]) -> Set[int]
+    return {hash(key._replace(time=None)) for key in keys}
 
 
 def _holds(stored, result):

@@ -183,13 +183,21 @@ class ContinuousQuery(Job):
 
     def preview(self, moment):
         # type: (int) -> Dict[Key, Any]
+        return self._preview(moment, self.parts())
+
+    def possible_keys(self, moment):
+        # type: (int) -> Set[Key]
+        return set(self._preview(moment, self.parts(keeps_types=False)))
+
+    def _preview(self, moment, sources):
+        # type: (int, List[str]) -> Dict[Key, Any]
         tail = self._tail
         if not self._has_fill:
             # INTO implies it (query/iterator.go). Otherwise count() would return 0 for an empty interval.
             zone = ZONE.search(tail)
             position = zone.start() if zone else len(tail)
             tail = tail[:position] + u" fill(none)" + tail[position:]
-        return self._collect(self._statements(self._select, moment, tail))
+        return self._collect(self._statements(self._select, sources, moment, tail))
 
     def stored(self, moment, keys):
         # type: (int, Set[Key]) -> Dict[Key, Any]
@@ -205,7 +213,7 @@ class ContinuousQuery(Job):
 
     def execute(self, moment):
         # type: (int) -> None
-        for statement in self._statements(self._select + self._into, moment, self._tail):
+        for statement in self._statements(self._select + self._into, self.parts(), moment, self._tail):
             self._api.query(statement, self._database)
 
     def has_one_measurement(self):
@@ -217,12 +225,12 @@ class ContinuousQuery(Job):
         """Return the fields that the query may read, in any of its measurements."""
         return {field for each in self._measurements() for field in each.fields}
 
-    def parts(self):
-        # type: () -> List[str]
-        """Return each measurement as a source. Raises FleetError if the query cannot be split."""
+    def parts(self, keeps_types=True):
+        # type: (bool) -> List[str]
+        """Return each measurement as a source, as measurements.parts() does."""
         if self.has_one_measurement():
             return self._source_texts
-        return measurements.parts(self._measurements(), self._usage)
+        return measurements.parts(self._measurements(), self._usage, keeps_types)
 
     def _measurements(self):
         # type: () -> List[measurements.Measurement]
@@ -230,11 +238,11 @@ class ContinuousQuery(Job):
             self._found = measurements.find(self._api, list(zip(self._source_texts, self.sources)), self._usage)
         return self._found
 
-    def _statements(self, head, moment, tail):
-        # type: (str, int, str) -> List[str]
+    def _statements(self, head, sources, moment, tail):
+        # type: (str, List[str], int, str) -> List[str]
         """Return the statements of a run, one for each measurement."""
         where = _where(self.time_range(moment), self._condition)
-        return [head + u" FROM " + source + where + tail for source in self.parts()]
+        return [head + u" FROM " + source + where + tail for source in sources]
 
     def _collect(self, statements):
         # type: (List[str]) -> Dict[Key, Any]

@@ -79,6 +79,11 @@ class Job(object):
         """Return the values that a run would write now."""
         raise NotImplementedError
 
+    def possible_keys(self, moment):
+        # type: (int) -> Set[Key]
+        """Return at least the keys that a run would write now. These can be known where its values are not."""
+        return set(self.preview(moment))
+
     def may_have_input(self, moment):
         # type: (int) -> bool
         """Return False only if the sources have no point for a run. A job that can know this also has time_range()."""

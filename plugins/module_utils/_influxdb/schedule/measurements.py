@@ -16,6 +16,8 @@ __metaclass__ = type
 import collections
 import re
 
+from ansible.module_utils.common.text.converters import to_native
+
 from ..._errors import FleetError
 from ..api.query import quote
 from .job import TOO_LARGE
@@ -53,9 +55,12 @@ def find(api, sources, usage):
     return measurements
 
 
-def parts(measurements, usage):
-    # type: (List[Measurement], Usage) -> List[str]
-    """Return the source of each part. Raises FleetError if the parts could have another result than the whole."""
+def parts(measurements, usage, keeps_types=True):
+    # type: (List[Measurement], Usage, bool) -> List[str]
+    """Return the source of each part. Raises FleetError if the parts could have another result than the whole.
+
+    Without keeps_types, they still have all its values, but perhaps in other types, and further ones.
+    """
     if len({each.name for each in measurements}) < len(measurements):
         raise FleetError("it merges measurements of the same name")
     is_float = usage.functions <= ALWAYS_FLOAT
@@ -70,8 +75,9 @@ def parts(measurements, usage):
             raise FleetError("it fills or compares a field that only some of its measurements have")
         all_types = set().union(*occurrences)  # type: Set[str]
         counts_numbers = usage.functions - ALWAYS_FLOAT == {"count"} and all_types <= NUMBERS
-        if len(occurrences) > 1 and len(all_types) > 1 and not is_float and not counts_numbers:
-            raise FleetError("a field has different types in its measurements")
+        has_mixed_types = len(occurrences) > 1 and len(all_types) > 1
+        if keeps_types and has_mixed_types and not is_float and not counts_numbers:
+            raise FleetError("the field {0} has different types in its measurements".format(to_native(quote(field))))
     return [each.source for each in measurements]
 
 

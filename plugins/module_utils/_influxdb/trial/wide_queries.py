@@ -36,7 +36,7 @@ def parts(server, query, stored):
     try:
         api = server.client(query.seconds)
         job = ContinuousQuery(api, query.name, query.database, stored)
-        sources = job.parts() if _is_wide(api, job) else []
+        sources = job.parts(keeps_types=False) if _is_wide(api, job) else []
     except FleetError:  # it is not understood, or its parts could have another result
         sources = []
     if not sources:
