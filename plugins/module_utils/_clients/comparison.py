@@ -53,7 +53,7 @@ ONE_OFF_SECONDS = 600
 ONE_OFF_REQUESTS = 2
 """A counter has no times, so at most this many reads are one visit."""
 POLL = 1.0
-SILENT = "no such request has come since the restart, so check those that are still in use"
+SILENT = "no such request had come yet when the service was compared, so check those that are still in use"
 SHARED = "a counter shows only that one of them is"
 MIXED = "some succeed, and others now get {0}"
 

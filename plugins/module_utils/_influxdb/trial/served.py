@@ -333,11 +333,10 @@ class Served(object):
             "these values could only be counted",
         )
         add_gap(self._counter.unnameable, "some fields of {0} in the trial", "InfluxQL cannot select them by name")
-        add_gap(
-            self._unreached_shards(),
-            "the shards {0} in the trial",
-            "they are damaged or overlap damaged ones, or the running server does not offer them to InfluxQL",
-        )
+        why_unreached = "the running server does not offer them to InfluxQL"
+        if self._params["exclude"]:
+            why_unreached = "they are damaged or overlap damaged ones, or " + why_unreached
+        add_gap(self._unreached_shards(), "the shards {0} in the trial", why_unreached)
 
     def _unreached_shards(self):
         # type: () -> Set[str]
