@@ -20,6 +20,9 @@ from .peers import outside_peers
 from .settings import deadline_time, requested, require_current, settings, soak_seconds
 from .undo import run_ids
 
+DEFAULT_WAVE_LIMIT = 10
+"""That of the role's defaults, which a null value overrides."""
+
 
 def start(run: RunInfo, hostvars: HostVars, selection: HostSelection) -> RunStart:
     """Return the run's input. Bad input is returned in "error", so that it reaches the report."""
@@ -88,6 +91,8 @@ def _read_rollout(run_settings: RunSettings) -> None:
         if str(run_settings.get(name)).startswith("-"):
             raise FleetError(f"fleet_{name} is {run_settings[name]}", "a whole number, 0 or more")
     run_settings["waves"] = list(read_wave_sizes(as_list(run_settings.get("waves")), "fleet_waves"))
+    if run_settings.get("wave_limit", 0) is None and not run_settings["waves"]:  # as a blank form sends it
+        run_settings["wave_limit"] = DEFAULT_WAVE_LIMIT
     run_settings["max_failures"] = read_amount(run_settings.get("max_failures"), "fleet_max_failures")
     run_settings["skip_refused"] = read_amount(run_settings.get("skip_refused"), "fleet_skip_refused")
 

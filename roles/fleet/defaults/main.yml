@@ -16,7 +16,7 @@ fleet_rollback: auto
 fleet_hold: false
 fleet_canary: 0
 fleet_waves: []
-fleet_wave_limit: "{{ 0 if fleet_waves else 10 }}"
+fleet_wave_limit: "{{ 0 if fleet_waves | string is search('[0-9]') else 10 }}"  # -e passes an empty list as text
 fleet_max_failures: ""
 fleet_skip_refused: 0
 fleet_rollback_run: null

@@ -95,3 +95,9 @@ def test_a_hook_that_cannot_be_read_is_bad_input(tmp_path, monkeypatch):
     error = started(hooks={"after_node": hook})["error"]
     assert error.startswith("fleet_hook_after_node cannot be read")
     assert str(hook) in error
+
+
+@pytest.mark.parametrize(("limit", "waves", "expected"), [(None, [], 10), (None, [20], 0), (0, [], 0)])
+def test_a_null_wave_limit_is_the_default(limit, waves, expected):
+    settings = started(settings={"wave_limit": limit, "waves": waves})["settings"]
+    assert (settings["wave_limit"] or 0) == expected
