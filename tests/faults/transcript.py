@@ -11,6 +11,7 @@ import re
 # These lines depend on the machine's speed.
 _PROGRESS = re.compile(r"^\S+  (?! )(?!.*  ).*: .*\n", re.MULTILINE)
 _ANSIBLES_OWN = re.compile(r"^\[DEPRECATION WARNING\](?s:.*?)ansible\.cfg\.\n|^.*[Cc]ryptography.*\n", re.MULTILINE)
+_RUN_ID = re.compile(r"^Run \d+T\d+Z-\d+\n", re.MULTILINE)
 _FLEET_NAME = re.compile(r"faults-\w+-\d-[0-9a-f]{4}")
 _FAILED_START = re.compile("the service (failed|exited|is in a crash loop)")
 _OBJECT_ID = re.compile(r"\b[0-9a-f]{16}\b")
@@ -26,6 +27,7 @@ def of_runs(outputs, directories):
         text = text.replace(f"{directory}/", "")
     text = _FLEET_NAME.sub("east", text)
     text = _ANSIBLES_OWN.sub("", text)
+    text = _RUN_ID.sub("", text)
     return _PROGRESS.sub("", text)
 
 

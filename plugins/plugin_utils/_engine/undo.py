@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -17,8 +16,7 @@ from .._records import HostVars
 from .._records.plan import PlannerNode
 from .._report import files
 from .._report.model import load
-
-_RUN_ID = re.compile(r"\d{8}T\d{6}Z-\d+")
+from .._report.run_info import RUN_ID
 
 
 def run_ids(value: object) -> list[str]:
@@ -26,7 +24,7 @@ def run_ids(value: object) -> list[str]:
     ids = []
     for item in as_list(value):
         text = str(item)
-        if _RUN_ID.fullmatch(text):
+        if RUN_ID.fullmatch(text):
             ids.append(text)
         else:
             ids += _ids_in_report(text)
@@ -43,7 +41,7 @@ def _ids_in_report(name: str) -> list[str]:
         )
     run = load(files.read(path), str(path))["run"]
     # A rollback replaces the report that it has read. When it is repeated, it must still mean the same runs.
-    ids = run["undoes"] or _RUN_ID.findall(run["id"] or "")
+    ids = run["undoes"] or RUN_ID.findall(run["id"] or "")
     if not ids:
         raise FleetError(f"{path} does not name its run", remedy="set fleet_rollback_run to the run's id")
     return list(ids)

@@ -17,6 +17,8 @@ from .._records import Facts
 
 _GALAXY_VERSION = re.compile(r"^version:\s*[\"']?([^\s\"']+)", re.MULTILINE)
 
+RUN_ID = re.compile(r"\d{8}T\d{6}Z-\d+")
+
 
 def with_defaults(run: Facts, now: float, root: Path) -> Facts:
     """Fill in a missing end time, host, user and collection version. root is the collection's directory."""

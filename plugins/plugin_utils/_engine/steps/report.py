@@ -11,13 +11,14 @@ from contextlib import suppress
 from pathlib import Path
 
 from ....module_utils._errors import FleetError
+from ..._ansible import console
 from ..._inputs.values import as_list
 from ..._node import live_process
 from ..._node.fleet import Fleet
 from ..._records import Facts
 from ..._records.plan import PlanRecord
 from ..._records.run import ReportedRun
-from ..._report import files
+from ..._report import earlier, files
 from ..._status.node import node_status, objections
 from ..._steps.scope import flag
 from ..results import blamed, progress_nodes, report_nodes, unfinished_nodes
@@ -26,15 +27,18 @@ from .review import given_entries
 
 
 def discard_report(fleet: Fleet) -> None:
-    """Remove an earlier run's report first of all, so that no failure can leave it to be taken for this run's."""
+    """Set an earlier run's report aside first of all, so that no failure can leave it to be taken for this run's."""
     if fleet.host.check_mode:
         return
+    directory = Path(fleet.report_dir).expanduser()
+    with suppress(OSError):  # here and below, writing the report gives the better error
+        earlier.keep(directory)
     names = [files.HTML, files.MARKDOWN, files.JUNIT]
     if not fleet.variables["fleet_rollback_run"]:  # which may name this file
         names.append(files.JSON)
     for name in names:
-        with suppress(OSError):  # writing the report gives the better error
-            Path(fleet.report_dir, name).expanduser().unlink()
+        with suppress(OSError):
+            (directory / name).unlink()
 
 
 def report_start(fleet: Fleet) -> Facts:
@@ -44,6 +48,8 @@ def report_start(fleet: Fleet) -> Facts:
     """
     if error := fleet.run.input_error:
         return _report(fleet, refusal(error, fleet.direction))
+    if not fleet.host.check_mode:  # first, so that the log of a killed job has it too
+        console.show(f"Run {fleet.run.info['id']}")
     return _report(fleet, {})
 
 
