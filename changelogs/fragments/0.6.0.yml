@@ -5,6 +5,8 @@ minor_changes:
   - The plan of a conversion to InfluxDB 2 names the replacement of ``influxd backup``.
   - Between InfluxDB 0.x and 1.x, the plan names the clients that depend on the name of a new database's policy, or that send ``IF NOT EXISTS``.
   - A client that wrote only once before the change is listed only in the report. Under "Not checked", equal clients are counted.
+  - A run prints its id first, and keeps the last 30 reports in ``earlier`` below the report directory.
+  - The pipelines for GitLab and GitHub are files in ``docs/examples/pipelines``. Copy them again.
 security_fixes:
   - Wider access fails the node even if it looks like an edit during the run. A package's start script could turn off authentication.
 bugfixes:
@@ -22,6 +24,7 @@ bugfixes:
   - InfluxDB 2 - dry runs of tasks use an empty test server. A server counts as started only once ``/ping`` says so.
   - CouchDB - checks no longer make the server hold all shard maps in memory or, with ``buffer_response``, a whole view or database.
   - CouchDB - ``couchdb_views`` and ``couchdb_compare`` wait for a slow view without piling up queries and builds.
+  - CouchDB - a read whose response times out midway is no longer repeated.
   - CouchDB - ``cleanup`` and ``status`` name the file that keeps the weak password hashing, and say when to delete it.
   - CouchDB - the plan says that Apache's rpm replaces and restarts Nouveau, and the run waits a minute longer for it.
   - A package from a repository gets the same preflight checks as a file. CouchDB lost edits of ``default.ini`` with only a warning.
@@ -31,3 +34,5 @@ bugfixes:
   - The error for a node whose Python is too old names an ansible-core that supports it.
   - The list for configuration management names every changed setting, a kept unit, removed packages and a container's InfluxDB configuration.
   - With certificate validation off, Ansible no longer warns of data on stderr.
+  - The soak time prints a line each minute, so that a job's idle timeout does not end it.
+  - A null ``fleet_wave_limit``, or a blank ``fleet_waves``, no longer lifts the limit of ten nodes in a wave.

@@ -16,11 +16,11 @@ from collections import Counter
 import pytest
 import test_cloudant_db as couchdb
 import yaml
-from conftest import CORE, installation, packages, succeed
+from conftest import CORE, TESTS, installation, packages, succeed
 from runs import launch
 from test_couchdb_lockout import needs
 from test_couchdb_service import FIRST, LAST
-from test_pipelines import PAGE
+from test_pipelines import example
 from triggers import NODE_FINISHED, SOAK, after, step, wait_for
 
 from dbfleet_lab.packaging import vendor_packages
@@ -31,7 +31,8 @@ needs_influxdb = pytest.mark.skipif(
     reason="needs InfluxData's packages in DBFLEET_LAB_PACKAGES",
 )
 pytestmark = [pytest.mark.vendor, needs_influxdb, needs(LAST)]
-SETTINGS, JOBS = re.findall(r"(?s)```yaml\n(.*?)```", PAGE.partition("## A nightly rollout")[2])[:2]
+PAGE = (TESTS.parent / "docs" / "pipelines.md").read_text(encoding="utf-8")
+[SETTINGS] = re.findall(r"(?s)```yaml\n(.*?)```", PAGE)
 LONGEST_RUN = 3600
 
 
@@ -49,7 +50,7 @@ class Pipeline:
     def start(self, job="nightly", run_id="", **overrides):
         self.count += 1
         (self.directory / "inventory.yml").write_text(json.dumps({"databases": {"children": self.groups}}))
-        [command] = yaml.safe_load(JOBS)[job]["script"]
+        [command] = example("gitlab_nightly")[job]["script"]
         extra = {"fleet_soak_time": 1, "fleet_cache_dir": str(self.directory / "cache"), **overrides}
         environment = f"RUN_ID={run_id} ANSIBLE_STDOUT_CALLBACK=dbfleet.upgrade.fleet"
         script = f"cd {self.directory}; export {environment}; exec {command} -e {shlex.quote(json.dumps(extra))}"

@@ -2,59 +2,171 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs the commands of the pipelines in docs/pipelines.md on simulated nodes."""
+"""Runs the commands of docs/examples/pipelines on simulated nodes, as the runners of GitLab and GitHub do."""
 
 from __future__ import annotations
 
 import json
 import os
+import re
+import signal
 import subprocess
-from collections.abc import Callable
+import sys
 from pathlib import Path
-from typing import Any
+from string import Template
 
+import pexpect
 import pytest
 import yaml
 from conftest import TESTS
 from test_engine import Simulation, installation
 
-PAGE = (TESTS.parent / "docs" / "pipelines.md").read_text(encoding="utf-8")
+from dbfleet_lab.shell import PATIENCE, wait_until
+
+TARGET = {"fleet_target_version": "1.4.3", "fleet_package": {"repository": "influxdb"}}
+UPGRADES = ["upgrade a1", "upgrade b1"]
 
 
-def gitlab(pipeline: dict[str, Any]) -> list[str]:
-    """Return the commands of both jobs."""
-    return [command for job in ("plan", "upgrade") for command in pipeline[job]["script"]]
+def example(name):
+    return yaml.safe_load((TESTS.parent / "docs" / "examples" / "pipelines" / f"{name}.yml").read_text("utf-8"))
 
 
-def github(pipeline: dict[str, Any]) -> list[str]:
-    """Return the commands of both jobs."""
-    return [step.get("run", "") for job in ("plan", "upgrade") for step in pipeline["jobs"][job]["steps"]]
+class Project:
+    """A user's repository with two nodes, on a runner that has only Python."""
+
+    def __init__(self, directory):
+        self.directory = directory
+        self.nodes = Simulation(directory, a1={}, b1={})
+        inventory = yaml.safe_load(self.nodes.inventory.read_text())
+        inventory["influxdb"]["vars"].update(TARGET, fleet_canary=1)
+        collection = next(installation().folder.glob("**/dbfleet/upgrade"))
+        files = {
+            "inventory.yml": json.dumps({"databases": {"children": inventory}}),
+            "requirements.txt": (collection / "requirements.txt").read_text() + "ansible-core\n",
+            "requirements.yml": json.dumps({"collections": [{"source": str(collection), "type": "dir"}]}),
+            "ansible.cfg": "[defaults]\nlog_path = ansible.log\n",
+            "rollout.yml": "fleet_pause_after: 1",
+            "secret": "secret",
+            "path": "",
+        }
+        for name, text in files.items():
+            (directory / name).write_text(text)
+        self.secret = str(directory / "secret")
+        self.environment = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")}
+        self.environment["ANSIBLE_HOME"] = str(directory / "home")
+        self.environment["PATH"] = f"{Path(sys.base_prefix, 'bin')}:{os.defpath}"
+        self.environment["PIP_REQUIRE_VIRTUALENV"] = "1"
+
+    def start(self, script, **variables):
+        file = self.directory / "step.sh"
+        file.write_text(script + "\n")
+        environment = {**self.environment, **variables}
+        streams = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+        return subprocess.Popen(["bash", "-e", file], cwd=self.directory, env=environment, text=True, **streams)
+
+    def run(self, script, succeeds=True, **variables):
+        process = self.start(script, **variables)
+        output, _errors = process.communicate(timeout=PATIENCE)
+        assert (process.returncode == 0) == succeeds, output
+        return output
+
+    @property
+    def report(self):
+        return json.loads((self.directory / "fleet-report" / "report.json").read_text())
 
 
-@pytest.mark.parametrize(("title", "commands"), [("## GitLab CI", gitlab), ("## GitHub Actions", github)])
-def test_a_plan_is_saved_and_carried_out(
-    tmp_path: Path, title: str, commands: Callable[[dict[str, Any]], list[str]]
-) -> None:
-    block = PAGE.partition(title)[2].partition("```yaml\n")[2].partition("```")[0]
-    wanted = [command for command in commands(yaml.safe_load(block)) if command.startswith("ansible-playbook")]
-    assert len(wanted) == 2
-    two = Simulation(tmp_path, a1={}, b1={})
-    inventory = yaml.safe_load(two.inventory.read_text(encoding="utf-8"))
-    inventory["influxdb"].setdefault("vars", {}).update(
-        fleet_target_version="1.4.3",
-        fleet_package={"repository": "influxdb"},
-        fleet_canary=1,
-    )
-    (tmp_path / "inventory.yml").write_text(yaml.safe_dump(inventory), encoding="utf-8")
-    there = installation()
-    environment = {**os.environ, **there.settings, "ANSIBLE_STDOUT_CALLBACK": "dbfleet.upgrade.fleet"}
-    for command, events in zip(wanted, ([], ["upgrade a1", "upgrade b1"]), strict=True):
-        run = subprocess.run(
-            command, shell=True, cwd=tmp_path, env=environment, capture_output=True, text=True, check=False
-        )
-        assert run.returncode == 0, run.stdout + run.stderr
-        assert "TASK [" not in run.stdout and "Verdict: go. 2 nodes" in run.stdout
-        assert two.events == events
-        assert (tmp_path / "fleet-report" / "junit.xml").exists()
-    report = json.loads((tmp_path / "fleet-report" / "report.json").read_text(encoding="utf-8"))
-    assert report["ok"]
+@pytest.fixture
+def project(tmp_path):
+    return Project(tmp_path)
+
+
+def test_gitlab_saves_a_plan_and_runs_it(project):
+    pipeline = example("gitlab")
+    project.directory.chmod(0o777)
+    given = {"CI_PROJECT_DIR": str(project.directory), "SSH_KEY": project.secret, "VAULT_PASSWORD_FILE": project.secret}
+    variables = {name: Template(value).substitute(given) for name, value in pipeline["variables"].items()}
+    for job, events in (("plan", []), ("upgrade", UPGRADES)):
+        script = "\n".join(pipeline["default"]["before_script"] + pipeline[job]["script"])
+        output = project.run(script, **given, **variables)
+        assert "TASK [" not in output
+        assert project.nodes.events == events
+        assert (project.directory / pipeline["default"]["artifacts"]["reports"]["junit"]).exists()
+    assert project.report["outcome"] == "complete"
+    assert (project.directory / "ansible.log").exists()
+    assert pipeline["upgrade"]["allow_failure"] is False
+
+
+def test_github_saves_a_plan_and_runs_it(project):
+    pipeline = example("github")
+    added_path = project.directory / "path"
+    variables = {name: re.sub("/run/secrets/.*", project.secret, value) for name, value in pipeline["env"].items()}
+    variables.update(GITHUB_PATH=str(added_path), GITHUB_STEP_SUMMARY="summary")
+    for job, events in (("plan", []), ("upgrade", UPGRADES)):
+        added_path.write_text("")
+        for step in pipeline["jobs"][job]["steps"]:
+            path = ":".join([*added_path.read_text().splitlines(), project.environment["PATH"]])
+            project.run(step.get("run", ""), PATH=path, **variables)
+        assert project.nodes.events == events
+    assert project.report["outcome"] == "complete"
+    assert project.report["run"]["id"] in (project.directory / "summary").read_text()
+
+
+def test_githubs_cancel_reaches_ansible(project):
+    steps = example("github")["jobs"]["upgrade"]["steps"]
+    [command] = [step["run"] for step in steps if "ansible-playbook" in step.get("run", "")]
+    process = project.start(command + " -e fleet_plan=", **installation().settings)
+    wait_until("the run has started", (project.directory / "fleet-report" / "report.json").exists)
+    process.send_signal(signal.SIGTERM)
+    process.communicate(timeout=PATIENCE)
+    assert project.nodes.events == []
+
+
+def test_a_night_is_undone_only_with_its_id(project):
+    pipeline = example("gitlab_nightly")
+    assert pipeline["default"] == example("gitlab")["default"]
+    assert pipeline["variables"].items() >= example("gitlab")["variables"].items()
+    project.environment.update(installation().settings)
+    # A simulated node has no package from which to detect its path.
+    nightly, undo = (pipeline[job]["script"][0] + " -e fleet_path=influxdb" for job in ("nightly", "undo"))
+
+    project.run(nightly)
+    output = project.run(nightly)
+    run_id = project.report["run"]["id"]
+    assert f"Run {run_id}" in output.splitlines()
+
+    for option in ("", """ -e '{"fleet_rollback_run": null}'"""):
+        project.run(undo + option, succeeds=False, RUN_ID="")
+        assert (project.report["outcome"], project.nodes.events) == ("refused", UPGRADES)
+    assert (project.directory / "fleet-report" / "earlier" / f"{run_id}.html").exists()
+
+    project.run(undo, RUN_ID=run_id)
+    assert project.nodes.events == [*UPGRADES, "rollback b1"]
+
+
+def test_a_soak_is_not_silent_and_can_be_cut_short(tmp_path):
+    nodes = Simulation(tmp_path, a1={}, b1={}, c1={})
+    settings = {**TARGET, "fleet_wave_limit": 1, "fleet_soak_time": "9h"}
+    program, *arguments = installation().command("influxdb", nodes.inventory, settings)
+    environment = {**os.environ, **installation().settings, "ANSIBLE_STDOUT_CALLBACK": "dbfleet.upgrade.fleet"}
+    with pexpect.spawn(program, arguments, cwd=tmp_path, env=environment, timeout=PATIENCE) as terminal:
+        terminal.expect("Pausing for 60 seconds")
+        for upgraded in (1, 2):
+            terminal.expect("Pausing for 60 seconds")
+            assert len(nodes.events) == upgraded
+            answer(terminal, "continue early", "\x03")
+            answer(terminal, "to continue the play", "c")
+        terminal.expect(pexpect.EOF)
+    assert (terminal.exitstatus, len(nodes.events)) == (0, 3)
+
+
+def answer(terminal, prompt, key):
+    terminal.expect(prompt)
+    terminal.waitnoecho()
+    terminal.delaybeforesend = 1  # Ansible discards the input that precedes its read
+    terminal.send(key)
+
+
+@pytest.mark.parametrize("blank", [{"fleet_wave_limit": None}, {"fleet_waves": " "}, {"fleet_waves": "[]"}])
+def test_a_blank_value_does_not_lift_the_wave_limit(tmp_path, blank):
+    run = Simulation(tmp_path, a1={}).run(fleet_plan_only=True, **blank)
+    assert json.loads((tmp_path / "report" / "plan.json").read_text())["wave_limit"] == 10, run.text

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run every linter, each over a copy of the tree, so that none leaves a cache in the checkout.
 
---quick leaves out ansible-lint and actionlint, and --slow runs only those.
+--quick leaves out ansible-lint, actionlint and the pipelines' schemas, and --slow runs only those.
 --format formats the Python code of the checkout instead: node code with Black, and the rest with ruff.
 """
 
@@ -15,6 +15,7 @@ from pathlib import Path
 import common
 import venvs
 
+PIPELINES = "docs/examples/pipelines"
 PLUGINS = "ansible_collections/dbfleet/upgrade/plugins"
 # Directories of plugins that mypy checks; those that run on nodes have their types in comments.
 TYPED_PLUGINS = ["action", "callback", "filter", "lookup", "module_utils", "modules", "plugin_utils"]
@@ -48,7 +49,14 @@ def check_shell(shellcheck: Path, collection: Path) -> None:
 
 
 def check_workflows(collection: Path) -> None:
-    common.run(common.conda_program("actionlint", "1.7"), *collection.glob(".github/workflows/*.yml"))
+    workflows = [*collection.glob(".github/workflows/*.yml"), collection / PIPELINES / "github.yml"]
+    common.run(common.conda_program("actionlint", "1.7"), *workflows)
+
+
+def check_pipelines(checker: Path, collection: Path) -> None:
+    """Check the manual's pipelines against the copies of the vendors' schemas that the checker ships."""
+    for schema, pattern in (("vendor.gitlab-ci", "gitlab*.yml"), ("vendor.github-workflows", "github*.yml")):
+        common.run(checker, "--builtin-schema", schema, *(collection / PIPELINES).glob(pattern))
 
 
 def lint() -> bool:
@@ -72,6 +80,7 @@ def lint() -> bool:
     }
     slow = {
         "actionlint": partial(check_workflows, tree),
+        "pipelines": partial(check_pipelines, tools / "check-jsonschema", tree),
         "ansible-lint": partial(common.run, tools / "ansible-lint", "--nocolor", cwd=tree, env=ansible),
     }
     if sys.argv[1:] == ["--quick"]:

@@ -1,0 +1,42 @@
+---
+# Continues a rollout on a schedule, and undoes one night on request. Copy this to .gitlab-ci.yml.
+default:
+  image: python:3.12
+  before_script:
+    - python3 -m venv .venv
+    - . .venv/bin/activate
+    - pip install --quiet -r requirements.txt
+    - ansible-galaxy collection install -r requirements.yml
+    - chmod 0600 "$SSH_KEY"
+  artifacts:
+    when: always
+    paths: [fleet-report]
+    reports:
+      junit: fleet-report/junit.xml
+
+variables:
+  # The checkout is world-writable, so Ansible would ignore this file.
+  ANSIBLE_CONFIG: $CI_PROJECT_DIR/ansible.cfg
+  ANSIBLE_STDOUT_CALLBACK: dbfleet.upgrade.fleet
+  ANSIBLE_PRIVATE_KEY_FILE: $SSH_KEY
+  ANSIBLE_VAULT_PASSWORD_FILE: $VAULT_PASSWORD_FILE
+  RUN_ID:
+    value: ""
+    description: The id of the run to undo
+
+nightly:
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "schedule"
+  timeout: 6 hours
+  resource_group: databases
+  script:
+    - ansible-playbook dbfleet.upgrade.fleet -i inventory.yml -e fleet_hosts=databases -e @rollout.yml
+
+# Only the id selects the nodes. With fleet_hosts or --limit, a null id would roll back all of those hosts.
+undo:
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "web" && $RUN_ID
+  timeout: 6 hours
+  resource_group: databases
+  script:
+    - ansible-playbook dbfleet.upgrade.rollback -i inventory.yml -e fleet_rollback_run="$RUN_ID"
