@@ -36,9 +36,11 @@ def parts(server, query, stored):
     try:
         api = server.client(query.seconds)
         job = ContinuousQuery(api, query.name, query.database, stored)
-        sources = job.parts(keeps_types=False) if _is_wide(api, job) else []
+        if not _is_wide(api, job):
+            return [query.text]
+        sources = job.parts(keeps_types=False)
     except FleetError:  # it is not understood, or its parts could have another result
-        sources = []
+        return [query.text]
     if not sources:
         return [query.text]
     return [statements.with_source(query.text, source) for source in sources]
