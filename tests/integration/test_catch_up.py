@@ -163,7 +163,8 @@ def test_a_query_that_is_never_backfilled_is_listed_only_if_it_has_input(server,
 def test_a_query_with_mixed_types_stops_only_those_that_write_its_fields(server, tmp_path, other, backfilled):
     server.query("CREATE DATABASE db; CREATE RETENTION POLICY long ON db DURATION 1d REPLICATION 1")
     moment = int(time.time()) // 60 * 60 - 600
-    server.write("db", [f"{point} {(moment - 30) * BILLION}" for point in ("disk total=1i", "load total=1.5")])
+    points = ("disk total=1i", "load total=1.5", 'log text="a"')
+    server.write("db", [f"{point} {(moment - 30) * BILLION}" for point in points])
     for name, fields in (("means", "mean(*)"), ("peaks", other)):
         select = f"SELECT {fields} INTO long.:MEASUREMENT FROM /.*/ GROUP BY time(1m), *"
         server.query(f"CREATE CONTINUOUS QUERY {name} ON db BEGIN {select} END")

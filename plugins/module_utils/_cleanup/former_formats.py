@@ -30,7 +30,7 @@ DEFAULT_ETC = "/opt/couchdb/etc"
 ADVICE = (
     "It keeps the weak password hashing of CouchDB 3.3."
     " Once no node needs a rollback to 3.3 or earlier, delete it on every node, and restart the nodes in turn."
-    " Then set each server administrator's password again, which renews its hash"
+    " Then set each server administrator's password again, and give all members of a cluster the same new hash"
 )
 
 
