@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from ..module_utils._couchdb.node.sync import ARGUMENTS
+from ..module_utils._couchdb.node.sync import ARGUMENTS, needs_another_round
 from ..module_utils._errors import FleetError
 from ..module_utils._host.progress import Deadline
 from ..module_utils._text import plural
@@ -35,24 +35,29 @@ class ActionModule(FollowingAction):
     has_heartbeat = False
 
     def _run(self) -> Result:
-        """Return the last result with the total seconds and requests. The last call's duration is the lag."""
+        """Return the last result with the total seconds and requests. The last round's duration is the lag."""
         self._arguments = self._validate(ARGUMENTS)
         limit = 0 if self.task.check_mode else self._arguments["limit"]
         self._deadline = Deadline(self._arguments["stall_timeout"], self.clock, limit)
         self._in_process = can_run_in_process(self, self.task_vars)
         self._previous: Backlog | None = None
         self._requests = 0
+        self._round: Result | None = None
+        self._lag: float | None = None
         with routed(self, self.task_vars, self._in_process):
             begun = self.clock()
+            self._round_start = begun
             result = self._follow(reconnect_timeout=0, deadline=self._deadline)
             if "in_sync" in result:
-                result.update(lag=result["seconds"], seconds=round(self.clock() - begun, 1), requests=self._requests)
+                lag = self._lag if result["in_sync"] else result["seconds"]
+                result.pop("invocation", None)  # it holds the sequence of every replica
+                result.update(lag=lag, seconds=round(self.clock() - begun, 1), requests=self._requests)
         if self.task.check_mode:
             return result
         return fail_if_behind(result, self._deadline.describe())
 
     def _poll(self, reconnecting: bool) -> Result:
-        arguments = dict(self._arguments, limit=int(self._deadline.left()))
+        arguments = dict(self._arguments, limit=int(self._deadline.left()), round=self._round)
         if self._in_process:
             return execute(cloudant_sync, arguments, self.task.check_mode)
         return self._call(self.module, arguments)
@@ -71,7 +76,24 @@ class ActionModule(FollowingAction):
         self._previous = backlog
         self._requests += result["requests"]
         self._deadline.observe(result["pairs"]["done"], -result["pending"])
-        return not result["in_sync"]
+        current_round = result.pop("round")
+        if result["in_sync"]:
+            return self._end_round(current_round["misses_writes"])
+        self._round = current_round
+        return True
+
+    def _end_round(self, misses_writes: bool) -> bool:
+        """Record the round's duration as the lag, and return whether another round follows."""
+        took_several_calls = self._round is not None
+        previous_lag = self._lag
+        self._lag = round(self.clock() - self._round_start, 1)
+        self._round = None
+        self._round_start = self.clock()
+        self._previous = None
+        self._deadline.reset_counters()
+        if not misses_writes or not took_several_calls:
+            return False
+        return needs_another_round(self._lag, previous_lag, self._arguments["wait"])
 
     def _exit_message(self) -> str:
         return "ansible-playbook was ended. Nothing was changed"
@@ -113,7 +135,7 @@ def fail_if_behind(result: Result, waited: str) -> Result:
     details = "; ".join([progress(result, per_second=0.0), *lagging_pairs])
     error = FleetError(
         f"The shard replicas have not caught up after {waited}: {details}",
-        "all replicas in sync, and no internal replication jobs",
+        "all replicas in sync",
         "leave the node in maintenance mode; look for mem3_sync in the logs of the nodes; then wait again",
     )
     return dict(result, failed=True, msg=str(error), reason="behind")

@@ -18,11 +18,12 @@ description:
     stale data.
   - Job counts and document counts cannot show this. The module records every replica's update sequence, then polls the
     C(_local/shard-sync-) checkpoints until they reach it, for each database, range and ordered pair of replicas.
-  - Clients may keep writing, and creating and deleting databases. After O(wait) seconds the sequences are recorded again, which bounds
-    RV(lag).
+  - Clients may keep writing, and creating and deleting databases. A node in maintenance mode misses those writes, so the
+    wait is repeated for them until it takes at most O(wait) seconds or stops getting shorter. To close the remaining RV(lag), set the
+    mode C(nolb) and wait again.
   - Both replicas store the checkpoint, and the lower one counts. Checkpoints belong to specific files, so a recreated or restored replica
     is behind.
-  - The node has caught up when all pairs have, no internal replication jobs are pending, and all nodes have the same shard maps.
+  - The node has caught up when all pairs have, and all nodes have the same shard maps.
   - From CouchDB 2.3.1, lagging databases are synced with C(/{db}/_sync_shards). This is not reported as a change.
   - Fails at once if a member is down, disconnected or in maintenance mode (except O(node)), if a range has no replica or one on a
     non-member, or if databases exist but none has two replicas.
@@ -59,11 +60,13 @@ options:
     version_added: 0.2.0
     default: 3600
   wait:
-    description:
-      - Seconds after which the sequences are recorded again and progress is shown.
-      - Under load this must exceed the replication delay (C([mem3] sync_delay), five seconds by default).
+    description: Seconds between progress lines, and the RV(lag) that needs no further wait.
     type: int
     default: 20
+  round:
+    description: The recorded sequences, which the action plugin passes from call to call. Do not set it.
+    type: dict
+    version_added: 0.6.0
   interval:
     description: Seconds between polls, but at least three times the duration of a poll.
     type: float

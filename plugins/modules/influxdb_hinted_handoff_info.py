@@ -31,7 +31,6 @@ options:
     description:
       - The id of the destination data node, see RV(dbfleet.upgrade.influxdb_cluster_info#module:members[].id).
         Without it, all queues count.
-      - Points queued between polls count for any destination.
     type: int
   looks:
     description: The number of consecutive empty polls required. V(1) does not detect writes in flight.

@@ -16,7 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
 
-@pytest.mark.parametrize(("backlog", "passes"), [([9, 8, 7, 6, 5, 4, 0], True), ([9, 5, 7, 6, 7, 6, 0], False)])
+@pytest.mark.parametrize(("backlog", "passes"), [([9, 8, 7, 6, 5, 4, 0, 0], True), ([9, 5, 7, 6, 7, 6, 0], False)])
 def test_the_sync_limit_counts_from_the_smallest_backlog(
     monkeypatch: pytest.MonkeyPatch, backlog: list[int], passes: bool
 ) -> None:

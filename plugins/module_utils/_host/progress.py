@@ -53,6 +53,11 @@ class Deadline(object):
             self._end = self._clock() + self.seconds
         self._maxima = maxima
 
+    def reset_counters(self):
+        # type: () -> None
+        """Treat the next counters as the first ones, because they measure new work."""
+        self._maxima = ()
+
     def left(self):
         # type: () -> float
         """Return the seconds until the deadline, or 0 once it has expired."""

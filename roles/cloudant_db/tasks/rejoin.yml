@@ -16,8 +16,12 @@
 - name: Apply the _security changes that the node missed
   dbfleet.upgrade.fleet_step: {step: cloudant_db.apply_missed_security}
 
-- name: Compare the service before the node returns to the load balancers
+- name: Compare the service, and wait for the last missed writes
   dbfleet.upgrade.fleet_step: {step: cloudant_db.compare_service}
+
+- name: Poll for those writes on versions before 3.0
+  ansible.builtin.include_tasks: poll_shards.yml
+  when: cloudant_db_polls
 
 - name: Disable maintenance mode
   dbfleet.upgrade.cloudant_maintenance:

@@ -8,10 +8,13 @@ Each replica pushes its changes to the others, and both sides store a checkpoint
 records every update sequence once, then polls until the checkpoints reach it. Comparing with the current sequence would
 never pass under load, because a push starts seconds after a write.
 
-"In sync" means: both checkpoints of every compared pair cover the document changes from before the first poll, all
-nodes have the same shard maps, and no node reports an internal replication job. An unhealthy cluster is an error, and
-so are databases without any pair to compare. Later writes, later databases, the content of documents, and changes that
-checkpoints do not count, such as those of _security, are not seen.
+"In sync" means: both checkpoints of every compared pair cover the document changes from before the first poll, and all
+nodes have the same shard maps. Job queues do not count: they can be empty on a stale node, and need never empty under
+load. An unhealthy cluster is an error, and so are databases without any pair to compare. Later writes, later databases,
+the content of documents, and changes that checkpoints do not count, such as those of _security, are not seen.
+
+The wait for one set of sequences is a round, which can span many calls. A node in maintenance mode also misses the
+writes during a round, so rounds repeat while they get shorter. Only a round in another mode leaves it without a gap.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -37,8 +40,14 @@ try:
 
     Json = Dict[str, Any]
     ShardMaps = Dict[str, Json]
+    Goals = Dict[str, Dict[str, int]]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+SHORT_ROUND = 20
+"""Seconds. By default, no further round follows one that is this short."""
+SHRINKING = 0.9
+"""A round must be shorter than this fraction of the previous one, or another would gain nothing."""
 
 ARGUMENTS = dict(
     CLUSTER_ARGUMENTS,
@@ -48,7 +57,8 @@ ARGUMENTS = dict(
     limit={"type": "int"},
     stall_timeout={"type": "int", "default": 3600},
     interval={"type": "float", "default": 2.0},
-    wait={"type": "int", "default": 20},
+    wait={"type": "int", "default": SHORT_ROUND},
+    round={"type": "dict"},
     **NODE_LOCAL_ARGUMENTS
 )
 
@@ -79,6 +89,14 @@ def is_behind(pair):
     return pair.reached is None or pair.reached < pair.wanted
 
 
+def needs_another_round(seconds, previous_seconds, short=SHORT_ROUND):
+    # type: (float, Optional[float], float) -> bool
+    """Return whether a node in maintenance mode should also wait for the writes during a round of this duration."""
+    if seconds <= short:
+        return False
+    return previous_seconds is None or seconds < SHRINKING * previous_seconds
+
+
 class Observation(object):
     """The result of one poll. jobs has the number of internal replication jobs by node, None where it is unknown."""
 
@@ -92,9 +110,7 @@ class Observation(object):
     @property
     def in_sync(self):
         # type: () -> bool
-        # An empty job queue is necessary but not sufficient: it omits failed and unscheduled jobs.
-        has_jobs = any(self.jobs.values())
-        return not self.behind and not self.differing_maps and not has_jobs
+        return not self.behind and not self.differing_maps
 
     def describe(self):
         # type: () -> Json
@@ -126,19 +142,20 @@ class Observer(object):
 
     each(function, nodes) returns the function's result for every node, in order. subject is the Erlang name of the only
     node that may be out of service. Only its pairs count, unless all_pairs is set or there is no subject. databases
-    limits the pairs to those of some databases.
+    limits the pairs to those of some databases. goals are those of an earlier observer, whose round this one continues.
     """
 
-    def __init__(self, nodes, each, subject=None, all_pairs=False, databases=None):
-        # type: (List[Node], Callable[..., List[Any]], Optional[str], bool, Optional[List[str]]) -> None
+    def __init__(self, nodes, each, subject=None, all_pairs=False, databases=None, goals=None):
+        # type: (List[Node], Callable[..., List[Any]], Optional[str], bool, Optional[List[str]], Optional[Goals]) -> None
         self._nodes = nodes
         self._each = each
         self._subject = subject
         self._all_pairs = all_pairs or subject is None
         self._databases = databases
-        self._first_seen = {}  # type: Dict[Location, Replica]
+        # The sequences to reach, by database identity and replica. Names are keys, because values can be masked.
+        self.goals = {} if goals is None else goals  # type: Goals
+        self.is_subject_in_maintenance = False
         self._lowered_goals = {}  # type: Dict[Goal, int]
-        self._first_maps = []  # type: List[ShardMaps]
         self._triggered_databases = set()  # type: Set[str]
 
     def observe(self):
@@ -198,6 +215,8 @@ class Observer(object):
                 "correct node",
                 reason="not-found",
             )
+        subject_state = [state for state in states if state["name"] == self._subject]
+        self.is_subject_in_maintenance = any(state["up"]["status"] == "maintenance_mode" for state in subject_state)
         return {state["name"]: state["internal_replication_jobs"] for state in states}
 
     def _is_expected(self, problem):
@@ -209,16 +228,14 @@ class Observer(object):
         # type: () -> List[ShardMaps]
         """Return each node's shard maps. Unless databases are named, omit those created since the first poll."""
         maps_of_nodes = self._each(lambda node: node.maps(), self._nodes)
-        if not self._first_maps:
-            self._first_maps = maps_of_nodes
+        if not self.goals:
+            for maps in maps_of_nodes:
+                self.goals.update((_identity(ranges), {}) for ranges in maps.values())
         if self._databases:
             return maps_of_nodes
         # Like later writes, later databases reach every connected node anyway. Waiting for them would never end if
         # clients keep creating some.
-        identities = set()  # type: Set[str]
-        for maps in self._first_maps:
-            identities.update(_identity(ranges) for ranges in maps.values())
-        return [_with_identities(maps, identities) for maps in maps_of_nodes]
+        return [_with_identities(maps, set(self.goals)) for maps in maps_of_nodes]
 
     def _ranges_to_compare(self, maps):
         # type: (ShardMaps) -> List[Range]
@@ -302,15 +319,15 @@ class Observer(object):
 
     def _as_first_seen(self, current):
         # type: (Dict[Location, Optional[Replica]]) -> Dict[Location, Replica]
-        """Return the replicas that exist now, each as it was first seen. A replaced file counts as a new replica."""
+        """Return the replicas that exist now, each with its first sequence. A replaced file is a new replica."""
         replicas = {}
         for location, replica in current.items():
             if replica is None:
                 continue
-            earlier = self._first_seen.get(location)
-            if earlier is None or earlier.uuid != replica.uuid:
-                self._first_seen[location] = replica
-            replicas[location] = self._first_seen[location]
+            sequences = self.goals.setdefault(_identity_of_shard(location.shard), {})
+            key = u" ".join((location.node, location.shard, replica.uuid))
+            first_seq = sequences.setdefault(key, replica.seq)
+            replicas[location] = replica._replace(seq=first_seq)
         return replicas
 
     def _directions(self, shard_range):
@@ -383,6 +400,11 @@ def _identity(ranges):
     if not ranges:
         return ""
     shard, _nodes = next(iter(ranges.values()))
+    return _identity_of_shard(shard)
+
+
+def _identity_of_shard(shard):
+    # type: (str) -> str
     return shard.split("/", 2)[-1]  # shards/BOUNDS/NAME.CREATION_TIME
 
 
@@ -421,15 +443,19 @@ def compare(params, connect, check_mode, clock, sleep):
     if not params["nodes"]:
         raise FleetError("No nodes are given", "the address of every member", "set nodes", reason="members")
     nodes = [_node(params, address, connect) for address in params["nodes"]]
+    begun_round = params.get("round") or {}
     pool = ThreadPool(min(len(nodes), MAX_THREADS))
     try:
-        observer = Observer(nodes, pool.map, params["node"], params["all_pairs"], params["databases"])
+        observer = Observer(
+            nodes, pool.map, params["node"], params["all_pairs"], params["databases"], begun_round.get("goals")
+        )
         observation = watch(observer, _time_limit(params, check_mode), params["interval"], clock, sleep)
     finally:
         pool.terminate()
     return dict(
         observation.describe(),
         changed=False,
+        round={"goals": observer.goals, "misses_writes": observer.is_subject_in_maintenance},
         seconds=round(clock() - start, 1),
         requests=sum(node.client.requests for node in nodes),
     )

@@ -5,8 +5,8 @@
 """Reads the hinted handoff queues of the data nodes, and waits for them to drain.
 
 A data node queues the writes that it cannot deliver to another owner. The queues count as drained if they are empty in
-each of several looks, and no node's counter of queued points has risen between two looks. That counter covers all
-destinations, also where only the queues for one node are asked for.
+each of several looks, and no node's counter of queued points has risen between two looks. If only the queues for
+one node are asked for, points that are queued for another, slow node do not count.
 
 A server without hinted handoff statistics is an error, not an empty queue. Empty queues do not show that the replicas
 are equal: replicas.py does.
@@ -93,6 +93,8 @@ def read_queues(client, node_id=None):
     """
     rows = client.query(QUERY)
     queues = {}  # type: Dict[str, int]
+    points_in_queues = 0
+    has_other_queues = False
     for row in rows:
         if row["_name"] != "hh_processor":
             continue
@@ -102,6 +104,9 @@ def read_queues(client, node_id=None):
         if node_id is None or destination in (str(node_id), UNKNOWN_DESTINATION):
             size = row["queueBytes"] if "queueBytes" in row else row["queueDepth"]
             queues[destination] = queues.get(destination, 0) + size
+            points_in_queues += row.get("writeShardReqPoints", 0)
+        else:
+            has_other_queues = True
 
     points = _first_value(rows, "write", "pointReqHH")
     if points is None:
@@ -111,6 +116,8 @@ def read_queues(client, node_id=None):
             "name the data nodes of the cluster in data_nodes",
             reason="server",
         )
+    if has_other_queues:  # pointReqHH covers all destinations
+        points = points_in_queues
     return {"queues": queues, "points": points, "enabled": _first_value(rows, "config-hh", "enabled")}
 
 

@@ -34,14 +34,16 @@ def compared(
     subject: str | None = None,
     previous: Facts | None = None,
     waited: float = 0,
+    goals: Result | None = None,
 ) -> Result:
     """Return a result like that of cloudant_sync, or else msg and reason.
 
     later and earlier hold a result of cloudant_copies_info for every member. subject, an Erlang name, limits the check
     to that node's replica pairs. If previous is given, even as {}, the result also has the keys of with_stall.
+    goals has the sequences that earlier calls waited for, which then stay. Those of further replicas are added to it.
     """
     try:
-        result = _compared(_recordings(later), _recordings(earlier), subject)
+        result = _compared(_recordings(later), _recordings(earlier), subject, goals)
     except FleetError as error:
         return {**error.facts, "msg": str(error)}
     if previous is None:
@@ -79,7 +81,9 @@ def formats(result: Facts) -> dict[str, int]:
     return newest
 
 
-def _compared(later: Sequence[Recording], earlier: Sequence[Recording], subject: str | None) -> Result:
+def _compared(
+    later: Sequence[Recording], earlier: Sequence[Recording], subject: str | None, goals: Result | None
+) -> Result:
     """Replay both sets of recordings as two polls, and return the result of the second."""
     earlier_by_name = {recording["name"]: recording for recording in earlier}
     if set(earlier_by_name) != {recording["name"] for recording in later}:
@@ -95,7 +99,7 @@ def _compared(later: Sequence[Recording], earlier: Sequence[Recording], subject:
         client = RecordedClient(dict(earlier_by_name[recording["name"]]))
         clients.append(client)
         nodes.append(Node(client, recording["host"], recording["port"]))
-    observer = Observer(nodes, _for_each_node, subject)
+    observer = Observer(nodes, _for_each_node, subject, goals=goals)
     observer.observe()  # the first poll sets the sequences to wait for
     for client, recording in zip(clients, later, strict=True):
         client.recording = dict(recording)

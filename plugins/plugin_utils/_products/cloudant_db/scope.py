@@ -88,7 +88,9 @@ class CloudantDb(ProductScope):
     sync = Fact[Result]({})  # the result of cloudant_sync, or of the latest poll of the checkpoints
     polls = Fact(False)  # another poll is due
     polling_since = Fact(0.0)
-    checkpoints = Fact[list[Facts]]([])  # results of cloudant_copies_info in the latest poll
+    sync_goals = Fact[Result]({})  # the update sequences that this round of polls waits for
+    round_start = Fact(0.0)  # the seconds from polling_since to its first poll
+    round_seconds = Fact[float | None](None)  # the duration of the previous round
     missed_security = Fact[Result]({})  # the result of cloudant_security_sync in maintenance mode
     restored = Fact(False)  # the rollback has the old version running
     rollback_error = Fact("")

@@ -99,7 +99,7 @@ def both(cluster: Cluster, node: Member | None) -> dict[str, Any]:
     found = record(cluster)
     answer = compared(found, found, subject)
     seen = over_http(cluster, subject)
-    of_the_call = ("changed", "seconds", "requests")
+    of_the_call = ("round", "changed", "seconds", "requests")
     assert answer == {key: value for key, value in seen.items() if key not in of_the_call}
     return answer
 

@@ -8,6 +8,7 @@ A member passes through three modes, in the order of the role's rejoin.yml:
 
 1. In maintenance mode, its own data is compared and it catches up. It answers no client's read from its own shards.
 2. In the mode nolb it answers, while /_up keeps it out of the load balancers. Its service is compared there.
+   It also gets new writes directly again, so it can catch up with the last ones that it missed.
 3. Only without an objection does it return to them. What needs traffic, or may take long, is checked in service.
 
 A node whose data or service differs is marked as unverified, so that later runs compare with the same baseline. One
@@ -20,9 +21,11 @@ A single CouchDB node is compared while it serves. It is stopped if it gives wro
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from typing import NoReturn
 
+from .....module_utils._couchdb.node.sync import needs_another_round
 from .....module_utils._errors import FleetError
 from .....module_utils._evidence import not_checked
 from .....module_utils._verdict import objection
@@ -92,7 +95,7 @@ def compare_node(db: CloudantDb) -> None:
 
 
 def compare_service(db: CloudantDb) -> None:
-    """Require that the node gives clients the same service, before the load balancers send it any."""
+    """Require the same service, and the last missed writes, before the load balancers send the node any clients."""
     if not db.is_couchdb:
         return
     if not db.is_open:
@@ -105,6 +108,19 @@ def compare_service(db: CloudantDb) -> None:
             withdraw(db)
         raise
     _reject_changed_service(db)
+    if db.is_nolb:
+        with _withdrawn_on_failure(db):
+            catch_up(db)
+
+
+@contextmanager
+def _withdrawn_on_failure(db: CloudantDb) -> Iterator[None]:
+    """Keep a node that does not catch up from answering its peers' reads."""
+    try:
+        yield
+    except FleetError:
+        withdraw(db)
+        raise
 
 
 def _fail_on_differences(db: CloudantDb, differences: Sequence[Facts]) -> None:
@@ -148,8 +164,8 @@ def _reject_changed_service(db: CloudantDb) -> None:
 def catch_up(db: CloudantDb) -> None:
     """Wait until the node's replicas have caught up, or set the fact polls, which leaves that to poll_shards.yml."""
     db.sync = {}
-    db.checkpoints = []
     db.polling_since = time.time()
+    db.round_seconds = None
     db.polls = False
     if not db.baseline["replicated"]:
         return
@@ -166,27 +182,48 @@ def sync_over_http(db: CloudantDb, name: str) -> None:
     db.sync = db.api_client.call("cloudant_sync", **options, **db.api_options)
 
 
+def catch_up_unverified(db: CloudantDb, name: str) -> None:
+    """Wait in the mode nolb for the last missed writes of a node that returns without a comparison."""
+    enter_nolb(db)
+    with _withdrawn_on_failure(db):
+        sync_over_http(db, name)
+
+
 def compare_checkpoints(db: CloudantDb) -> None:
-    """Check that the writes before the previous poll have arrived, and otherwise wait for the next poll.
+    """Check that the writes before this round have arrived, and otherwise wait for the next poll.
 
     Fails if the replicas cannot be compared, or have made no progress for cloudant_db_sync_limit seconds.
     """
     current = db.variables["__cloudant_db_checkpoints"]["results"]
     waited = time.time() - db.polling_since
-    earlier = db.checkpoints or current  # the first poll is compared with itself
-    sync = compared(current, earlier, subject=db.members[0]["name"], previous=db.sync, waited=waited)
+    with _withdrawn_on_failure(db):
+        _compare_poll(db, current, waited)
+        duration = waited - db.round_start
+        if db.sync["in_sync"] and not db.is_nolb and needs_another_round(duration, db.round_seconds):
+            db.round_seconds = duration
+            db.sync = {}
+            _compare_poll(db, current, waited)
+    db.polls = not db.sync["in_sync"]
+    if db.polls:
+        seconds = max(MIN_POLL_SECONDS, int(waited / POLL_BACKOFF_DIVISOR))
+        pairs = db.sync["pairs"]
+        console.show(f"{db.host.name}  sync: {pairs['done']}/{pairs['total']} replica pairs, next poll in {seconds} s")
+        time.sleep(seconds)
+
+
+def _compare_poll(db: CloudantDb, current: list[Facts], waited: float) -> None:
+    """Set the fact sync. If that is empty, this poll begins a round and sets its goals."""
+    if not db.sync:
+        db.round_start = waited
+        db.sync_goals = {}
+    goals = {database: dict(sequences) for database, sequences in db.sync_goals.items()}
+    sync = compared(current, current, subject=db.members[0]["name"], previous=db.sync, waited=waited, goals=goals)
+    db.sync_goals = goals
     db.sync = sync
     if "msg" in sync:
         raise FleetError(sync_error(sync, db.sync_limit))
     if not sync["in_sync"] and sync["stalled"] >= db.sync_limit:
         raise FleetError(sync_error(sync, db.sync_limit))
-    db.checkpoints = current
-    db.polls = not sync["in_sync"]
-    if db.polls:
-        seconds = max(MIN_POLL_SECONDS, int(waited / POLL_BACKOFF_DIVISOR))
-        pairs = sync["pairs"]
-        console.show(f"{db.host.name}  sync: {pairs['done']}/{pairs['total']} replica pairs, next poll in {seconds} s")
-        time.sleep(seconds)
 
 
 def apply_missed_security(db: CloudantDb) -> None:

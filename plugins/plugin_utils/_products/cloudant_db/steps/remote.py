@@ -17,7 +17,7 @@ from ...._steps.errors import reason
 from ..detection import DbNode, addresses
 from ..health import stranded
 from ..scope import CloudantDb
-from .rejoin import require_same_security, sync_over_http
+from .rejoin import catch_up_unverified, require_same_security, sync_over_http
 
 
 def find_stranded(db: CloudantDb) -> None:
@@ -43,6 +43,7 @@ def await_sync(db: CloudantDb) -> None:
     except FleetError as error:
         raise FleetError(f"{error} If you know that it has caught up, add sync-unproved to fleet_accept") from error
     require_same_security(db)
+    catch_up_unverified(db, db.stranded)
 
 
 def report_recovery(db: CloudantDb) -> None:

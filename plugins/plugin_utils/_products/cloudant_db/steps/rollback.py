@@ -30,7 +30,7 @@ from .maintenance import (
     mark_unverified,
     record_outage,
 )
-from .rejoin import sync_missed_security, sync_over_http
+from .rejoin import catch_up_unverified, sync_missed_security, sync_over_http
 from .upgrade import load_state
 
 
@@ -80,6 +80,7 @@ def _serve_unverified(db: CloudantDb) -> None:
     # A member that has not caught up would serve stale data.
     sync_over_http(db, db.node["name"])
     sync_missed_security(db)
+    catch_up_unverified(db, db.node["name"])
     options = {"host": db.endpoint["host"], "wait": db.maintenance_wait, **db.api_options}
     db.api_client.call("cloudant_maintenance", state="disabled", **options)
 

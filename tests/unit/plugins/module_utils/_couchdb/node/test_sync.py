@@ -68,6 +68,7 @@ def cluster():
 def test_copies_that_have_caught_up(cluster):
     found = compare(cluster)
     assert found.pop("requests") == len(cluster.asked) == 3 + 2 * 6  # maps of three nodes, two of each copy
+    assert not found.pop("round")["misses_writes"]
     assert found == {
         "changed": False,
         "in_sync": True,
@@ -110,10 +111,10 @@ def test_pairs_of_others_count_where_all_are_wanted(cluster):
         assert [(pair["source"], pair["target"]) for pair in found["behind"]] == [(A, B)]
 
 
-def test_pending_jobs_mean_not_in_sync(cluster):
+def test_jobs_for_later_writes_are_not_waited_for(cluster):
     cluster.jobs[B] = 3
     found = compare(cluster)
-    assert not found["in_sync"] and not found["behind"] and found["jobs"][B] == 3
+    assert found["in_sync"] and found["jobs"][B] == 3
 
 
 def test_a_version_that_reports_no_jobs_is_judged_by_its_copies():
@@ -202,7 +203,7 @@ def test_an_empty_feed_of_a_replica_with_documents_does_not_lower_the_target(clu
 
 def test_the_last_change_is_requested_once_as_long_as_nothing_changes(cluster):
     cluster.copy(A)["seq"] += 1
-    cluster.jobs[B] = 1
+    cluster.write(B)
     compare(cluster, wait=5)
     assert cluster.asked.count((A, "last_seq", cluster.shard("db"))) == 1
     assert len([asked for asked in cluster.asked if asked[1] == "maps"]) == 12  # it looked four times
@@ -242,6 +243,16 @@ def test_later_writes_are_required_by_the_next_call(cluster):
     assert (pair["source"], pair["target"], pair["at"], pair["wanted"]) == (A, C, 21, 35)
 
 
+def test_a_continued_round_ignores_later_writes_and_databases(cluster):
+    cluster.write(A, 5)
+    begun = compare(cluster)["round"]
+    cluster.write(A, 5)
+    cluster.add("later").write(A, database="later")
+    assert compare(cluster, round=begun)["pending"] == 5
+    cluster.push(A, C, seq=15)
+    assert compare(cluster, round=begun)["in_sync"]
+
+
 def test_a_cluster_under_load_fails_when_the_node_does_not_follow(cluster):
     under_load(cluster, delay=100)
     found = compare(cluster, wait=60)
@@ -254,7 +265,7 @@ def test_a_copy_that_is_recreated_while_it_waits_is_noted_again(cluster):
         cluster.copies[C, cluster.shard("db")] = cluster.fresh(seq=3)
         cluster.push_all()
 
-    cluster.jobs[A] = 1
+    cluster.write(A)
     cluster.on_sleep = made_anew
     assert compare(cluster, wait=2)["behind"] == []
 
@@ -424,7 +435,7 @@ def test_ranges_that_the_node_does_not_hold_are_not_read(cluster):
 
 
 def test_a_copy_that_is_lost_while_it_waits_is_behind(cluster):
-    cluster.jobs[A] = 1
+    cluster.write(A)
     cluster.on_sleep = lambda: cluster.copies.pop((C, cluster.shard("db")), None)
     assert {pair["at"] for pair in compare(cluster, wait=2)["behind"]} == {None}
 
@@ -506,7 +517,7 @@ def test_another_refusal_to_push_is_a_failure(cluster):
 
 
 def test_no_call_waits_longer_than_the_limit(cluster):
-    cluster.jobs[A] = 1
+    cluster.write(A)
     assert compare(cluster, wait=30, limit=6)["seconds"] == 6
 
 

@@ -86,6 +86,14 @@ def test_only_the_queue_for_the_node_in_question_counts():
     assert not read(DataNode(stats(4, n5s2=9)), DataNode(stats(0)), node_id=5)[0]["drained"]
 
 
+@pytest.mark.parametrize("own_points", [0, 1])
+def test_steady_writes_for_another_slow_node_do_not_count(own_points):
+    later = stats(9, n5s1=0)
+    later[1]["writeShardReqPoints"] = own_points
+    sender = DataNode(stats(4, n5s1=0, n6s2=9), later + stats(9, n6s2=20)[1:])
+    assert read(sender, DataNode(stats(0)), node_id=5)[0]["drained"] == (own_points == 0)
+
+
 def test_a_server_without_a_cluster_is_no_data_node():
     alone = [{"_name": "write", "_tags": None, "pointReq": 7}]
     with pytest.raises(FleetError, match="Expected: a data node of InfluxDB Enterprise"):

@@ -55,7 +55,7 @@ def over_http(cluster: Any, subject: str | None) -> Result:
         found = sync.compare(params, cluster.connect, True, lambda: 0.0, lambda seconds: None)
     except FleetError as error:
         return {**error.facts, "msg": str(error)}
-    return {key: value for key, value in found.items() if key not in ("changed", "seconds", "requests")}
+    return {key: value for key, value in found.items() if key not in ("changed", "seconds", "requests", "round")}
 
 
 def unchanged(cluster: Any) -> None:
@@ -110,7 +110,7 @@ def of_a_stranger(cluster: Any) -> None:
     [
         (unchanged, {"in_sync": True, "pairs": {"done": 8, "total": 8}, "pending": 0}),
         (updated, {"in_sync": False, "pairs": {"done": 7, "total": 8}, "pending": 5, "jobs": {A: 0, B: 0, C: 0}}),
-        (with_jobs, {"in_sync": False, "pending": 0, "jobs": {A: 0, B: 4, C: 0}}),
+        (with_jobs, {"in_sync": True, "pending": 0, "jobs": {A: 0, B: 4, C: 0}}),
         (secured, {"in_sync": True}),
         (made_anew, {"in_sync": False, "pairs": {"done": 4, "total": 8}, "pending": 40}),
         (lost, {"in_sync": False, "pairs": {"done": 4, "total": 8}}),

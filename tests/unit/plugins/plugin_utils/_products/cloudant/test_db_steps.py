@@ -226,7 +226,7 @@ def modes_and_comparisons(modules):
     ],
 )
 def test_a_member_is_compared_while_it_answers_outside_the_balancers(upgrading, service, calls):
-    results = {"cloudant_baseline": {}, "cloudant_maintenance": {}, "node_service": service}
+    results = {"cloudant_baseline": {"replicated": False}, "cloudant_maintenance": {}, "node_service": service}
     db, modules = node(results, cloudant_db_upgrading=upgrading, fleet_standing=maintenance.IN_MAINTENANCE)
     is_rejected = "enabled" in calls
     rejoin.compare_node(db)
@@ -336,12 +336,12 @@ def stranded_node(accept, security=()):
     results = {"cloudant_node_info": server("maintenance_mode"), "cloudant_cluster_info": {}, "cloudant_sync": {}}
     results["cloudant_security_sync"] = {"differences": list(security)}
     variables = {"cloudant_db_cluster_hosts": ["a", "b"], "fleet_accept": accept, "fleet_unreachable": "No route."}
-    db, modules = node(results, others={"b": {}}, **variables)
+    db, modules = node({**results, "cloudant_maintenance": {}}, others={"b": {}}, **variables)
     remote.find_stranded(db)
     return db, modules
 
 
-@pytest.mark.parametrize(("accept", "syncs"), [([], 1), (["sync-unproved"], 0)])
+@pytest.mark.parametrize(("accept", "syncs"), [([], 2), (["sync-unproved"], 0)])
 def test_a_node_without_ssh_catches_up_before_it_returns(accept, syncs):
     db, modules = stranded_node([*accept, "verification-partial"])
     remote.await_sync(db)
@@ -624,7 +624,18 @@ def test_converted_data_stops_the_rollback_also_without_an_api():
     ("nodes", "api", "calls", "status"),
     [
         (NODES[:1], LOCKED, [], "ok"),
-        (NODES, {}, ["cloudant_sync", "cloudant_security_sync", "cloudant_maintenance"], "ok"),
+        (
+            NODES,
+            {},
+            [
+                "cloudant_sync",
+                "cloudant_security_sync",
+                "cloudant_maintenance",
+                "cloudant_sync",
+                "cloudant_maintenance",
+            ],
+            "ok",
+        ),
         (NODES, LOCKED, ["cloudant_sync"], "maintenance_mode"),
     ],
 )
