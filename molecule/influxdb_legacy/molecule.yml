@@ -8,6 +8,7 @@ provisioner:
     group_vars:
       influxdb_legacy:
         fleet_target_version: "0.8.3"
+        fleet_canary: 0
         fleet_package:
           file: "{{ lab_packages }}/influxdb_0.8.3_amd64.deb"
         fleet_report_dir: "{{ molecule_ephemeral_directory }}/report"

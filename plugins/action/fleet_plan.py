@@ -17,10 +17,10 @@ from ..plugin_utils._ansible import console
 from ..plugin_utils._ansible.action import ControllerAction
 from ..plugin_utils._inputs.files import find_file
 from ..plugin_utils._plan.loading import load_artifact, load_file
-from ..plugin_utils._plan.model import DIRECTIONS, FORWARD, REFUSED, Plan
+from ..plugin_utils._plan.model import DEFAULT_WAVE_LIMIT, DIRECTIONS, FORWARD, REFUSED, Plan
 from ..plugin_utils._plan.planner import make_plan
 from ..plugin_utils._plan.review import bind_nodes
-from ..plugin_utils._plan.saved import plan_differences
+from ..plugin_utils._plan.saved import bind_options, plan_differences
 from ..plugin_utils._plan.table import table
 from ..plugin_utils._records import Result
 from ..plugin_utils._records.plan import Planning
@@ -34,8 +34,8 @@ ARGUMENTS: dict[str, Any] = {
         "options": {
             "direction": {"type": "str", "default": FORWARD, "choices": list(DIRECTIONS)},
             "path": {"type": "str"},
-            "canary": {"type": "int", "default": 0},
-            "wave_limit": {"type": "int", "default": 10},
+            "canary": {"type": "int"},
+            "wave_limit": {"type": "int", "default": DEFAULT_WAVE_LIMIT},
             "pause_after": {"type": "int", "default": 0},
             "soak_time": {"type": "int", "default": 0},
             "deadline": {"type": "int", "default": 0},
@@ -67,9 +67,11 @@ class ActionModule(ControllerAction):
             approved_plans.append(load_artifact(arguments["artifact"]))
 
         nodes = arguments["nodes"]
+        options = arguments["options"]
         for approved in approved_plans:
             nodes = bind_nodes(nodes, approved)
-        plan = make_plan(nodes, arguments["options"])
+            options = bind_options(options, approved)
+        plan = make_plan(nodes, options)
         for approved in approved_plans:
             plan = _require_match(approved, plan)
         text = table(

@@ -47,6 +47,7 @@ options:
       - C(path) (string) selects a path by id if the role has several for the same versions.
       - C(moved) (boolean) is true if the node's data was already migrated. C(hooks) maps hook names to task files,
         and C(hook_sha256) to the SHA-256 of those files.
+      - C(upgraded) (boolean) is true if an earlier run brought the node to its target, and C(interrupted) if one only began that.
       - C(excluded) (string) is a reason to leave the node unchanged, without stopping the run.
       - C(reachable) (boolean, required), and C(reason) (string) why it is not.
     type: list
@@ -69,9 +70,8 @@ options:
         type: str
       canary:
         description:
-          - The size of a first wave that must succeed before any other node starts. V(0) disables it.
+          - The number of canaries, as in C(fleet_canary).
         type: int
-        default: 0
       wave_limit:
         description: The maximum number of nodes in a wave. V(0) means no limit.
         type: int
@@ -186,9 +186,13 @@ plan:
       type: str
       sample: upgrade
     canary:
-      description: As O(options.canary).
+      description: As O(options.canary). If that is unset, 1 for an upgrade.
       type: int
-      sample: 0
+      sample: 1
+    canaries:
+      description: The nodes that all later waves wait for.
+      type: list
+      elements: str
     wave_limit:
       description: As O(options.wave_limit).
       type: int

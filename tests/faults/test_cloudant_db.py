@@ -333,7 +333,7 @@ def test_a_cluster_that_fails_does_not_stop_another(cluster: Start) -> None:
         host["own_package"] = package(NEW, "bad" if host["fleet_cluster"] == "a" else ".")["file"]
     six.inventory.write_text(yaml.safe_dump(inventory), encoding="utf-8")
     with six.load(PORT) as a, six.load(PORT + 1) as b:
-        run = six.run(fleet_package={"file": "{{ own_package | default('') }}"})
+        run = six.run(fleet_canary=0, fleet_package={"file": "{{ own_package | default('') }}"})
     assert run.code != 0
     assert run.statuses() == {
         "db1": "rolled_back", "db2": "held", "db3": "held", "db4": "done", "db5": "done", "db6": "done",

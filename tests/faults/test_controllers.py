@@ -68,7 +68,7 @@ def test_slices_are_planned_upgraded_and_merged_through_artifacts(fleet):
     plans = artifacts([Job(two, f"plan{k}", fleet_slice=f"{k}/2", fleet_plan_only=True) for k in (1, 2)])
     assert [plan["ok"] for plan in plans.values()] == [True, True]
     [changed] = (
-        Job(two, "changed", fleet_slice="1/2", fleet_plan="artifact", fleet_canary=1, **plans).artifacts().values()
+        Job(two, "changed", fleet_slice="1/2", fleet_plan="artifact", fleet_canary=2, **plans).artifacts().values()
     )
     assert changed["outcome"] == "refused" and "canar" in unpacked(changed, "plan")["verdict_reason"]
 

@@ -116,7 +116,10 @@ def test_drifted_nodes_keep_their_data_through_upgrade_and_rollback(fleet: Calla
         )
     before, stood = query_data(odd), service_state(odd)
     assert {answer.count('"series"') for answer in before.values()} == {4}, told
-    for options, version in (({}, "1.4.3"), ({"playbook": "rollback", "fleet_hosts": "influxdb"}, "1.3.9")):
+    for options, version in (
+        ({"fleet_canary": 0}, "1.4.3"),
+        ({"playbook": "rollback", "fleet_hosts": "influxdb"}, "1.3.9"),
+    ):
         run = odd.run(**options)
         assert run.code == 0, told + run.text
         assert {odd.version(node) for node in odd.hosts} == {version}

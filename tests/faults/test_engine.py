@@ -58,7 +58,7 @@ def test_waves_keep_their_order_under_a_limit_and_survive_a_lost_wave(tmp_path, 
     monkeypatch.setenv("ANSIBLE_STRATEGY", "free")
     monkeypatch.setenv("ANSIBLE_ANY_ERRORS_FATAL", "1")
     fleet = Simulation(tmp_path, c1={}, a1={**A, "lost": True}, a2=A, b1=B, b2=B, out={})
-    run = fleet.run("--limit", "!out", fleet_wave_limit=1)
+    run = fleet.run("--limit", "!out", fleet_canary=0, fleet_wave_limit=1)
     assert fleet.events == ["upgrade b1", "upgrade c1", "upgrade b2"], run.text
     assert statuses(run) == {"a1": "unreachable", "a2": "held", "b1": "done", "b2": "done", "c1": "done"}
     assert run.code != 0
@@ -67,7 +67,7 @@ def test_waves_keep_their_order_under_a_limit_and_survive_a_lost_wave(tmp_path, 
 
 def test_a_failed_canary_holds_back_every_cluster(tmp_path):
     fleet = Simulation(tmp_path, a1={"failing": "after_node"}, b1={})
-    run = fleet.run(fleet_canary=1, **fleet.hooks())
+    run = fleet.run(**fleet.hooks())
     assert statuses(run) == {"a1": "rolled_back", "b1": "held"}, run.text
 
 
@@ -92,7 +92,7 @@ def test_the_nodes_of_a_wave_run_in_parallel(tmp_path):
     fleet = Simulation(tmp_path, a1={}, b1={})
     meet = "cd {{ fleet_state_dir }}; touch here; timeout 60 sh -c 'until ls ../a1/here ../b1/here; do sleep 0.1; done'"
     (tmp_path / "meet.yml").write_text(json.dumps([{"raw": meet}]))
-    run = fleet.run(fleet_hook_before_node="meet.yml")
+    run = fleet.run(fleet_canary=0, fleet_hook_before_node="meet.yml")
     assert run.code == 0, run.text
 
 
@@ -111,7 +111,7 @@ def test_each_hook_runs_in_order_and_its_failure_counts(tmp_path):
     fleet = Simulation(
         tmp_path, good={}, early={"failing": "before_node"}, late={"failing": "after_node"}, last={"failing": "always"}
     )
-    run = fleet.run(**fleet.hooks())
+    run = fleet.run(fleet_canary=0, **fleet.hooks())
     assert {host: " ".join(line.split()[0] for line in fleet.events if line.endswith(host)) for host in run.nodes} == {
         "good": "before_node upgrade after_node always",
         "early": "before_node on_failure always",
@@ -201,7 +201,7 @@ def test_the_callback_prints_a_failure_once(tmp_path, monkeypatch, failing):
     (tmp_path / "hook.yml").write_text(
         json.dumps([{"fail": {"msg": "smoke on {{ inventory_hostname }}"}, "loop": [1]}])
     )
-    run = fleet.run(fleet_hook_after_node="hook.yml")
+    run = fleet.run(fleet_canary=0, fleet_hook_after_node="hook.yml")
     output = run.console
     assert statuses(run) == dict.fromkeys(failing, "rolled_back")
     assert [output.count(f"smoke on {host}") for host in failing] == [1] * len(failing)

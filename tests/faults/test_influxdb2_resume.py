@@ -76,7 +76,7 @@ def require_only_package(one: Fleet2, name: str) -> None:
 def test_a_killed_conversion_is_recovered(fleet: Callable[..., Fleet]) -> None:
     one = start(fleet, V1, "--nodes", str(len(UPGRADE)))
     with one.load():
-        interrupt(one, UPGRADE, lambda: one.start(influxdb_trial="never"))
+        interrupt(one, UPGRADE, lambda: one.start(fleet_canary=0, influxdb_trial="never"))
         verified(one.run(playbook="recover", influxdb_trial="never"))
     one.require(V1)
     require_only_package(one, "influxdb")
@@ -85,7 +85,7 @@ def test_a_killed_conversion_is_recovered(fleet: Callable[..., Fleet]) -> None:
 def test_a_killed_conversion_and_its_killed_rollback_resume(fleet: Callable[..., Fleet]) -> None:
     one = start(fleet, V1, "--nodes", str(len(UPGRADE)))
     with one.load():
-        interrupt(one, UPGRADE, lambda: one.start(influxdb_trial="never"))
+        interrupt(one, UPGRADE, lambda: one.start(fleet_canary=0, influxdb_trial="never"))
         verified(one.run(influxdb_trial="never"))
     one.require(NEW)
     require_only_package(one, "influxdb2")

@@ -41,7 +41,12 @@ class Runners:
 
     def start(self, *options, playbook="influxdb", prefix=(), **extra):
         reports = self.directory / f"run{len(self.runs)}"
-        settings = {"fleet_report_dir": str(reports), "fleet_wave_limit": 1, "fleet_path": "influxdb"}
+        settings = {
+            "fleet_report_dir": str(reports),
+            "fleet_canary": 0,
+            "fleet_wave_limit": 1,
+            "fleet_path": "influxdb",
+        }
         if playbook == "influxdb":
             settings.update(fleet_target_version="1.4.3", fleet_package={"repository": "influxdb"})
         command = installation().command(playbook, self.inventory, {**settings, **extra}, *options)

@@ -97,7 +97,7 @@ def test_a_nightly_rollout(fleet, tmp_path):
     wait_for(run, *SOAK)
     influx.sh("influx1", "pkill -9 -x influxd")
     statuses = ends(run, "failed")
-    assert (statuses["influx1"], done(statuses)) == ("relapsed", set())
+    assert (statuses["influx1"], done(statuses)) == ("relapsed", {"db1"})
     run = pipeline.start(fleet_hosts="influx1,influx2")
     ends(run, "refused")
     assert run.is_stopped_by("node-relapsed", "influx1"), run.text
@@ -110,7 +110,7 @@ def test_a_nightly_rollout(fleet, tmp_path):
     wait_for(run, *SOAK)
     influx.sh("influx2", "systemctl restart influxdb")
     statuses = ends(run, "partial")
-    assert (statuses["influx12"], statuses["influx2"], len(done(statuses))) == ("refused", "done", 6)
+    assert (statuses["influx12"], statuses["influx2"], len(done(statuses))) == ("refused", "done", 4)
     del last_host["ansible_port"]
 
     # The job is canceled in its second wave.
@@ -118,10 +118,10 @@ def test_a_nightly_rollout(fleet, tmp_path):
     wait_for(run, NODE_FINISHED, after(step("fleet.start_wave")))
     os.killpg(run.process.pid, signal.SIGTERM)
     finished = done(ends(run, "unfinished"))
-    assert finished == {"db3", "influx6", "influx7"}
+    assert finished == {"db3", "influx5"}
     run_id = run.report["run"]["id"]
 
-    ends(pipeline.start(), "complete")
+    ends(pipeline.start(fleet_pause_after=0), "complete")
     couchdb.is_whole(couch, LAST)
 
     assert done(ends(pipeline.start("undo", run_id), "complete")) == finished

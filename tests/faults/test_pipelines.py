@@ -166,7 +166,10 @@ def answer(terminal, prompt, key):
     terminal.send(key)
 
 
-@pytest.mark.parametrize("blank", [{"fleet_wave_limit": None}, {"fleet_waves": " "}, {"fleet_waves": "[]"}])
+@pytest.mark.parametrize(
+    "blank", [{"fleet_wave_limit": None, "fleet_canary": None}, {"fleet_waves": " "}, {"fleet_waves": "[]"}]
+)
 def test_a_blank_value_does_not_lift_the_wave_limit(tmp_path, blank):
     run = Simulation(tmp_path, a1={}).run(fleet_plan_only=True, **blank)
-    assert json.loads((tmp_path / "report" / "plan.json").read_text())["wave_limit"] == 10, run.text
+    plan = json.loads((tmp_path / "report" / "plan.json").read_text())
+    assert (plan["wave_limit"], plan["canaries"]) == (10, ["a1"]), run.text

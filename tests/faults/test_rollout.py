@@ -29,7 +29,7 @@ def staged(fleet):
 @pytest.mark.sample
 def test_a_bad_release_stops_itself_and_the_next_plan_names_its_failures(tmp_path):
     fleet = Simulation(tmp_path, n1=BROKEN, n2=BROKEN, n3=BROKEN)
-    run = fleet.run(fleet_wave_limit=1)
+    run = fleet.run(fleet_canary=0, fleet_wave_limit=1)
     assert statuses(run) == {"n1": "rolled_back", "n2": "rolled_back", "n3": "held"}, run.text
     assert (run.report["outcome"], blamed(run)) == ("failed", ["n1", "n2"])
     assert re.findall(phrase("Wave ") + r"(\d) of", run.console) == ["1", "2"]

@@ -53,7 +53,7 @@ def test_conflicting_run_settings_are_refused(fleet: Callable[..., Fleet]) -> No
     set_variables(two, {"influx1": {"fleet_canary": 1}})
     run = two.run()
     assert run.code != 0
-    assert re.search(r"fleet_canary\D+1\D+influx1\D+0\D+influx2", run.refusal)
+    assert re.search(r"fleet_canary\D+1\D+influx1\D+unset\D+influx2", run.refusal)
 
 
 def test_target_version_per_host(fleet: Callable[..., Fleet], tmp_path: Path) -> None:

@@ -87,6 +87,8 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
         "idle_footprint": idle_footprint(facts) if node else [],
         "hold": facts.get("fleet_hold_state") or "",
         "failed_phase": facts.get("fleet_failed_phase") or "",
+        "upgraded": bool(recovery.get("upgraded")),
+        "interrupted": bool(recovery.get("interrupted")),
         "moved": bool(node.get("moved")),
         "name": host,
         "machine": machine_id,

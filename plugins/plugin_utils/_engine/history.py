@@ -39,6 +39,11 @@ class Attempt:
     failed_phase: str = ""
     error: str = ""
 
+    @property
+    def stands(self) -> bool:
+        """Whether it has neither failed nor been rolled back. It may have been interrupted."""
+        return not self.failed_phase and not self.precedes_rollback
+
 
 def query(state_dir: str) -> str:
     """Return the command that prints the relevant entries. A module would cost ten times as much."""
@@ -105,7 +110,7 @@ def contributors(attempts: Sequence[Attempt], last: Attempt) -> list[str]:
     """Return the run of an installation, and the interrupted runs that it has resumed."""
     run_ids = [last.run_id]
     for attempt in attempts:
-        was_resumed = attempt.has_installed and not attempt.failed_phase and not attempt.precedes_rollback
+        was_resumed = attempt.has_installed and attempt.stands
         if was_resumed and attempt.change and attempt.change == last.change:
             run_ids.append(attempt.run_id)
     return run_ids

@@ -10,13 +10,14 @@ so a cluster's own rules always win. A node whose result is unknown counts as fa
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from enum import Enum, auto
 
 from ...module_utils._text import plural
 from .._plan.amounts import count_of
-from .._plan.model import FORWARD, RECOVER
+from .._plan.model import FORWARD, RECOVER, release_of
 from .._plan.skipping import left_out_with
 from .._plan.verdict import names
 from .._records.change import Outcome
@@ -59,11 +60,16 @@ class Rollout:
     after: Mapping[str, Sequence[str]]
     max_failures: str
     skips_left: int  # of fleet_skip_refused, after the plan's own
+    canaries: Collection[str]
+    releases: Mapping[str, str]  # by node
 
     @classmethod
     def of(cls, plan: PlanRecord) -> Rollout:
         cluster_of = {node["name"]: node["cluster"] for node in plan["nodes"]}
         skipped = {cluster_of.get(finding["node"]) for finding in plan["findings"] if stops(finding)}
+        releases = dict.fromkeys(cluster_of, "")
+        if plan["direction"] == FORWARD:
+            releases = {node["name"]: release_of(node["product"], node["to"]) for node in plan["nodes"]}
         return cls(
             direction=plan["direction"],
             waves=plan["waves"],
@@ -71,6 +77,8 @@ class Rollout:
             after={node["name"]: node["after"] for node in plan["nodes"]},
             max_failures=plan["max_failures"],
             skips_left=count_of(plan["skip_refused"], len(plan["nodes"])) - len(skipped),
+            canaries=set(plan["canaries"]),
+            releases=releases,
         )
 
     @property
@@ -97,16 +105,23 @@ class Rollout:
                 return f"{names(unverified)} could not be verified"
             if len({self.cluster_of[name] for name in not_ready}) > self.skips_left:
                 return f"{names(not_ready)} could not be staged (fleet_skip_refused)"
-        return self._over_budget(states)
+        return self._over_budget(states) if self.max_failures else self._mostly_failing(states)
 
     def _over_budget(self, states: States) -> str:
         failed = len(_having(self.queue, states, State.FAILED, State.RELAPSED))
-        succeeded = len(_having(self.queue, states, State.SUCCEEDED, State.WAITING))
-        if self.max_failures:
-            if failed > count_of(self.max_failures, len(self.queue)):
-                return f"{plural(failed, 'node')} failed, and fleet_max_failures is {self.max_failures}"
-        elif failed >= MIN_FAILURES and failed > succeeded:
-            return f"{plural(failed, 'node')} failed and {succeeded} succeeded (fleet_max_failures)"
+        if failed > count_of(self.max_failures, len(self.queue)):
+            return f"{plural(failed, 'node')} failed, and fleet_max_failures is {self.max_failures}"
+        return ""
+
+    def _mostly_failing(self, states: States) -> str:
+        """Count back from the latest wave, so that early successes do not pay for late failures."""
+        failed = 0
+        started = 0
+        for wave in reversed(self.waves):
+            failed += len(_having(wave, states, State.FAILED, State.RELAPSED))
+            started += len(_having(wave, states, *_STARTED))
+            if failed >= MIN_FAILURES and failed > started / 2:
+                return f"{failed} of the last {started} nodes failed (fleet_max_failures)"
         return ""
 
     def decide(self, wave: int, states: States, is_late: bool) -> dict[str, Outcome]:
@@ -118,7 +133,7 @@ class Rollout:
         refused_member = {}
         if self.direction == FORWARD:
             refused_member = {self.cluster_of[name]: name for name in _having(states, states, State.NOT_READY)}
-        substitutes = self._substitute_canaries(states)
+        canaries = self._started_canaries(states)
 
         decisions: dict[str, Outcome] = {}
         for name in _having(self.waves[wave - 1], states, State.PENDING):
@@ -132,30 +147,38 @@ class Rollout:
                 decisions[name] = not_started("later", "its wave could not begin before fleet_deadline")
             else:
                 awaited = [other for other in self.after[name] if self.cluster_of[other] not in refused_member]
-                decisions[name] = _awaiting([*awaited, *substitutes], states)
-        if wave > 1 and not has_started and self._has_canaries():
-            decisions.update(self._beyond_canaries(starting(decisions)))
+                decisions[name] = _awaiting(list(dict.fromkeys([*awaited, *canaries])), states)
+        decisions.update(self._beyond_canaries(starting(decisions), canaries))
         return decisions
 
-    def _has_canaries(self) -> bool:
-        for name in self.queue:
-            if any(self.cluster_of[other] != self.cluster_of[name] for other in self.after[name]):
-                return True
-        return False
+    def _started_canaries(self, states: States) -> list[str]:
+        """Return the canaries that have started, or the nodes that took their place because they were left out."""
+        with_canaries = {self.releases[name] for name in self.canaries}
+        started = set(_having(self.queue, states, *_STARTED))
+        return [name for name in self._first_of_releases(started) if self.releases[name] in with_canaries]
 
-    def _substitute_canaries(self, states: States) -> list[str]:
-        """Return the first nodes that have started. They differ from the plan's canaries if those were left out."""
-        if self._has_canaries():
-            for wave in self.waves:
-                if started := _having(wave, states, *_STARTED):
-                    return started
-        return []
+    def _first_of_releases(self, among: Collection[str]) -> list[str]:
+        """Return those of some nodes that no other with the same release precedes."""
+        first: list[str] = []
+        seen: set[str] = set()
+        for wave in self.waves:
+            leading = [name for name in wave if name in among and self.releases[name] not in seen]
+            seen.update(self.releases[name] for name in leading)
+            first += leading
+        return first
 
-    def _beyond_canaries(self, candidates: Sequence[str]) -> dict[str, Outcome]:
-        """Postpone all but as many nodes as the plan had canaries. Nodes that change together stay together."""
-        canary_clusters = {self.cluster_of[name] for name in candidates[: len(self.waves[0])]}
+    def _beyond_canaries(self, candidates: Sequence[str], started: Sequence[str]) -> dict[str, Outcome]:
+        """Of an untried release, postpone all but as many nodes as it has canaries. A cluster's nodes stay together."""
+        untried = Counter(self.releases[name] for name in self.canaries)
+        for name in started:
+            untried.pop(self.releases[name], None)
+        postponed = []
+        for release, count in untried.items():
+            nodes = [name for name in candidates if self.releases[name] == release]
+            canary_clusters = {self.cluster_of[name] for name in nodes[:count]}
+            postponed += [name for name in nodes if self.cluster_of[name] not in canary_clusters]
         outcome = not_started("later", "its wave had to replace the canaries, which were left out")
-        return {name: outcome for name in candidates if self.cluster_of[name] not in canary_clusters}
+        return dict.fromkeys(postponed, outcome)
 
     def staging_waves(self) -> dict[str, int]:
         """Return the latest wave in which each node can be staged: before the first member of its cluster changes."""
@@ -168,15 +191,16 @@ class Rollout:
     def attendance(self, absent: Collection[str]) -> dict[str, set[int]]:
         """Return each node's own wave, and the later ones before which its health is checked.
 
-        Those are the next wave and all later ones of its cluster. For the nodes that go first, they are all waves.
+        Those are the next wave and all later ones of its cluster. For a release's first nodes, they are all waves.
         """
         attended: dict[str, set[int]] = {}
         members: dict[str, list[str]] = {}
+        first = set(self._first_of_releases(set(self.queue).difference(absent)))
         for number, wave in enumerate(self.waves, 1):
-            last = min(number + 1, len(self.waves)) if attended else len(self.waves)
             for name in wave:
                 if name in absent:
                     continue
+                last = len(self.waves) if name in first else min(number + 1, len(self.waves))
                 attended[name] = set(range(number, last + 1))
                 earlier_members = members.setdefault(self.cluster_of[name], [])
                 for member in earlier_members:

@@ -60,7 +60,8 @@ def _require_agreement(name: str, settings_by_host: Mapping[str, Facts]) -> None
     """Raise FleetError unless all hosts have the same value for a setting."""
     hosts_by_value: dict[str, list[str]] = {}
     for host, its_settings in settings_by_host.items():
-        hosts_by_value.setdefault(repr(its_settings[name]), []).append(host)
+        value = "unset" if its_settings[name] is None else repr(its_settings[name])
+        hosts_by_value.setdefault(value, []).append(host)
     if len(hosts_by_value) > 1:
         values = "; ".join(f"{value} for {name_list(hosts, 3)}" for value, hosts in hosts_by_value.items())
         raise FleetError(

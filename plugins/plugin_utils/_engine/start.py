@@ -10,6 +10,7 @@ from ...module_utils._errors import FleetError
 from .._inputs.values import as_list
 from .._node.inventory import in_slice
 from .._plan.amounts import read_amount, read_wave_sizes
+from .._plan.model import DEFAULT_WAVE_LIMIT
 from .._records import HostVars
 from .._records.plan import PlanRecord
 from .._records.run import HostSelection, RunInfo, RunSettings, RunStart
@@ -19,9 +20,6 @@ from .packages import packages
 from .peers import outside_peers
 from .settings import deadline_time, requested, require_current, settings, soak_seconds
 from .undo import run_ids
-
-DEFAULT_WAVE_LIMIT = 10
-"""That of the role's defaults, which a null value overrides."""
 
 
 def start(run: RunInfo, hostvars: HostVars, selection: HostSelection) -> RunStart:
@@ -91,7 +89,7 @@ def _read_rollout(run_settings: RunSettings) -> None:
         if str(run_settings.get(name)).startswith("-"):
             raise FleetError(f"fleet_{name} is {run_settings[name]}", "a whole number, 0 or more")
     run_settings["waves"] = list(read_wave_sizes(as_list(run_settings.get("waves")), "fleet_waves"))
-    if run_settings.get("wave_limit", 0) is None and not run_settings["waves"]:  # as a blank form sends it
+    if run_settings.get("wave_limit", 0) is None and not run_settings["waves"]:
         run_settings["wave_limit"] = DEFAULT_WAVE_LIMIT
     run_settings["max_failures"] = read_amount(run_settings.get("max_failures"), "fleet_max_failures")
     run_settings["skip_refused"] = read_amount(run_settings.get("skip_refused"), "fleet_skip_refused")

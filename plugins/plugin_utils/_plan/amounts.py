@@ -43,3 +43,8 @@ def count_of(amount: str, total: int) -> int:
     if amount.endswith("%"):
         return Fraction(amount.rstrip("%")) * total // 100
     return int(amount or 0)
+
+
+def wave_counts(sizes: Sequence[str], total: int) -> list[int]:
+    """Return the sizes of waves as numbers of nodes, each at least 1."""
+    return [max(1, count_of(size, total)) for size in sizes]

@@ -41,6 +41,14 @@ DIRECTIONS = (FORWARD, RECOVER, ROLLBACK)
 # The value of a node's hold if fleet_hold applies and the package is not held yet.
 HOLD_DUE = "due"
 
+DEFAULT_CANARIES = 1
+DEFAULT_WAVE_LIMIT = 10
+
+
+def release_of(product: str, target: str) -> str:
+    """Return what nodes have in common if one can be the canary of another."""
+    return f"{product} {target}"
+
 
 @dataclass(frozen=True)
 class Finding:
@@ -174,6 +182,8 @@ class Node:
     hold: str = ""  # held or due, if fleet_hold applies
     excluded: str = ""  # why the run must not change it
     failed_phase: str = ""  # of its last attempt with the same package
+    upgraded: bool = False  # by an earlier run, to its target
+    is_interrupted: bool = False
 
 
 def _read_hooks(node: Reader) -> tuple[Hook, ...]:
@@ -228,6 +238,8 @@ def read_node(entry: Any) -> Node:
         hold=data.text("hold"),
         excluded=data.text("excluded"),
         failed_phase=data.text("failed_phase"),
+        upgraded=data.flag("upgraded", default=False),
+        is_interrupted=data.flag("interrupted", default=False) or bool(data.part("unfinished")),
         reachable=data.flag("reachable"),
         reason=data.text("reason"),
     )
@@ -239,8 +251,8 @@ class Options:
 
     direction: str = FORWARD
     path: str = ""
-    canary: int = 0
-    wave_limit: int = 10
+    canary: int | None = None
+    wave_limit: int = DEFAULT_WAVE_LIMIT
     pause_after: int = 0
     soak_time: int = 0
     deadline: int = 0
@@ -248,6 +260,7 @@ class Options:
     max_failures: str = ""
     skip_refused: str = "0"
     rollback_run: tuple[str, ...] = ()
+    pools_progress: bool = False  # all products share their canaries, and any node at its target counts
 
 
 def _read_rollout(data: Reader) -> dict[str, Any]:
@@ -263,10 +276,13 @@ def _read_rollout(data: Reader) -> dict[str, Any]:
 def read_options(entry: Any) -> Options:
     """Read the options and apply their defaults."""
     data = Reader(entry, "The plan's options")
+    direction = data.one_of("direction", DIRECTIONS) if "direction" in entry else FORWARD
+    has_default_canaries = direction == FORWARD and entry.get("canary") is None
     return Options(
-        direction=data.one_of("direction", DIRECTIONS) if "direction" in entry else FORWARD,
+        direction=direction,
         path=data.text("path"),
-        canary=data.number("canary"),
+        canary=None if has_default_canaries else data.number("canary"),
+        pools_progress=data.flag("pools_progress", default=False),
         wave_limit=data.number("wave_limit") if "wave_limit" in entry else Options.wave_limit,
         pause_after=data.number("pause_after"),
         soak_time=data.number("soak_time"),
@@ -423,6 +439,7 @@ class Plan:
     max_failures: str = ""
     skip_refused: str = "0"
     rollback_run: tuple[str, ...] = ()
+    canaries: tuple[str, ...] | None = None  # None in a plan from before 0.6.0
 
     def to_dict(self) -> PlanRecord:
         """Write the plan for JSON."""
@@ -430,6 +447,7 @@ class Plan:
             "direction": self.direction,
             "path": self.path,
             "canary": self.canary,
+            "canaries": list(self.canaries or ()),
             "wave_limit": self.wave_limit,
             "pause_after": self.pause_after,
             "nodes": [node.to_dict() for node in self.nodes],
@@ -460,6 +478,7 @@ def read_plan(entry: Any) -> Plan:
         direction=data.one_of("direction", DIRECTIONS),
         path=data.text("path"),
         canary=data.number("canary"),
+        canaries=tuple(data.texts("canaries")) if "canaries" in entry else None,
         wave_limit=data.number("wave_limit"),
         pause_after=data.number("pause_after"),
         nodes=tuple(_read_planned_node(node) for node in data.parts("nodes")),

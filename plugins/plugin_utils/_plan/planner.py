@@ -32,6 +32,7 @@ from .checks import (
     unknown_accepts,
 )
 from .model import (
+    DEFAULT_CANARIES,
     FORWARD,
     GO,
     NOTHING,
@@ -111,7 +112,7 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
         findings += split_errors
     planned, cluster_errors = refuse_incomplete_clusters(planned, together)
     findings += cluster_errors
-    planned = schedule(planned, fleet, settings, together)
+    planned, canaries = schedule(planned, fleet, settings, together)
 
     findings += unknown_accepts(fleet, findings)
     decision = decide(planned, findings, settings)
@@ -121,7 +122,8 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
     return Plan(
         direction=settings.direction,
         path=settings.path,
-        canary=settings.canary,
+        canary=DEFAULT_CANARIES if settings.canary is None else settings.canary,
+        canaries=tuple(canaries),
         wave_limit=settings.wave_limit,
         pause_after=settings.pause_after,
         nodes=tuple(planned),

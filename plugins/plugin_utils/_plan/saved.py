@@ -18,6 +18,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Iterable
 
+from .._records.plan import PlannerOptions
 from .._versions import same
 from .model import (
     LATER,
@@ -28,6 +29,16 @@ from .model import (
     PlannedNode,
 )
 from .verdict import names
+
+
+def bind_options(options: PlannerOptions, saved: Plan) -> PlannerOptions:
+    """Return the options with which a saved plan keeps its waves, although defaults and rules have changed since."""
+    bound = options.copy()
+    if options.get("canary") is None and not saved.canary:
+        bound["canary"] = 0
+    if saved.canaries is None:
+        bound["pools_progress"] = True
+    return bound
 
 
 def plan_differences(saved: Plan, current: Plan) -> list[str]:
@@ -143,10 +154,14 @@ def _path_label(node: PlannedNode) -> str:
 
 def _different_canaries(saved: Plan, current: Plan, pending: set[str]) -> Iterable[str]:
     """Compare the canaries, unless one is left out or has failed: another node then takes its place."""
-    before = [node.name for node in saved.nodes if node.wave == 1]
-    now = [node.name for node in current.nodes if node.wave == 1]
+    before = saved.canaries
+    now = current.canaries
+    if not now:  # they have finished
+        return
+    if before is None:
+        before = tuple(node.name for node in saved.nodes if node.wave == 1)
     failed = {finding.node for finding in current.findings if finding.id == "failed-before"}
-    if saved.canary and (pending - failed).issuperset(before) and set(before) != set(now):
+    if before and (pending - failed).issuperset(before) and set(before) != set(now):
         yield f"The canaries changed from {names(before)} to {names(now)}"
 
 

@@ -10,6 +10,9 @@ each cluster, or all nodes of a cluster that changes as a whole. Such a cluster 
 A node's `after` lists the nodes that must succeed first: the canaries, and the earlier members of its cluster, even
 those that are only verified. _engine/rollout.py has the other reasons that stop a node.
 
+A node counts as progress only if a run has upgraded it, and only for its own product and target version. A host that
+was set up with that version says nothing about the upgrade.
+
 A cluster is only the name that its nodes report: members that are not in this run are invisible here.
 """
 
@@ -19,8 +22,9 @@ from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
-from .amounts import count_of
+from .amounts import count_of, wave_counts
 from .model import (
+    DEFAULT_CANARIES,
     FORWARD,
     LATER,
     NOTHING,
@@ -32,10 +36,11 @@ from .model import (
     Options,
     PlannedNode,
     refuse,
+    release_of,
 )
 from .path import Path
 from .verdict import names
-from .waves import Progress, Turn, cut_waves
+from .waves import Pace, Progress, Turn, cut_waves
 
 
 def changed_together(planned: Sequence[PlannedNode], options: Options, paths: Sequence[Path]) -> set[str]:
@@ -91,19 +96,20 @@ def refuse_incomplete_clusters(
 
 def schedule(
     planned: Sequence[PlannedNode], nodes: Sequence[Node], options: Options, together: Collection[str]
-) -> list[PlannedNode]:
-    """Give every node to be changed its wave and the nodes it waits for, and postpone the waves after the pause."""
+) -> tuple[list[PlannedNode], list[str]]:
+    """Give every node to be changed its wave and the nodes it waits for, and postpone the waves after the pause.
+
+    Return all entries, and the canaries.
+    """
     clusters = _members_in_order(planned, nodes)
-    changing = {node.name for node in planned if node.state == UPGRADE}
-    queues = [_turns(members, changing, together) for members in clusters.values()]
-    progress = _progress(planned, nodes, options, list(clusters))
-    canary = options.canary
-    if progress and progress.sizes:  # an earlier run may have finished the canaries
-        canary = max(0, canary - progress.finished)
-    waves = cut_waves(queues, options.wave_limit, canary, progress)
-    canaries: list[str] = []
-    if canary and waves:
-        canaries = waves[0]
+    changing = {node.name: _release(node, options) for node in planned if node.state == UPGRADE}
+    interrupted = {node.name for node in nodes if node.is_interrupted and options.direction == FORWARD}
+    queues = [_turns(members, changing, together, interrupted) for members in clusters.values()]
+    finished = _finished(planned, nodes, options)
+    progress = None
+    if options.wave_sizes or options.deadline or count_of(options.skip_refused, len(planned)):
+        progress = _progress(finished, nodes, options, list(clusters))
+    waves, canaries = cut_waves(queues, _pace(planned, finished, options), progress)
 
     wave_of = {}
     for number, wave in enumerate(waves, 1):
@@ -117,25 +123,61 @@ def schedule(
             scheduled.append(_placed(node, wave_of[node.name], after, options.pause_after))
         else:
             scheduled.append(node)
-    return scheduled
+    return scheduled, canaries
+
+
+def _release(node: PlannedNode, options: Options) -> str:
+    if options.direction != FORWARD or options.pools_progress:
+        return ""
+    return release_of(node.product, node.to_version)
+
+
+def _finished(planned: Sequence[PlannedNode], nodes: Sequence[Node], options: Options) -> list[PlannedNode]:
+    """Return the nodes that earlier runs have upgraded to a version that others are still to get."""
+    if options.direction != FORWARD:  # a node without a change to undo is no progress
+        return []
+    pending = {node.to_version for node in planned if node.state == UPGRADE}
+    upgraded = {node.name for node in nodes if node.upgraded or node.moved or options.pools_progress}
+    at_target = [node for node in planned if node.state == NOTHING and node.to_version in pending]
+    return [node for node in at_target if node.name in upgraded]
+
+
+def _pace(planned: Sequence[PlannedNode], finished: Sequence[PlannedNode], options: Options) -> Pace:
+    sizes = wave_counts(options.wave_sizes, len(planned))
+    finished_counts = Counter(_release(node, options) for node in finished)
+    canaries = {}
+    for node in planned:
+        if node.state != UPGRADE:
+            continue
+        release = _release(node, options)
+        if options.canary is None:
+            canaries[release] = _default_canaries(node, sizes) - finished_counts[release]
+        elif sizes:
+            canaries[release] = options.canary - finished_counts[release]
+        else:  # fleet_canary by itself applies to every run
+            canaries[release] = options.canary
+    return Pace(options.wave_limit, sizes, canaries, finished_counts)
+
+
+def _default_canaries(node: PlannedNode, sizes: Sequence[int]) -> int:
+    """Return how many canaries a node's release has without fleet_canary."""
+    if node.moves:  # a migration waits for its operator, which would hold the others
+        return 0
+    if not sizes:
+        return DEFAULT_CANARIES
+    is_trial = sizes[0] == 1 or sizes[0] < max(sizes)
+    return sizes[0] if is_trial else 0
 
 
 def _progress(
-    planned: Sequence[PlannedNode], nodes: Sequence[Node], options: Options, clusters: Sequence[str]
-) -> Progress | None:
-    """Return how far earlier runs have come, or None unless a setting asks for a rollout that spans runs."""
-    if not (options.wave_sizes or options.deadline or count_of(options.skip_refused, len(planned))):
-        return None
-    sizes = [max(1, count_of(size, len(planned))) for size in options.wave_sizes]
-    if options.direction != FORWARD:  # a node without a change to undo is no progress
-        return Progress(sizes)
-
+    finished: Sequence[PlannedNode], nodes: Sequence[Node], options: Options, clusters: Sequence[str]
+) -> Progress:
+    """Return the clusters that go first and last in a rollout that spans runs."""
+    if options.direction != FORWARD:
+        return Progress(begun=(), deferred=())
     positions = {cluster: position for position, cluster in enumerate(clusters)}
-    # Nodes of another product or target say nothing about this release.
-    pending = {node.to_version for node in planned if node.state == UPGRADE}
-    finished = [node for node in planned if node.state == NOTHING and node.to_version in pending]
     proven = {node.to_version for node in finished}
-    interrupted = {positions[node.cluster] for node in nodes if node.unfinished}
+    interrupted = {positions[node.cluster] for node in nodes if node.is_interrupted}
     deferred = set()
     for node in nodes:
         # A node that fails in every run must not use up every run. But until the release has worked somewhere, the
@@ -143,7 +185,7 @@ def _progress(
         if node.failed_phase == "stage" or (node.failed_phase and node.target_version in proven):
             deferred.add(positions[node.cluster])
     begun = {positions[node.cluster] for node in finished}
-    return Progress(sizes, len(finished), begun | interrupted, deferred - interrupted)
+    return Progress(begun | interrupted, deferred - interrupted)
 
 
 def _members_in_order(planned: Sequence[PlannedNode], nodes: Sequence[Node]) -> dict[str, list[str]]:
@@ -157,14 +199,18 @@ def _members_in_order(planned: Sequence[PlannedNode], nodes: Sequence[Node]) -> 
     return clusters
 
 
-def _turns(members: Sequence[str], changing: Collection[str], together: Collection[str]) -> list[Turn]:
-    """Group a cluster's changing nodes into turns: those that change together, then each other node."""
+def _turns(
+    members: Sequence[str], changing: Mapping[str, str], together: Collection[str], interrupted: Collection[str]
+) -> list[Turn]:
+    """Group a cluster's nodes into turns: those that change together, then each other. changing has their releases."""
     names_to_change = [name for name in members if name in changing]
-    turns: list[Turn] = []
-    joint_turn = [name for name in names_to_change if name in together]
-    if joint_turn:
-        turns.append(joint_turn)
-    turns += [[name] for name in names_to_change if name not in together]
+    groups = [[name for name in names_to_change if name in together]]
+    groups += [[name] for name in names_to_change if name not in together]
+    turns = []
+    for group in groups:
+        if group:
+            is_interrupted = any(name in interrupted for name in group)
+            turns.append(Turn(group, changing[group[0]], is_interrupted))
     return turns
 
 
@@ -175,9 +221,8 @@ def _predecessors(
     earlier_members = members[: members.index(name)]
     # Nodes that change together do not wait for each other.
     own_cluster = [member for member in earlier_members if wave_of.get(member) != wave_of[name]]
-    if name in canaries:
-        return tuple(own_cluster)
-    other_canaries = [canary for canary in canaries if canary not in own_cluster]
+    earlier_canaries = [canary for canary in canaries if wave_of[canary] < wave_of[name]]
+    other_canaries = [canary for canary in earlier_canaries if canary not in own_cluster]
     return (*other_canaries, *own_cluster)
 
 

@@ -8,7 +8,8 @@ A turn is one node, or all nodes of a cluster that must change together. Each cl
 at most one turn of each cluster, a cluster's turns keep their order, and a turn is never split: one that is larger
 than the limit gets a wave of its own.
 
-The first wave holds the canaries, if any are requested, taken in inventory order. After that, the clusters with the
+Each release has its own canaries, taken in inventory order, and its own place in the list of sizes. No other node shares
+a wave with canaries. Interrupted nodes may be out of service, so they go first too. After that, the clusters with the
 most turns left go first, because they determine the number of waves. A rollout that spans runs first finishes the
 clusters that it has begun, so that few are left with mixed versions.
 """
@@ -16,20 +17,32 @@ clusters that it has begun, so that few are left with mixed versions.
 from __future__ import annotations
 
 import heapq
-from collections import deque
-from collections.abc import Collection, Sequence
+from collections import Counter, deque
+from collections.abc import Collection, Mapping, Sequence
+from itertools import chain
 from typing import NamedTuple
 
-Turn = Sequence[str]
+
+class Turn(NamedTuple):
+    names: Sequence[str]
+    release: str = ""  # the product and its target version
+    is_interrupted: bool = False
+
+
+class Pace(NamedTuple):
+    """How many nodes a wave may take."""
+
+    limit: int  # 0 for none
+    sizes: Sequence[int]  # the last one repeats
+    canaries: Mapping[str, int]  # that are due, by release
+    finished: Mapping[str, int]  # the nodes that earlier runs have upgraded, by release
 
 
 class Progress(NamedTuple):
     """Where a rollout that spans runs stands. Clusters are given by their position in the list of queues."""
 
-    sizes: Sequence[int] = ()  # of its waves; the last one repeats
-    finished: int = 0  # nodes
-    begun: Collection[int] = ()
-    deferred: Collection[int] = ()  # clusters that go last
+    begun: Collection[int]
+    deferred: Collection[int]  # clusters that go last
 
 
 class _Candidate(NamedTuple):
@@ -42,24 +55,32 @@ class _Candidate(NamedTuple):
 
 
 def cut_waves(
-    queues: Sequence[Sequence[Turn]], limit: int, canary: int, progress: Progress | None = None
-) -> list[list[str]]:
-    """Cut the clusters' queues into waves of at most limit nodes, the first of at most canary. 0 disables either."""
-    spans_runs = progress is not None
-    if progress is None:
-        progress = Progress()
-    waiting = _Waiting(queues, progress, spans_runs)
-    position = progress.finished
-    sizes = progress.sizes
+    queues: Sequence[Sequence[Turn]], pace: Pace, progress: Progress | None = None
+) -> tuple[list[list[str]], list[str]]:
+    """Cut the clusters' queues into waves. Return the waves, and the canaries."""
+    waiting = _Waiting(queues, progress)
+    positions = Counter(pace.finished)
+    due = {release: count for release, count in pace.canaries.items() if count > 0}
     waves = []
-    if canary and waiting.heap:
-        waves.append(waiting.take_canaries(_tightest(canary, limit, _room(sizes, position))))
-        position += len(waves[0])
+    canaries: list[str] = []
     while waiting.heap:
-        wave = waiting.take(_tightest(limit, _room(sizes, position)))
+        rooms = {release: _room(pace.sizes, positions[release]) for release in waiting.releases()}
+        limit = _tightest(pace.limit, max([*pace.sizes[-1:], *rooms.values()]))
+        proven_rooms = {release: rooms[release] for release in rooms if release not in due}
+        canary_rooms = {release: _tightest(due[release], rooms[release]) for release in rooms if release in due}
+        turns = waiting.take_interrupted(limit, proven_rooms)
+        turns = turns or waiting.take_canaries(limit, canary_rooms)
+        turns = turns or waiting.take(limit, proven_rooms)
+
+        wave: list[str] = []
+        for turn in turns:
+            wave += turn.names
+            positions[turn.release] += len(turn.names)
+            if turn.release in canary_rooms:
+                canaries += turn.names
+                due.pop(turn.release, None)
         waves.append(wave)
-        position += len(wave)
-    return waves
+    return waves, canaries
 
 
 def _room(sizes: Sequence[int], position: int) -> int:
@@ -78,15 +99,25 @@ def _tightest(*limits: int) -> int:
     return min((limit for limit in limits if limit), default=0)
 
 
-class _Waiting:
-    """The turns that have no wave yet."""
+def _fits(turn: Turn, taken: int, limit: int) -> bool:
+    """Return whether a turn can join so many nodes. The first turn may have any size."""
+    return not limit or not taken or taken + len(turn.names) <= limit
 
-    def __init__(self, queues: Sequence[Sequence[Turn]], progress: Progress, spans_runs: bool) -> None:
+
+class _Waiting:
+    """The turns that have no wave yet. A wave takes only the releases in rooms, each up to its number; 0 means any."""
+
+    def __init__(self, queues: Sequence[Sequence[Turn]], progress: Progress | None) -> None:
         self._queues = [deque(queue) for queue in queues]
-        self._spans_runs = spans_runs
-        self._begun = set(progress.begun)
-        self._deferred = set(progress.deferred)
+        self._spans_runs = progress is not None
+        self._begun = set(progress.begun if progress else ())
+        self._deferred = set(progress.deferred if progress else ())
+        self._turns_left = Counter(turn.release for turn in chain(*queues))
+        self._interrupted_left = sum(turn.is_interrupted for turn in chain(*queues))
         self.heap = self._candidates()
+
+    def releases(self) -> list[str]:
+        return [release for release, count in self._turns_left.items() if count]
 
     def _candidates(self) -> list[_Candidate]:
         return sorted(self._candidate(position) for position, queue in enumerate(self._queues) if queue)
@@ -95,37 +126,54 @@ class _Waiting:
         is_untouched = self._spans_runs and position not in self._begun
         return _Candidate(position in self._deferred, is_untouched, -len(self._queues[position]), position)
 
-    def take_canaries(self, limit: int) -> list[str]:
-        """Remove one wave in inventory order."""
-        self.heap = sorted(candidate._replace(is_untouched=False, negative_length=0) for candidate in self.heap)
-        wave = self.take(limit)
-        self.heap = self._candidates()
-        return wave
+    def _is_interrupted(self, candidate: _Candidate) -> bool:
+        return self._queues[candidate.position][0].is_interrupted
 
-    def take(self, limit: int) -> list[str]:
-        """Remove one wave in the heap's order, and return its nodes by cluster."""
+    def take_interrupted(self, limit: int, rooms: Mapping[str, int]) -> list[Turn]:
+        """Remove a wave of interrupted turns, if there are any."""
+        if not self._interrupted_left:
+            return []
+        interrupted = [candidate for candidate in self.heap if self._is_interrupted(candidate)]
+        return self._take_among(interrupted, limit, rooms)
+
+    def take_canaries(self, limit: int, rooms: Mapping[str, int]) -> list[Turn]:
+        """Remove one wave in inventory order, with interrupted turns first."""
+        if not rooms:
+            return []
+        candidates = [
+            candidate._replace(is_untouched=not self._is_interrupted(candidate), negative_length=0)
+            for candidate in self.heap
+        ]
+        return self._take_among(candidates, limit, rooms)
+
+    def _take_among(self, candidates: Sequence[_Candidate], limit: int, rooms: Mapping[str, int]) -> list[Turn]:
+        self.heap = sorted(candidates)
+        turns = self.take(limit, rooms)
+        self.heap = self._candidates()
+        return turns
+
+    def take(self, limit: int, rooms: Mapping[str, int]) -> list[Turn]:
+        """Remove one wave in the heap's order, and return its turns by cluster."""
         turns: dict[int, Turn] = {}
         visited = []
-        size = 0
+        taken: Counter[str] = Counter()
         while self.heap:
-            if limit and size >= limit:
+            if limit and taken.total() >= limit:
                 break
             position = heapq.heappop(self.heap).position
             visited.append(position)
-            next_turn = self._queues[position][0]
-            has_room = not limit or size + len(next_turn) <= limit
-            # An empty wave takes a turn of any size.
-            if has_room or not turns:
+            turn = self._queues[position][0]
+            if turn.release not in rooms:
+                continue
+            if _fits(turn, taken.total(), limit) and _fits(turn, taken[turn.release], rooms[turn.release]):
                 turns[position] = self._queues[position].popleft()
-                size += len(next_turn)
+                taken[turn.release] += len(turn.names)
+                self._turns_left[turn.release] -= 1
+                self._interrupted_left -= turn.is_interrupted
         self._begun.update(turns)
 
         # Only now, so that no cluster gets two turns in this wave.
         for position in visited:
             if self._queues[position]:
                 heapq.heappush(self.heap, self._candidate(position))
-
-        wave: list[str] = []
-        for position in sorted(turns):
-            wave += turns[position]
-        return wave
+        return [turns[position] for position in sorted(turns)]

@@ -51,6 +51,8 @@ class PlannerNode(TypedDict, total=False):
     hold: str
     excluded: str
     failed_phase: str
+    upgraded: bool
+    interrupted: bool
 
 
 class PlannerOptions(TypedDict, total=False):
@@ -58,7 +60,8 @@ class PlannerOptions(TypedDict, total=False):
 
     direction: str
     path: str | None
-    canary: int
+    canary: int | None
+    pools_progress: bool  # set by a saved plan
     wave_limit: int
     pause_after: int
     soak_time: int
@@ -125,6 +128,7 @@ class PlanRecord(TypedDict, total=False):
     schema: int
     path: str
     canary: int
+    canaries: list[str]
     wave_limit: int
     pause_after: int
     verify_only: list[str]

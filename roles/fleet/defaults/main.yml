@@ -14,9 +14,9 @@ fleet_rank: 0
 fleet_accept: []
 fleet_rollback: auto
 fleet_hold: false
-fleet_canary: 0
+fleet_canary: null
 fleet_waves: []
-fleet_wave_limit: "{{ 0 if fleet_waves | string is search('[0-9]') else 10 }}"  # -e passes an empty list as text
+fleet_wave_limit: null
 fleet_max_failures: ""
 fleet_skip_refused: 0
 fleet_rollback_run: null

@@ -89,13 +89,14 @@ argument_specs:
         default: auto
       fleet_canary:
         description:
-          - The size of a first wave that must succeed before any other node starts. 0 disables it.
+          - How many nodes of each product and target version must succeed before any other starts. 0 disables that.
+          - By default, an upgrade has one, unless an earlier run has upgraded a selected node. A rollback and a migration have none.
+          - With O(fleet_waves), the default is its first size, if that is 1 or a larger one follows, and otherwise 0.
         type: int
-        default: 0
       fleet_waves:
         description:
           - The sizes of the waves, as counts or percentages of the selected nodes, such as C([1, 5, "25%"]). The last size repeats.
-          - Nodes that already have the target version count, also for O(fleet_canary), so a later run continues with the next size.
+          - Nodes that earlier runs have upgraded count, also for O(fleet_canary), so each product continues with its next size.
         type: raw
         default: []
         version_added: 0.5.0
@@ -107,7 +108,7 @@ argument_specs:
       fleet_max_failures:
         description:
           - No further wave starts once more nodes than this have failed. A count, or a percentage of the nodes that the run is to change.
-          - By default, a run stops once at least two nodes have failed and they outnumber those that have succeeded.
+          - By default, a run stops once at least two nodes, and the majority, have failed in its latest wave or waves.
         type: raw
         default: ""
         version_added: 0.5.0

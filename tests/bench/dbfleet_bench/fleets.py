@@ -116,6 +116,7 @@ class Fleet:
     def upgrade(self, **more: Any) -> list[str]:
         """Return the command line that upgrades the fleet with the collection."""
         settings = {
+            "fleet_canary": 0,
             "fleet_target_version": self.new,
             "fleet_package": {"file": str(self.package(self.new))},
             "fleet_report_dir": str(self.bench.folder / "reports" / self.label),

@@ -186,7 +186,7 @@ def _call_planner(fleet: Fleet) -> Planning:
     options: PlannerOptions = {
         "direction": fleet.direction,
         "path": None if fleet.path == "auto" else fleet.path,
-        "canary": settings["canary"] or 0,
+        "canary": settings["canary"] if str(settings["canary"]).strip() else None,
         "wave_limit": settings["wave_limit"] or 0,
         "pause_after": settings["pause_after"] or 0,
         "soak_time": settings["soak_time"] or 0,

@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from ....module_utils._errors import problem_of
 from ..._node.checks import finding
 from ..._node.fleet import Fleet
+from ..._versions import same
 from .. import history
 from ..history import Attempt
 from ..packages import moves
@@ -22,10 +23,13 @@ def check(fleet: Fleet) -> None:
     if fleet.direction == "upgrade" and moves(fleet.role):  # a migration stops its source on purpose
         return
     if fleet.direction == "upgrade" and fleet.node.get("version"):
+        attempts = _attempts(fleet)
         if fleet.is_at_target(fleet.node["version"]):
-            _check_relapse(fleet, _attempts(fleet))
+            _note_upgrade(fleet, attempts)
+            _check_relapse(fleet, attempts)
         else:
-            _check_failure(fleet, _attempts(fleet))
+            _note_interruption(fleet, attempts)
+            _check_failure(fleet, attempts)
     elif run_ids := fleet.run.info.get("undoes"):
         _select_for_rollback(fleet, _attempts(fleet), run_ids)
 
@@ -39,6 +43,20 @@ def _attempts(fleet: Fleet) -> list[Attempt]:
 def _installation(fleet: Fleet, attempts: Sequence[Attempt]) -> Attempt | None:
     change = fleet.recovery.get("unfinished") or fleet.recovery.get("last")
     return history.installation(attempts, fleet.node["version"], change)
+
+
+def _note_upgrade(fleet: Fleet, attempts: Sequence[Attempt]) -> None:
+    """Count the node as progress if a run has upgraded it. An outstanding verification precedes the first wave."""
+    attempt = _installation(fleet, attempts)
+    if attempt and attempt.stands:
+        fleet.recovery = {**fleet.recovery, "upgraded": True}
+
+
+def _note_interruption(fleet: Fleet, attempts: Sequence[Attempt]) -> None:
+    """Note that a run has begun the node's upgrade. Even before the swap, it may be out of service."""
+    is_begun = bool(attempts) and attempts[-1].stands and same(attempts[-1].target, fleet.target_version)
+    if fleet.recovery.get("locked") and (is_begun or fleet.hooks_pending):
+        fleet.recovery = {**fleet.recovery, "interrupted": True}
 
 
 def _check_failure(fleet: Fleet, attempts: Sequence[Attempt]) -> None:

@@ -117,3 +117,11 @@ def test_a_run_that_another_has_resumed_is_undone_too(tmp_path, between, is_undo
     attempt(tmp_path, "r3", "1.3.9", "1.4.3")
     fleet = checked(tmp_path, "1.4.3", "1.3.9", run={"fleet_run": {"direction": "rollback", "undoes": ["r1"]}})
     assert bool(fleet.recovery["last"]) == is_undone
+
+
+def test_only_a_successful_upgrade_is_progress(tmp_path):
+    assert "upgraded" not in checked(tmp_path, "1.4.3").recovery
+    attempt(tmp_path, "r1", "1.3.9", "1.4.3", error="The data differs")
+    assert "upgraded" not in checked(tmp_path, "1.4.3", "1.3.9").recovery
+    attempt(tmp_path, "r2", "1.3.9", "1.4.3")
+    assert checked(tmp_path, "1.4.3", "1.3.9").recovery["upgraded"]

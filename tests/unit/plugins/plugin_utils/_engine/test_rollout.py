@@ -6,6 +6,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.rollout import Rollout, State
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan.test_planner import found, node, plan
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan.test_rollouts import COUCH
 
 STATES = {"+": State.SUCCEEDED, "x": State.FAILED, "r": State.RELAPSED, "?": State.NOT_READY, "l": State.POSTPONED}
 LAST = {"id": "influxdb-1.3.9-1.4.3", "source": "1.3.9", "target": "1.4.3"}
@@ -27,7 +28,8 @@ def decided(policy, history, wave=0, is_late=False):
 
 @pytest.mark.parametrize("direction", [{}, {"direction": "rollback"}])
 @pytest.mark.parametrize(
-    ("budget", "goes_on", "stops"), [("", "x", "xx"), ("", "++xx", "+xx"), ("0", "+", "+x"), ("29%", "xx", "++++xxx")]
+    ("budget", "goes_on", "stops"),
+    [("", "x", "xx"), ("", "x++x", "+++++xx"), ("0", "+", "+x"), ("29%", "xx", "++++xxx")],
 )
 def test_the_failure_budget(budget, goes_on, stops, direction):
     policy = rollout(max_failures=budget, **direction)
@@ -72,6 +74,30 @@ def test_a_deadline_is_a_pause_only_after_some_progress():
 
 
 def test_health_checks_cover_the_first_wave_the_last_one_and_the_own_cluster():
-    policy = Rollout("upgrade", [[name] for name in "abcdef"], dict(zip("abcdef", "ABCDCC", strict=True)), {}, "", 0)
+    policy = Rollout(
+        "upgrade",
+        [[name] for name in "abcdef"],
+        dict(zip("abcdef", "ABCDCC", strict=True)),
+        {},
+        "",
+        0,
+        (),
+        dict.fromkeys("abcdef", ""),
+    )
     attended = policy.attendance(absent="a")
     assert attended == {"b": {2, 3, 4, 5, 6}, "c": {3, 4, 5, 6}, "d": {4, 5}, "e": {5, 6}, "f": {6}}
+
+
+@pytest.mark.parametrize(("second", "expected"), [("xx++", "go go"), ("xxx+", "held held")])
+def test_a_wave_that_mostly_fails_is_the_last(second, expected):
+    assert decided(rollout(wave_limit=4), "++++" + second, wave=3) == expected
+
+
+def test_the_first_of_growing_waves_must_succeed():
+    assert decided(rollout(wave_limit=0, wave_sizes=[1, "25%"], canary=None), "x") == "held held"
+
+
+def test_another_product_does_not_replace_a_canary():
+    nodes = [*map(node, "abc"), *(node(name, **COUCH) for name in "xyz")]
+    policy = Rollout.of(plan(*nodes, canary=None, skip_refused="1").to_dict())
+    assert decided(policy, "+?", wave=2) == "go go go later"

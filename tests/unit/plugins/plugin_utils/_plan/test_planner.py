@@ -19,7 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.planner import make_plan
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.saved import plan_differences
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.waves import cut_waves
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.waves import Pace, Turn, cut_waves
 
 PACKAGE = {"name": "influxdb", "version": "1.4.3", "arch": "amd64", "sha256": "ab" * 32, "size": 1000}
 
@@ -55,7 +55,7 @@ def wanted(one: Any, wishes: dict[str, Any]) -> Any:
 
 def plan(*nodes: Any, **wishes: Any) -> Plan:
     options = {key: value for key, value in wishes.items() if key not in OF_NODES}
-    return make_plan([wanted(one, wishes) for one in nodes], options, PATHS)
+    return make_plan([wanted(one, wishes) for one in nodes], {"canary": 0, **options}, PATHS)
 
 
 def entry(made: Plan, name: str) -> PlannedNode:
@@ -151,7 +151,8 @@ def test_a_wave_holds_ten_nodes_unless_the_user_says_otherwise() -> None:
 )
 def test_wave_invariants(sizes: list[int], limit: int, canary: int) -> None:
     queues = [[f"{cluster}-{number}" for number in range(size)] for cluster, size in enumerate(sizes)]
-    waves = cut_waves([[[name] for name in queue] for queue in queues], limit, canary)
+    pace = Pace(limit, sizes=(), canaries={"": canary}, finished={})
+    waves, _canaries = cut_waves([[Turn([name]) for name in queue] for queue in queues], pace)
     flat = [name for wave in waves for name in wave]
     assert sorted(flat) == sorted(name for queue in queues for name in queue)
     for wave in waves:

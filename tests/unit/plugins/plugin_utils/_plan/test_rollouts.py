@@ -7,7 +7,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import read_plan
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.saved import plan_differences
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.saved import bind_options, plan_differences
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.table import table
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan.test_planner import (
     found,
@@ -16,7 +16,9 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan.t
     plan,
 )
 
-DONE = {"version": "1.4.3"}
+FRESH = {"version": "1.4.3"}
+DONE = {**FRESH, "upgraded": True}
+COUCH = {"product": "couchdb", "version": "3.2.2", "target_version": "3.3.1"}
 BLOCKED = {"findings": [found("risk", "blocker")]}
 RELAPSED = {**DONE, "findings": [found("node-relapsed", "blocker")]}
 
@@ -105,3 +107,63 @@ def test_nodes_with_another_target_are_no_canaries():
 def test_an_interrupted_change_goes_first_even_after_a_failure():
     broken = node("b", failed_phase="upgrade", unfinished={"id": "influxdb-1.3.9-1.4.3"})
     assert order(plan(node("a"), broken, node("c", **DONE), wave_sizes=[1])) == "b a"
+
+
+@pytest.mark.parametrize(
+    ("options", "expected", "canaries"),
+    [
+        ({}, "a b,c,d", "a"),
+        ({"canary": 0}, "a,b,c,d", ""),
+        ({"wave_limit": 2}, "a b,c d", "a"),
+        ({"wave_sizes": [1, "50%"]}, "a b,c d", "a"),
+        ({"wave_sizes": [1, "50%"], "canary": 1}, "a b,c d", "a"),
+        ({"wave_sizes": [2, 3]}, "a,b c,d", "ab"),
+        ({"wave_sizes": [2]}, "a,b c,d", ""),
+    ],
+)
+def test_a_canary_goes_first_even_if_a_new_host_has_the_version(options, expected, canaries):
+    made = plan(node("new", **FRESH), *map(node, "abcd"), **{"canary": None, **options})
+    assert (order(made), made.canaries) == (expected, tuple(canaries))
+
+
+@pytest.mark.parametrize(("canary", "expected"), [(None, "b,c"), (1, "b c")])
+def test_only_an_explicit_canary_is_repeated_in_each_run(canary, expected):
+    assert order(plan(node("a", **DONE), node("b"), node("c"), canary=canary)) == expected
+
+
+def test_a_rollback_has_no_canary_by_default():
+    last = {"id": "influxdb-1.3.9-1.4.3", "source": "1.3.9", "target": "1.4.3"}
+    assert order(plan(*(node(name, last=last, **DONE) for name in "ab"), direction="rollback", canary=None)) == "a,b"
+
+
+@pytest.mark.parametrize(
+    ("first", "options", "expected", "canaries"),
+    [
+        ({}, {}, "a,x b,c,y,z", "ax"),
+        ({}, {"wave_limit": 1}, "a x b c y z", "ax"),
+        ({}, {"wave_sizes": [1]}, "a x b c y z", "ax"),
+        (DONE, {"wave_sizes": [1, 1, 9], "canary": 1}, "x b,y c,z", "x"),
+    ],
+)
+def test_each_product_has_its_own_canaries_and_sizes(first, options, expected, canaries):
+    nodes = [node("a", **first), node("b"), node("c"), *(node(name, **COUCH) for name in "xyz")]
+    made = plan(*nodes, **{"canary": None, **options})
+    assert (order(made), made.nodes[-1].after) == (expected, tuple(canaries))
+
+
+@pytest.mark.parametrize(("first", "expected"), [({}, "c d a,b"), (DONE, "c,d b")])
+def test_interrupted_nodes_go_first_and_alone(first, expected):
+    nodes = [node("a", **first), node("b"), node("c", interrupted=True), node("d", interrupted=True)]
+    assert order(plan(*nodes, canary=None)) == expected
+
+
+@pytest.mark.parametrize(
+    ("options", "expected"), [({}, "a,b,x"), ({"canary": 1}, "a b,x"), ({"canary": 1, "wave_sizes": [1, 5]}, "a,b,x")]
+)
+def test_a_plan_of_an_earlier_release_keeps_its_waves(options, expected):
+    nodes = [node("new", **FRESH), node("a"), node("b"), node("x", **COUCH)]
+    document = plan(*nodes, **options, pools_progress=True).to_dict()
+    del document["canaries"]
+    saved = read_plan(document)
+    made = plan(*nodes, **bind_options({"canary": None, **options}, saved))
+    assert (order(made), plan_differences(saved, made)) == (expected, [])

@@ -51,7 +51,7 @@ def plan_of(count, wave_size, findings_of=lambda number: []):
                 "snapshot_bytes": 10**7 * number,
             }
         )
-    return make_plan(nodes, {"wave_limit": wave_size})
+    return make_plan(nodes, {"canary": 0, "wave_limit": wave_size})
 
 
 def result(number, wave, status):
