@@ -19,9 +19,9 @@ class Heartbeat:
     def __init__(self) -> None:
         self.reset()
 
-    def reset(self) -> None:
-        """Record that a line was displayed."""
-        self._silent_since = time.monotonic()
+    def reset(self, announced: float = 0) -> None:
+        """Record that a line was displayed. announced: the seconds of a wait that it has explained."""
+        self._silent_since = time.monotonic() + announced
 
     @contextlib.contextmanager
     def every(self, seconds: float, started: float, show: Callable[[str], None]) -> Iterator[None]:

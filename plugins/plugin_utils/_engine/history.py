@@ -10,9 +10,10 @@ Releases before 0.5.0 recorded only an attempt's versions, and neither the id of
 from __future__ import annotations
 
 import json
+import re
 import shlex
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from ...module_utils._errors import FleetError
 from ...module_utils._host.journal import NAME
@@ -21,7 +22,8 @@ from .._records.node import Change
 from .._records.packages import PlanPackage
 from .._versions import revisions_of, same
 
-_RELEVANT = '"event": "started", "phase": "(backup|upgrade|rollback)"|"status": "failed"'
+_RELEVANT = '"event": "started", "phase": "(backup|upgrade|rollback)"|"status": "(failed|ok)"'
+_CLOCK = re.compile(r"^clock=(\d+)", re.MULTILINE)
 _COMPLETE = "end of the journal"
 
 
@@ -38,6 +40,9 @@ class Attempt:
     precedes_rollback: bool = False
     failed_phase: str = ""
     error: str = ""
+    began: float = 0  # by the node's clock
+    ended: float = 0  # the time of its last entry
+    verified_by: list[str] = field(default_factory=list)  # later runs that have finished its verification
 
     @property
     def stands(self) -> bool:
@@ -48,7 +53,13 @@ class Attempt:
 def query(state_dir: str) -> str:
     """Return the command that prints the relevant entries. A module would cost ten times as much."""
     path = shlex.quote(f"{state_dir}/{NAME}")
-    return f"(test ! -e {path} || sed -rn '/{_RELEVANT}/p' {path}) && echo {_COMPLETE}"
+    return f"(test ! -e {path} || sed -rn '/{_RELEVANT}/p' {path}) && date +clock=%s && echo {_COMPLETE}"
+
+
+def read_clock(output: str) -> int:
+    """Return the node's time from the output of query(), or 0."""
+    match = _CLOCK.search(output)
+    return int(match[1]) if match else 0
 
 
 def read_attempts(output: str) -> list[Attempt]:
@@ -62,14 +73,21 @@ def read_attempts(output: str) -> list[Attempt]:
             if entry["phase"] == "rollback":
                 for attempt in attempts.values():
                     attempt.precedes_rollback = True
+            elif resumed := attempts.get(entry["data"].get("verifies")):
+                resumed.verified_by.append(entry["run_id"])
+                resumed.ended = entry["time"]
             else:
                 _add(entry, attempts.setdefault(entry["run_id"], Attempt(entry["run_id"])))
-        except (ValueError, LookupError, TypeError):  # a login banner, or a line that a crash has cut
+        except (ValueError, LookupError, TypeError, AttributeError):  # a login banner, or a line that a crash has cut
             continue
     return [attempt for attempt in attempts.values() if attempt.target]
 
 
 def _add(entry: Facts, attempt: Attempt) -> None:
+    attempt.began = attempt.began or entry["time"]
+    attempt.ended = entry["time"]
+    if entry["status"] == "ok":
+        return
     if entry["event"] == "started":
         attempt.source, attempt.target = entry["detail"].split(" to ")
         if entry["phase"] == "upgrade":
@@ -107,8 +125,8 @@ def installation(attempts: Sequence[Attempt], version: str, change: Change | Non
 
 
 def contributors(attempts: Sequence[Attempt], last: Attempt) -> list[str]:
-    """Return the run of an installation, and the interrupted runs that it has resumed."""
-    run_ids = [last.run_id]
+    """Return the run of an installation, the interrupted runs that it has resumed, and those that have verified it."""
+    run_ids = [last.run_id, *last.verified_by]
     for attempt in attempts:
         was_resumed = attempt.has_installed and attempt.stands
         if was_resumed and attempt.change and attempt.change == last.change:

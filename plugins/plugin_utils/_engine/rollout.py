@@ -124,11 +124,14 @@ class Rollout:
                 return f"{failed} of the last {started} nodes failed (fleet_max_failures)"
         return ""
 
-    def decide(self, wave: int, states: States, is_late: bool) -> dict[str, Outcome]:
-        """Return for each pending node of a wave why it does not start, or {} if it does."""
+    def decide(self, wave: int, states: States, is_late: bool, is_soaking: bool = False) -> dict[str, Outcome]:
+        """Return for each pending node of a wave why it does not start, or {} if it does.
+
+        is_soaking: only a soak time makes the wave late, which a later run can continue.
+        """
         stop_reason = self.stop_reason(states)
         has_started = self.has_started(states)
-        if is_late and not has_started:  # a run without progress must not look like a pause
+        if is_late and not has_started and not is_soaking:  # a run without progress must not look like a pause
             stop_reason = stop_reason or NO_TIME
         refused_member = {}
         if self.direction == FORWARD:

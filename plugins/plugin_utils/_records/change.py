@@ -107,6 +107,17 @@ class HealthOptions(TypedDict, total=False):
     ready: Facts | None
 
 
+class EarlierUpgrade(TypedDict, total=False):
+    """fleet_earlier_upgrade: how an earlier run brought a node to its target. Times are by the controller's clock."""
+
+    run_id: str
+    change: str  # its id; "" before 0.5.0
+    has_succeeded: bool  # apart from a verification that precedes this run's first wave
+    began: float
+    ended: float
+    inspected: float  # preflight has judged the crashes before this
+
+
 class Outage(TypedDict, total=False):
     """fleet_outage: the downtime that _node/outage.py has counted so far."""
 
