@@ -51,6 +51,10 @@ clients-ended:
   severity: warning
   meaning: Clients sent no login before authentication was turned on, so the server already refuses them.
   action: Check that each has a login now.
+clients-rejected:
+  severity: [blocker, warning]
+  meaning: An upgraded server keeps rejecting clients that the plan did not name. This is a blocker while other nodes are still to get that version.
+  action: Fix the clients, roll the node back, or accept the finding. If the clients have moved, shorten `fleet_clients_period`.
 clients-seen:
   severity: info
   meaning: The clients that preflight found, and the period that it saw. CouchDB's log does not show tokens without `exp` or oversized documents.
@@ -250,7 +254,7 @@ machine-twice:
 node-relapsed:
   severity: [blocker, warning]
   meaning: The server has crashed or stopped since an earlier run upgraded it. This is a blocker while other nodes are still to get that version.
-  action: Look at the service's log. Roll the node back if the new version is the cause, and otherwise accept the finding for that host.
+  action: Look at the service's log. Roll the node back if the new version is the cause, and otherwise accept it as the run offers.
 node-unreachable:
   severity: blocker
   meaning: Ansible cannot connect to the node.

@@ -18,12 +18,20 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import time
+
 try:
     from typing import Any, Mapping, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 INTERRUPTED = "server-interrupted"
+RELAPSED = "node-relapsed"
+RELAPSED_UNTIL = RELAPSED + ":%Y%m%dT%H%M%SZ"
+"""In fleet_accept, this accepts the crashes until a time in UTC."""
+REJECTED = "clients-rejected"
+AGAINST_THE_RELEASE = (RELAPSED, REJECTED)
+"""The findings of an upgraded node that hold the other nodes."""
 NOT_CHECKED = "not-checked"
 _NOTE_START = "Could not check who is affected by a difference: "
 _NOTE_END = ", and no log shows who depends on that"
@@ -58,6 +66,12 @@ def noted_difference(message):
     if message and message.startswith(_NOTE_START) and message.endswith(_NOTE_END):
         return message[len(_NOTE_START) : -len(_NOTE_END)]
     return ""
+
+
+def relapsed_until(moment):
+    # type: (float) -> str
+    """Return what accepts a node's crashes until a time, and no later one."""
+    return time.strftime(RELAPSED_UNTIL, time.gmtime(moment))
 
 
 def is_gap(finding):

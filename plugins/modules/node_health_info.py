@@ -26,6 +26,30 @@ options:
   ready:
     description: How to ask the server, as for M(dbfleet.upgrade.node_swap). Without it, only crashes are looked for.
     type: dict
+  period:
+    description: Accept the crashes that are older than so many seconds.
+    type: float
+  clients:
+    description: Also look for clients that were served before the change, and are now rejected.
+    type: dict
+    suboptions:
+      backup_dir:
+        description: The directory with the baseline of M(dbfleet.upgrade.node_service).
+        type: path
+        required: true
+      period:
+        description: How many seconds to look back.
+        type: int
+        required: true
+      username:
+        description: An administrator of the server.
+        type: str
+      password:
+        description: That user's password.
+        type: str
+      token:
+        description: For InfluxDB 2, an operator token.
+        type: str
 """
 
 EXAMPLES = r"""
@@ -44,13 +68,23 @@ problem:
   returned: success
   type: str
 crashes:
-  description: The number of recorded crashes since the last upgrade or rollback.
+  description: The number of recorded crashes since the last upgrade or rollback, without RV(accepted_crashes).
   returned: success
   type: int
+accepted_crashes:
+  description: The number of those that are known to precede O(period).
+  returned: success
+  type: int
+clients:
+  description: The texts C(rejected), which names such clients, and C(gap), which says why some cannot be seen. Either can be empty.
+  returned: with O(clients), unless there is a RV(problem) with O(ready)
+  type: dict
 """
 
 from ..module_utils._errors import run_module
 from ..module_utils._http.ready import Probe
+from ..module_utils._observers import observer_of
+from ..module_utils._service.baseline import check_clients
 from ..module_utils._swap import health
 
 try:
@@ -58,17 +92,30 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+CLIENTS = {
+    "backup_dir": {"type": "path", "required": True},
+    "period": {"type": "int", "required": True},
+    "username": {"type": "str"},
+    "password": {"type": "str", "no_log": True},
+    "token": {"type": "str", "no_log": True},
+}
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "service": {"type": "str", "default": ""},
     "ready": {"type": "dict"},
-}
+    "period": {"type": "float"},
+    "clients": {"type": "dict", "options": CLIENTS},
+}  # type: Dict[str, Dict[str, Any]]
 
 
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     probe = Probe(**params["ready"]) if params["ready"] else None
-    return dict(health.check(params["state_dir"], params["service"], probe), changed=False)
+    result = health.check(params["state_dir"], params["service"], probe, params["period"])
+    has_failed_probe = probe and result["problem"]
+    if params["clients"] and not has_failed_probe:
+        result["clients"] = check_clients(params["clients"], observer_of)
+    return dict(result, changed=False)
 
 
 if __name__ == "__main__":

@@ -194,11 +194,11 @@ not_checked:
 
 from ..module_utils._errors import run_module
 from ..module_utils._http.connection import LOGIN
+from ..module_utils._observers import observer_of
 from ..module_utils._service.baseline import STATES
-from ..module_utils._service.observer import Observer
 
 try:
-    from typing import Any, Dict, Type  # noqa: F401 (read by type comments)
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -268,37 +268,6 @@ REQUIRED = [
     ("product", "influxdb_data", ["url", "config"]),
     ("product", "influxdb_meta", ["url", "config"]),
 ]
-
-
-def observer_of(product):
-    # type: (str) -> Type[Observer]
-    """Return the observer class of a product."""
-    # Import only this product's observer, because a node compiles what it imports in every call.
-    if product in ("cloudant", "couchdb"):
-        from ..module_utils._couchdb.observe.observer import CloudantObserver, CouchdbObserver
-
-        return CloudantObserver if product == "cloudant" else CouchdbObserver
-    if product in ("influxdb_data", "influxdb_meta"):
-        from ..module_utils._influxdb.observe.cluster_observer import DataNodeObserver, MetaNodeObserver
-
-        return DataNodeObserver if product == "influxdb_data" else MetaNodeObserver
-    if product == "haproxy":
-        from ..module_utils._haproxy.observer import HaproxyObserver
-
-        return HaproxyObserver
-    if product == "influxdb":
-        from ..module_utils._influxdb.observe.observer import InfluxdbObserver
-
-        return InfluxdbObserver
-    if product == "influxdb2":
-        from ..module_utils._influxdb.conversion.observer import Influxdb2Observer
-
-        return Influxdb2Observer
-    if product == "influxdb_join":
-        from ..module_utils._influxdb.join.observer import JoinObserver
-
-        return JoinObserver
-    return Observer
 
 
 def execute(params, check_mode):

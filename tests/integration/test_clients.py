@@ -17,10 +17,9 @@ from types import SimpleNamespace
 import pytest
 import requests
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients import comparison
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion.observer import Influxdb2Observer
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe.observer import InfluxdbObserver
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import STATES
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients import comparison, rejections
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._observers import observer_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import STATES, check_clients
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.clients import Move
 from dbfleet_lab.datasets import influxdb2_fixture
 from dbfleet_lab.loopback import influxd2, processes
@@ -39,6 +38,9 @@ needs_real_servers = pytest.mark.skipif(
 def call(server, state, period=3600, earlier=None, backup_dir=None):
     params = {
         **dict.fromkeys(("certificate", "target")),
+        "state": state,
+        "product": "influxdb2" if isinstance(server, influxd2.Influxd2) else "influxdb",
+        "token": influxdb2_fixture.TOKEN if isinstance(server, influxd2.Influxd2) else None,
         "service": "dbfleet-none",
         "program": str(server.binary),
         "config": str(server.config_file),
@@ -51,9 +53,14 @@ def call(server, state, period=3600, earlier=None, backup_dir=None):
         "backup_dir": str(backup_dir or server.directory / "backup"),
         "clients": {"period": period, "earlier": earlier},
     }
-    return STATES[state](
-        Influxdb2Observer if isinstance(server, influxd2.Influxd2) else InfluxdbObserver, params, False
-    )
+    return STATES[state](observer_of(params["product"]), params, False)
+
+
+def rejected(server):
+    login = {"username": ADMIN[0], "password": ADMIN[1], "token": influxdb2_fixture.TOKEN}
+    result = check_clients({"backup_dir": str(server.directory / "backup"), "period": 3600, **login}, observer_of)
+    assert not result["gap"]
+    return result["rejected"]
 
 
 def plan(server, period=3600, move=CONVERSION):
@@ -316,3 +323,43 @@ def test_2_9_shows_telegraf_under_one_name_and_a_field_named_time_as_a_partial_w
         partial, telegraf = (use for use in call(server, "surveyed")["usage"]["uses"] if use["writes"])
     assert (telegraf["program"], telegraf["count"]) == ("Telegraf", 60)
     assert partial["refusal"].startswith("HTTP 422")
+
+
+def test_a_client_that_is_rejected_only_after_the_comparison_is_found_unless_it_was_announced(start, monkeypatch):
+    monkeypatch.setattr(rejections, "MAX_PAUSE", 1)
+    server = start()
+
+    def both(data="m v=1"):
+        post(server, data=data)
+        post(server, "/write?db=db&precision=h", data, "announced/1")
+
+    both()
+    usage = call(server, "surveyed")["usage"]
+    call(server, "recorded", earlier={**usage, "announced": CONVERSION.broken_uses(usage)})
+    assert not call(server, "compared")["objection"]
+    both()
+    assert not rejected(server)
+    with repeating(lambda: both("malformed")):
+        wait_until("the rejection lasts", lambda: rejected(server))
+    assert rejected(server) == "agent/1 at 127.0.0.1 as writer gets HTTP 400 on /write"
+    both()
+    assert not rejected(server)
+
+
+@needs_real_servers
+def test_the_counters_of_2x_show_a_steady_writer_that_is_rejected_later(tmp_path, monkeypatch):
+    monkeypatch.setattr(rejections, "MAX_PAUSE", 1)
+    with influxd2.Influxd2(tmp_path / "v2", "2.9.1") as server:
+        influxdb2_fixture.set_up(server.client())
+
+        def write(bucket=influxdb2_fixture.BUCKET):
+            path = f"/api/v2/write?org={influxdb2_fixture.ORG}&bucket={bucket}"
+            post(server, path, auth=None, Authorization=f"Token {influxdb2_fixture.TOKEN}")
+
+        write()
+        with repeating(write):
+            call(server, "recorded", earlier={"uses": []})
+            assert not call(server, "compared")["objection"]
+        with repeating(lambda: write("gone")):
+            wait_until("the rejection lasts", lambda: "agent gets HTTP 404" in rejected(server))
+        assert not rejected(server)

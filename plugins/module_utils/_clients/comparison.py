@@ -11,7 +11,7 @@
 
 A one-off client that had finished before the change is only noted as not seen: no later request of it is expected.
 The same goes for a use that the product does not expect again, such as an operator's session in its shell.
-Clients that a gap hides on either side are not checked either. None of this stops a run or rolls a node back.
+Clients that a gap hides on either side are not checked either. None of this rolls a node back.
 usage.py describes the records. A *stream* is a use that wrote at least every MAX_PAUSE seconds until the change.
 """
 
@@ -69,7 +69,7 @@ def look_again(before, read, since, has_traffic=True, clock=time, expects=lambda
     earlier = served(before)
     streams = []
     if has_traffic:
-        streams = [use for use in earlier if _is_stream(use, before["time"])]
+        streams = [use for use in earlier if is_stream(use, before["time"])]
     # Wait until each stream is back, or has missed two writes after its time to reconnect.
     while True:
         after = read()
@@ -81,14 +81,14 @@ def look_again(before, read, since, has_traffic=True, clock=time, expects=lambda
 
     outcome = _Outcome()
     # A nameless refusal is reported with the streams that it may have silenced, and not held against other clients.
-    nameless = [use for use in after["uses"] if _is_nameless_refusal(use) and _is_new(use, before["uses"])]
-    unexplained = [use for use in after["uses"] if use not in nameless or not _matching(use, silent)]
+    nameless = [use for use in after["uses"] if is_nameless_refusal(use) and is_new(use, before["uses"])]
+    unexplained = [use for use in after["uses"] if use not in nameless or not matching(use, silent)]
     for use in earlier:
         if use in silent:
-            outcome.add_problem(_silence_problem(use, silence, _matching(use, nameless)), client_name(use))
+            outcome.add_problem(_silence_problem(use, silence, matching(use, nameless)), client_name(use))
             continue
-        current = _matching(use, unexplained)
-        new_refusals = [match for match in current if match["refusal"] and _is_new(match, before["uses"])]
+        current = matching(use, unexplained)
+        new_refusals = [match for match in current if match["refusal"] and is_new(match, before["uses"])]
         lasting_refusals = [refusal for refusal in new_refusals if not _has_successes(refusal, current)]
         for refusal in lasting_refusals:
             outcome.add_refusal(use, refusal, _is_attributable(refusal, earlier))
@@ -127,7 +127,7 @@ class _Outcome(object):
         if refusal.get("is_partial"):
             problem += " (their valid part may be stored)"
         if is_attributable:
-            self.add_problem(problem, _refused_name(use, refusal))
+            self.add_problem(problem, refused_name(use, refusal))
         else:
             self.add_problem(problem + ". The server does not show whose; not served since", client_name(use))
 
@@ -200,7 +200,7 @@ def _why_unchecked(successes, refusals, earlier):
         if not (is_server_error and has_ended):
             return MIXED.format(refusal["refusal"])
     for success in successes:
-        possible_clients = {client_name(use) for use in _matching(success, earlier)}
+        possible_clients = {client_name(use) for use in matching(success, earlier)}
         if not is_counter(success) or len(possible_clients) == 1:
             return ""
     return SHARED
@@ -233,7 +233,7 @@ def _silence_problem(stream, silence, refusals):
     )
 
 
-def _is_nameless_refusal(use):
+def is_nameless_refusal(use):
     # type: (Dict[str, Any]) -> bool
     return not (is_served(use) or use["address"] or use["program"])
 
@@ -241,10 +241,10 @@ def _is_nameless_refusal(use):
 def _is_attributable(refusal, earlier):
     # type: (Dict[str, Any], List[Dict[str, Any]]) -> bool
     """Return whether a refusal fits only one earlier client. One without a user fits all users at its address."""
-    return len({client_name(use) for use in _matching(refusal, earlier)}) == 1 or bool(refusal["user"])
+    return len({client_name(use) for use in matching(refusal, earlier)}) == 1 or bool(refusal["user"])
 
 
-def _refused_name(earlier, refusal):
+def refused_name(earlier, refusal):
     # type: (Dict[str, Any], Dict[str, Any]) -> str
     """Return the fullest name of a client that was served earlier, and is refused now."""
     if earlier["program"] and not refusal["address"]:
@@ -253,7 +253,7 @@ def _refused_name(earlier, refusal):
     return client_name(dict(refusal, user=refusal["user"] or earlier["user"]))
 
 
-def _is_stream(use, now):
+def is_stream(use, now):
     # type: (Dict[str, Any], float) -> bool
     """Return whether a use wrote frequently, and was still doing so."""
     if not use["writes"] or not use["pause"]:
@@ -270,11 +270,11 @@ def _silent(streams, usage):
     if usage["gaps"] and not usage.get("counts_writes"):
         return []
     # A refusal without a name may be anybody's.
-    signs_of_life = [use for use in usage["uses"] if not _is_nameless_refusal(use)]
-    return [stream for stream in streams if not _matching(stream, signs_of_life)]
+    signs_of_life = [use for use in usage["uses"] if not is_nameless_refusal(use)]
+    return [stream for stream in streams if not matching(stream, signs_of_life)]
 
 
-def _matching(use, others):
+def matching(use, others):
     # type: (Dict[str, Any], List[Dict[str, Any]]) -> List[Dict[str, Any]]
     """Return the other uses that can be of the same client."""
     return [other for other in others if _matches(use, other)]
@@ -292,10 +292,10 @@ def _matches(use, other):
     return is_same_program(use, other)
 
 
-def _is_new(refused, earlier):
+def is_new(refused, earlier):
     # type: (Dict[str, Any], List[Dict[str, Any]]) -> bool
     """Return whether a refusal is new: the client got it neither until the change, nor regularly among successes."""
-    history = _matching(refused, earlier)
+    history = matching(refused, earlier)
     success_times = [use["last"] or 0 for use in history if not use["refusal"]]
     last_success = max(success_times) if success_times else 0
     for use in history:
@@ -313,7 +313,7 @@ def _is_new(refused, earlier):
 def _has_successes(refused, uses):
     # type: (Dict[str, Any], List[Dict[str, Any]]) -> bool
     """Return whether requests that may be the refused client's have also succeeded since."""
-    successes = [use for use in _matching(refused, uses) if not use["refusal"]]
+    successes = [use for use in matching(refused, uses) if not use["refusal"]]
     if refused["first"] is None:  # a counter has no times
         return bool(successes)
     return any((use["last"] or 0) >= refused["first"] - MAX_PAUSE for use in successes)

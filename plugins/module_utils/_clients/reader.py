@@ -41,6 +41,7 @@ class Reader(object):
 
     has_traffic = True
     """False if a load balancer may keep clients away while the node is verified."""
+    shows_failed_logins = True
 
     def __init__(self, process):
         # type: (Dict[str, Any]) -> None

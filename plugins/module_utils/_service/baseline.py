@@ -8,7 +8,7 @@ The baseline is recorded before a change, and the service is compared with it af
 restarted the server, the baseline's observation is kept until a comparison has passed, so that a second run cannot
 hide what the first one changed. If the server may have changed and has no baseline, the operator must decide.
 
-BACKUP_DIR/service.json holds the baseline. Older ones may lack the last two members.
+BACKUP_DIR/service.json holds the baseline. Older ones may lack the last three members.
 
     format       FORMAT
     observation  the service before the change
@@ -16,6 +16,7 @@ BACKUP_DIR/service.json holds the baseline. Older ones may lack the last two mem
     verified     whether a comparison has passed
     usage        the clients before the change
     answers      the reads of answers.py
+    watch        see client_watch.py
 """
 
 from __future__ import absolute_import, division, print_function
@@ -32,7 +33,7 @@ from .._host import lock, procfs
 from .._host.store import make_dir, read_json, write_json
 from .._runtime.current import runtime
 from .._verdict import accepted_ids
-from . import answers, rule
+from . import answers, client_watch, rule
 from .observer import concealed, digest
 
 try:
@@ -92,6 +93,8 @@ def _usage(observer, observation, for_plan=True):
         return new_usage(gaps=["the server's process was not found"])
     earlier_uses = options["earlier"]["uses"] if options.get("earlier") else None
     usage = dict(reader.recent(options["period"], earlier_uses, for_plan, options.get("read_time")))
+    if options.get("earlier"):
+        usage["announced"] = options["earlier"].get("announced", [])
     if options.get("upgrade_dir"):
         usage["before_upgrade"] = _before_upgrade(os.path.join(options["upgrade_dir"], NAME))
     return usage
@@ -241,11 +244,17 @@ def compare(observer_class, params, check_mode):
         result = _judge(observer, container, baseline, _observe(observer, container), reads)
     is_verified = not result["objection"] and not first_observation.get("deferred")
     if not check_mode and baseline["verified"] != is_verified:
-        _write(params, dict(baseline, verified=is_verified))
+        _write(params, dict(baseline, verified=is_verified, watch=client_watch.new_watch(params, result)))
     if params.get("clients"):
         reader = _client_reader(observer, first_observation)
         _compare_clients(result, reader, _latest_usage(baseline, params), begun)
     return dict(result, changed=False)
+
+
+def check_clients(options, observer_of):
+    # type: (Dict[str, Any], Any) -> Dict[str, str]
+    """Return the result of client_watch.check() for the baseline in options["backup_dir"]."""
+    return client_watch.check(_read(options), options, observer_of)
 
 
 def _compare_without_baseline(params, check_mode):

@@ -41,33 +41,38 @@ STARTED = re.compile(r"(Starting|Started|Reloaded) ")
 ENDED = re.compile(r"[Mm]ain process exited|Scheduled restart job|scheduling restart")
 
 
-def check(state_dir, service, probe):
-    # type: (str, str, Optional[Probe]) -> Dict[str, Any]
-    """Return the problem, or "", and the number of recorded crashes."""
+def check(state_dir, service, probe, period=None):
+    # type: (str, str, Optional[Probe], Optional[float]) -> Dict[str, Any]
+    """Return the problem, or "", and the number of recorded crashes.
+
+    period: only the crashes of so many seconds are a problem. The operator has accepted the earlier ones.
+    """
     entries = journal.read_journal(os.path.join(state_dir, journal.NAME))
     changes = [entry for entry in entries if entry["phase"] in ("upgrade", "rollback")]
     if not changes:
-        return {"problem": _await_answer(probe, PATIENCE), "crashes": 0}
+        return {"problem": _await_answer(probe, PATIENCE), "crashes": 0, "accepted_crashes": 0}
     changed_at = changes[-1]["time"]
 
     supervisor = _Supervisor(service)
-    crashes, was_requested = read_unit_log(supervisor.log_since(changed_at))
     started_at = _start_time(supervisor.server_pid(probe))
-    if started_at > changed_at:  # the log may be rotated or missing
-        crashes = max(crashes, supervisor.automatic_restarts())
+    crashes, was_requested = supervisor.history(changed_at, started_at)
+    accepted_until = 0.0 if period is None else time.time() - period
+    new_crashes = crashes
+    if crashes and accepted_until > changed_at:
+        new_crashes, was_requested = supervisor.history(accepted_until, started_at)
 
     problems = []
     patience = PATIENCE
-    if crashes:
+    if new_crashes:
         problems.append("It has crashed {0} since the change.".format(plural(crashes, "time")))
         patience = 0
     elif was_requested or supervisor.is_engine:
         if started_at and probe:  # it may still be loading its data
             patience = max(PATIENCE, started_at + probe.timeout - time.time())
-    elif started_at > entries[-1]["time"]:  # until then, a hook may have restarted it
+    elif started_at > max(entries[-1]["time"], accepted_until):  # until then, a hook may have restarted it
         problems.append("It has restarted since the change, and no log shows that this was requested.")
     problems.append(_await_answer(probe, patience))
-    return {"problem": " ".join(problems).strip(), "crashes": crashes}
+    return {"problem": " ".join(problems).strip(), "crashes": new_crashes, "accepted_crashes": crashes - new_crashes}
 
 
 def read_unit_log(lines):
@@ -102,6 +107,14 @@ class _Supervisor(object):
         if service and os.path.isdir(SYSTEMD):
             shown = run_command(["systemctl", "show", "--property", "Id,MainPID,NRestarts", "--", service]).out
             self._unit = dict(re.findall(r"(?m)^(\w+)=(.*)$", shown))
+
+    def history(self, since, started_at):
+        # type: (float, float) -> Tuple[int, bool]
+        """Return the same as read_unit_log() for the time since a moment. started_at: the server's last start."""
+        crashes, was_requested = read_unit_log(self.log_since(since))
+        if started_at > since:  # the log may be rotated or missing
+            crashes = max(crashes, self.automatic_restarts())
+        return crashes, was_requested
 
     def log_since(self, moment):
         # type: (float) -> List[str]

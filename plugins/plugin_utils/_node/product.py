@@ -6,8 +6,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from typing import NamedTuple, TypedDict
 
 from .._inputs.values import target_version
@@ -85,6 +85,8 @@ class Product(Role[S]):
 
     The engine calls it without the role's defaults, so it may read only facts.
     """
+    login_variables: Mapping[str, str] = field(default_factory=dict)
+    """The variables with which node_health_info reads the server's clients, by option. Empty if it cannot."""
     kept_paths: Callable[[S], StartNeeds] = lambda _scope: {}
     """Returns the files that must outlast a container."""
     inventory_error: Callable[[Facts], str] = lambda _facts: ""

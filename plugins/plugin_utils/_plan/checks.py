@@ -147,7 +147,7 @@ def unknown_accepts(nodes: Sequence[Node], findings: Sequence[Finding]) -> list[
     known = finding_ids() | {finding.id for finding in findings}
     accepted: list[str] = []
     for node in nodes:
-        accepted += node.accept
+        accepted += [entry.partition(":")[0] for entry in node.accept]  # without the time of node-relapsed
     return [_unknown_accept(finding_id) for finding_id in dict.fromkeys(accepted) if finding_id not in known]
 
 

@@ -110,6 +110,7 @@ class Usage(TypedDict, total=False):
     counts_writes: bool
     checks_passwords: bool  # InfluxDB 1.x requires a login
     log: Result
+    announced: list[Result]
     before_upgrade: Result
 
 

@@ -17,6 +17,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
+from ...module_utils._evidence import REJECTED
 from ...module_utils._verdict import ACCEPT_PARTIAL
 from . import fold, interruptions, status
 from . import formatting as fmt
@@ -269,13 +270,16 @@ def _failed(node: NodeReport, context: _Context) -> list[str]:
 
 
 def _relapsed(node: NodeReport, context: _Context) -> list[str]:
-    steps = [
-        f"It was healthy after its change, and has been left as it is. {_CHECK_FIRST}",
-        "Find the cause in the service's log, fix it, and start the service.",
-        f"When the node is healthy, run {_RUN_AGAIN}",
-    ]
-    if not context.is_rollback:
-        steps.append("After a crash, that run stops with node-relapsed. Accept it if the release is not the cause.")
+    if rejections := _remedies([finding for finding in node["findings"] if finding["id"] == REJECTED]):
+        steps = ["It runs the new version, and has been left as it is.", *rejections, AGAIN]
+    else:
+        steps = [
+            f"It was healthy after its change, and has been left as it is. {_CHECK_FIRST}",
+            "Find the cause in the service's log, fix it, and start the service.",
+            f"When the node is healthy, run {_RUN_AGAIN}",
+        ]
+        if not context.is_rollback:
+            steps.append("After a crash, that run stops with node-relapsed, and shows how to accept that one crash.")
     if not context.is_rollback and not node["one_way"] and not node["moves"]:
         steps.append(context.relapse_step)
     return steps

@@ -9,6 +9,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator, Sequence
 
+from ...module_utils._evidence import AGAINST_THE_RELEASE, RELAPSED, relapsed_until
 from . import formatting as fmt
 from . import interruptions
 from .records import NodeReport, Report
@@ -37,7 +38,7 @@ def decisions(report: Report, accept: Sequence[str]) -> Iterator[str]:
         yield f"Fix or accept: {_with_nodes(blockers)}."
         if _needs_new_plan(report):
             yield "Accepting needs a new review: replace fleet_plan with -e fleet_plan_only=true."
-        yield from _offers(blockers, accepted)
+        yield from _offers(_with_dated_crashes(report, blockers), accepted)
     elif accepted and is_dry(report["run"]):
         yield ""
         yield from _already_accepted(accepted)
@@ -55,6 +56,21 @@ def _accepted_elsewhere(report: Report, ids: set[str]) -> Iterator[tuple[str, st
         for finding_id in ids:
             if f" {finding_id} to fleet_accept" in (node["reason"] or ""):
                 yield finding_id, node["name"]
+
+
+def _with_dated_crashes(report: Report, blockers: dict[str, list[str]]) -> dict[str, list[str]]:
+    """Return the blockers, with an id for node-relapsed that does not accept later crashes."""
+    started = report["run"]["started"]
+    # A server that is still down has an error too. No time covers that.
+    with_errors = set().union(*_stopping_findings(report, "error").values())
+    dated: dict[str, list[str]] = {}
+    for finding_id, nodes in blockers.items():
+        for node in nodes:
+            offered = finding_id
+            if finding_id == RELAPSED and started and node not in with_errors:
+                offered = relapsed_until(started)
+            dated.setdefault(offered, []).append(node)
+    return dated
 
 
 def _offers(blockers: dict[str, list[str]], accepted: set[str]) -> Iterator[str]:
@@ -101,7 +117,7 @@ def _skippable_nodes(report: Report) -> int:
     plan = report["plan"]
     if not plan or plan["direction"] != "upgrade":
         return 0
-    if any(finding["id"] == "node-relapsed" and stops(finding) for finding in plan["findings"]):  # never left out
+    if any(finding["id"] in AGAINST_THE_RELEASE and stops(finding) for finding in plan["findings"]):  # never left out
         return 0
     unchanged = {node["name"] for node in plan["nodes"] if node["state"] == "nothing"}
     refused = [node for node in report["nodes"] if _is_refused_itself(node)]

@@ -19,6 +19,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from ...module_utils._errors import split_remedy
+from ...module_utils._evidence import REJECTED, RELAPSED
 from ...module_utils._text import plural
 from ...module_utils._verdict import RESTORED, depth
 from . import fold, interruptions, status
@@ -53,6 +54,10 @@ _FAILURES = {
     "rolled_back": _Phrase("was rolled back and serves", "were rolled back and serve"),
     "refused": _Phrase("was refused", "were refused"),
     "held": _Phrase("was held back", "were held back"),
+}
+_RELAPSES = {
+    RELAPSED: _Phrase("has crashed or stopped", "have crashed or stopped"),
+    REJECTED: _Phrase("rejects clients", "reject clients"),
 }
 _RESTORED_ONLY = _Phrase(
     "has the old version again, but did not finish its rollback",
@@ -91,10 +96,24 @@ def is_ok(run: RunDetails, plan: PlanReport | None, nodes: Nodes) -> bool:
 
 def verdict(run: RunDetails, plan: PlanReport | None, nodes: Nodes) -> str:
     """Return the verdict on a run as one sentence, or a few short ones."""
-    result = _result(run, plan, nodes)
+    result = " ".join([_result(run, plan, nodes), *_tolerated_relapses(nodes)])
     if interrupted := interruptions.hosts(nodes):
         return f"{interruptions.headline(interrupted)} {result}"
     return result
+
+
+def _tolerated_relapses(nodes: Nodes) -> list[str]:
+    """Return a sentence for each finding that speaks against the release, and has not stopped the run."""
+    sentences = []
+    for finding_id, phrase in _RELAPSES.items():
+        if affected := [node for node in nodes if _tolerates(node, finding_id)]:
+            hosts = fmt.hosts([node["name"] for node in affected])
+            sentences.append(f"Since the upgrade, {hosts} {phrase.of(affected)} ({finding_id}).")
+    return sentences
+
+
+def _tolerates(node: NodeReport, finding_id: str) -> bool:
+    return any(finding["id"] == finding_id and not status.stops(finding) for finding in node["findings"])
 
 
 def _result(run: RunDetails, plan: PlanReport | None, nodes: Nodes) -> str:

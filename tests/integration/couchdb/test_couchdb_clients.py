@@ -12,9 +12,17 @@ import pytest
 from couch_migration import Migration
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe import routes
-from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_baseline, cloudant_cluster_info, node_service
+from ansible_collections.dbfleet.upgrade.plugins.modules import (
+    cloudant_baseline,
+    cloudant_cluster_info,
+    node_health_info,
+    node_service,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.in_process import execute
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.clients import client_findings
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.clients import (
+    broken_uses,
+    client_findings,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
 from dbfleet_lab.couch_binaries import NEW, OLD
 
@@ -33,6 +41,15 @@ def observe(server, state, **options):
     defaults = {name: option.get("default") for name, option in node_service.ARGUMENTS.items()}
     given = {"state": state, "clients": {"period": 3600}, "username": server.user, "password": server.password}
     return node_service.execute(defaults | given | names | places | options, False)
+
+
+def rejected(server):
+    login = {"username": server.user, "password": server.password}
+    clients = {"backup_dir": str(server.directory / "backup"), "period": 3600, **login}
+    defaults = dict.fromkeys(node_health_info.ARGUMENTS)
+    result = node_health_info.execute({**defaults, "state_dir": str(server.directory), "clients": clients}, False)
+    assert not result["clients"]["gap"]
+    return result["clients"]["rejected"]
 
 
 def plan(server, target):
@@ -67,10 +84,13 @@ def test_clients_that_break_are_named_in_both_directions(start_couchdb, tmp_path
     assert request() == 401
     (problem,) = observe(server, "compared", accept=["service-changed"])["clients"]["problems"]
     assert "/_dbs_info succeeded before, and now get HTTP 401" in problem
+    assert rejected(server) == "127.0.0.1 as ann b gets HTTP 401 on POST /_dbs_info"
+    assert [use["user"] for use in broken_uses(usage, [], OLD, NEW)] == [ANN[0]]
 
     assert "clients-unsupported" not in plan(server, OLD)
     server.put("/_node/_local/_config/chttpd/admin_only_all_dbs", "false")
     assert request() == server.request("GET", "/_dbs_info")[0] == 200
+    assert not rejected(server)
     assert plan(server, OLD)["clients-unsupported"]["remedy"].startswith("use POST /_dbs_info")
     server.start(OLD)
     assert (server.request("GET", "/_dbs_info")[0], request()) == (405, 200)

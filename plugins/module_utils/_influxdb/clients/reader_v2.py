@@ -49,6 +49,8 @@ Counter = collections.namedtuple("Counter", ["endpoint", "program", "refusal"])
 class V2Reader(Reader):
     """probe: connects to the server's HTTP API. Reading the metrics needs no token."""
 
+    shows_failed_logins = False
+
     def __init__(self, process, probe, timeout):
         # type: (Dict[str, Any], Any, int) -> None
         super(V2Reader, self).__init__(process)

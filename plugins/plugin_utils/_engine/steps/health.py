@@ -16,12 +16,15 @@ from ansible.errors import AnsibleConnectionFailure
 from ....module_utils._errors import FleetError
 from ..._node import live_process
 from ..._node.fleet import Fleet
+from ..._records import Result
+from . import relapse
 from .journal import journal_failure
 from .stage import interruption_of_stage
 
 RETRY_SECONDS = 5
 RETRIES = 2
 """One dropped connection must not hold a rollout."""
+_REMEDY = "look at the service and its log on the node, which was left as it is"
 
 
 def check_health(fleet: Fleet) -> None:
@@ -30,17 +33,21 @@ def check_health(fleet: Fleet) -> None:
         return
     fleet.is_watched = True
     try:
-        problem = _problem_with_retries(fleet)
-        status = "relapsed"
+        health = _health_with_retries(fleet)
     except (FleetError, AnsibleConnectionFailure) as error:
-        problem = f"It was changed and verified, but its health could not be checked later: {error}"
-        status = "unknown"
-    if problem:
-        reason = (
-            f"{problem.rstrip('.')}. What to do: look at the service and its log on the node, which was left as it is."
-        )
-        fleet.outcome = {**fleet.outcome, "status": status, "phase": "health", "reason": reason}
-        journal_failure(fleet, "health", problem)
+        _record(fleet, "unknown", f"It was changed and verified, but its health could not be checked later: {error}")
+        return
+    rejection = relapse.record_clients(fleet, health)
+    if health["problem"]:
+        _record(fleet, "relapsed", health["problem"])
+    elif rejection and rejection["id"] not in fleet.accept:
+        _record(fleet, "relapsed", rejection["message"], rejection["remedy"])
+
+
+def _record(fleet: Fleet, status: str, problem: str, remedy: str = _REMEDY) -> None:
+    reason = f"{problem.rstrip('.')}. What to do: {remedy}."
+    fleet.outcome = {**fleet.outcome, "status": status, "phase": "health", "reason": reason}
+    journal_failure(fleet, "health", problem)
 
 
 def _check_unchanged_server(fleet: Fleet) -> None:
@@ -59,14 +66,18 @@ def _check_unchanged_server(fleet: Fleet) -> None:
     fleet.outcome = {"status": "refused", "phase": "stage", "reason": error}
 
 
-def _problem_with_retries(fleet: Fleet) -> str:
+def _health_with_retries(fleet: Fleet) -> Result:
     for _retry in range(RETRIES):
         try:
-            return _problem(fleet)
+            return _health(fleet)
         except AnsibleConnectionFailure:
             time.sleep(RETRY_SECONDS)
-    return _problem(fleet)
+    return _health(fleet)
 
 
-def _problem(fleet: Fleet) -> str:
-    return str(fleet.host.call("node_health_info", **fleet.health_options, state_dir=fleet.state_dir)["problem"])
+def _health(fleet: Fleet) -> Result:
+    change = ""
+    # Rejected clients only hold further waves. They fail neither a finished upgrade nor a rollback.
+    if fleet.direction == "upgrade" and "fleet_wave" in fleet.variables:
+        change = fleet.plan_node.get("backup_id") or ""
+    return relapse.read_health(fleet, change, **fleet.health_options)

@@ -14,7 +14,7 @@ Requests that the log does not show, and changes that the tables do not list, ar
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import cast
 
 from ....module_utils._clients import coverage, verdict
@@ -26,8 +26,7 @@ from ..._versions import Release, release
 from .configuration import Settings, effective_settings, operator_files
 
 
-def client_findings(usage: Usage, files: Sequence[Facts], source: str, target: str) -> list[Finding]:
-    """Return the findings for a node's usage, given its ini files."""
+def _judge_for(files: Sequence[Facts], source: str, target: str) -> Callable[[Result], verdict.Break | None]:
     old = release(source)
     new = release(target)
     settings = effective_settings(operator_files(files))
@@ -48,12 +47,25 @@ def client_findings(usage: Usage, files: Sequence[Facts], source: str, target: s
             return _unauthorized(endpoint, target)
         return None
 
+    return judge
+
+
+def broken_uses(usage: Usage, files: Sequence[Facts], source: str, target: str) -> list[Result]:
+    """Return the uses that client_findings() names."""
+    judge = _judge_for(files, source, target)
+    return [use for use in usage["uses"] if not use["refusal"] and judge(use)]
+
+
+def client_findings(usage: Usage, files: Sequence[Facts], source: str, target: str) -> list[Finding]:
+    """Return the findings for a node's usage, given its ini files."""
+    judge = _judge_for(files, source, target)
+    is_routine = coverage.is_routine(release(source), release(target))
     broken_endpoints = [endpoint for endpoint in ROUTES if judge({"endpoint": endpoint, "user": ""})]
-    change = coverage.Change(f"CouchDB {target}", broken_endpoints, coverage.is_routine(old, new), unseen=())
+    change = coverage.Change(f"CouchDB {target}", broken_endpoints, is_routine, unseen=())
     affected: dict[str, list[str]] = {}
     if files and not any("proxy_auth" in str(value) for value in effective_settings(files).values()):
         affected["proxy-roles"] = []  # no handler reads that header
-    change = coverage.with_rows(change, rows.values(), affected)
+    change = coverage.with_rows(change, behavior_rows(source, target), affected)
     return cast(list[Finding], verdict.findings(dict(usage), judge, change))
 
 

@@ -150,6 +150,7 @@ PRODUCT = Product(
     start_needs=lambda db: db.start_needs,
     kept_paths=lambda db: db.kept_paths,
     ready_probe=ready_probe,
+    login_variables={"username": "cloudant_db_admin_user", "password": "cloudant_db_admin_password"},
     installations=[
         Installation("couchdb", "couchdb", "beam.smp", "couchdb"),
         Installation("cloudant", "cloudant-dbnode", "beam.smp", "cloudant"),

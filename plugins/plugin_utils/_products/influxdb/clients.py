@@ -19,14 +19,14 @@ from typing import cast
 
 from ....module_utils._clients import coverage, verdict
 from ....module_utils._clients.behavior import RECURRING, Row
-from ....module_utils._clients.usage import UNKNOWN_LOGIN, client_name, is_same_program, listing, served
+from ....module_utils._clients.usage import UNKNOWN_LOGIN, client_name, is_same_program, is_served, listing, served
 from ....module_utils._clients.verdict import Break
 from ....module_utils._evidence import unknown
 from ....module_utils._influxdb.api.metadata import INTERNAL
 from ....module_utils._influxdb.clients import routes
 from ....module_utils._influxdb.clients.manual import RECURRING_COUNT, is_manual, recurs
 from ....module_utils._version_rules.influxdb import TOKEN_HEADER, V2
-from ..._records import Facts, Finding
+from ..._records import Facts, Finding, Result
 from ..._records.node import Usage
 from ..._versions import release
 from . import differences
@@ -110,12 +110,18 @@ class Move:
         """Return the findings for the clients that were seen, and for those that may not have been."""
         earlier_uses = usage.get("before_upgrade", {}).get("uses", [])
         judge = partial(self.judge, before_upgrade=earlier_uses)
+        risk = self._risk_to_unseen_clients()
+        client_findings = verdict.findings(dict(usage, uses=self._uses_to_judge(usage)), judge, risk, self._advice())
+        return self._untested_passwords(usage) + cast(list[Finding], client_findings)
+
+    def broken_uses(self, usage: Usage) -> list[Result]:
+        """Return the uses that the findings of an upgrade name."""
+        return [use for use in self._uses_to_judge(usage) if is_served(use) and self.judge(use)]
+
+    def _uses_to_judge(self, usage: Usage) -> list[Result]:
         unmet = unmet_conditions(usage)
         harmless_rows = {row.name for row in self._behavior_rows if row.only_with in unmet}
-        uses = [use for use in usage["uses"] if use["endpoint"] not in harmless_rows]
-        risk = self._risk_to_unseen_clients()
-        client_findings = verdict.findings(dict(usage, uses=uses), judge, risk, self._advice())
-        return self._untested_passwords(usage) + cast(list[Finding], client_findings)
+        return [use for use in usage["uses"] if use["endpoint"] not in harmless_rows]
 
     def judge(self, use: Facts, before_upgrade: Sequence[Facts] = ()) -> Break | None:
         """Return how a use breaks; None if it keeps working, or is that of a version before the source.

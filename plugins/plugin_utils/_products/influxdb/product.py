@@ -59,5 +59,6 @@ PRODUCT = Product(
     start_needs=next_start_needs,
     kept_paths=lambda db: start_needs(db.node),
     ready_probe=ready_probe,
+    login_variables={"username": "influxdb_admin_user", "password": "influxdb_admin_password"},
     installations=[Installation(label="influxdb", package="influxdb", program="influxd", service="influxdb")],
 )

@@ -63,6 +63,11 @@ PRODUCT = Product(
     start_needs=next_start_needs,
     kept_paths=lambda db: start_needs(db.node),
     ready_probe=ready_probe,
+    login_variables={
+        "username": "influxdb_admin_user",
+        "password": "influxdb_admin_password",
+        "token": "influxdb_token",
+    },
     installations=[Installation(label=PACKAGE, package=PACKAGE, program="influxd", service="influxdb")],
     health=health,
 )

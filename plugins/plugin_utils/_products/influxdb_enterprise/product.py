@@ -132,6 +132,7 @@ PRODUCT = Product(
     rollback_footprint=rollback_footprint,
     start_needs=needs_at_start,
     ready_probe=ready_probe,
+    login_variables={"username": "influxdb_enterprise_admin_user", "password": "influxdb_enterprise_admin_password"},
     installations=[
         Installation("influxdb enterprise (meta node)", "influxdb-meta", "influxd-meta", "influxdb-meta"),
         Installation("influxdb enterprise (data node)", "influxdb-data", "influxd", "influxdb"),

@@ -30,7 +30,7 @@ from ...._records.change import Swap
 from ...._records.node import Change
 from .. import compatibility, formats, lockout
 from ..balancers import drain_findings, drain_gaps, health_check_findings
-from ..clients import client_findings
+from ..clients import broken_uses, client_findings
 from ..configuration import configuration_findings, edited_default_findings, ready_probe
 from ..scope import CloudantDb
 from .maintenance import DOWN, IN_MAINTENANCE, IN_SERVICE, predict_service, prepare_config
@@ -92,7 +92,7 @@ def _check_service(db: CloudantDb) -> None:
         result = predict_service(db, target, backup_dir, clients=fleet.client_options)
     db.prediction = result
     usage = result["usage"]
-    fleet.usage = usage
+    fleet.usage = {**usage, "announced": broken_uses(usage, files, source, target)}
     run = new_use(program="this run", user=db.admin_user, address=db.local_address["host"])
     fleet.findings += [
         *lockout.failed_login_findings(usage, files, source, target, run, is_proxied=bool(db.balancers)),

@@ -39,3 +39,5 @@ def check_clients(db: InfluxServer, target: str, **details: Any) -> None:
     affected = affected_objects(db.node, db.data_check, target, usage)
     move = Move(db.node["version"], target, url, is_serving=is_serving, node=db.node, affected=affected, **details)
     fleet.findings += move.findings(usage)
+    if broken := move.broken_uses(usage):
+        fleet.usage = {**usage, "announced": broken}

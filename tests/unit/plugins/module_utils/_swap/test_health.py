@@ -76,3 +76,18 @@ def test_healthy_servers(problem, situation):
 )
 def test_relapses(problem, situation, expected):
     assert expected in problem(**situation)
+
+
+@pytest.mark.parametrize(("ages", "expected"), [([900], (0, 1)), ([900, 300], (1, 1)), ([300], (1, 0))])
+def test_accepting_the_crashes_until_a_time_hides_no_later_one(tmpdir, monkeypatch, ages, expected):
+    moments = [time.time() - age for age in ages]
+
+    def log_since(_supervisor, since):
+        return CRASH.splitlines() * sum(moment > since for moment in moments)
+
+    monkeypatch.setattr(health._Supervisor, "log_since", log_since)
+    monkeypatch.setattr(health, "_start_time", lambda _pid: moments[-1])
+    journal.append(str(tmpdir / journal.NAME), journal.entry("run", "upgrade", "ok", "", {}, PAST))
+    result = health.check(str(tmpdir), "", None, period=600)
+    assert (result["crashes"], result["accepted_crashes"]) == expected
+    assert bool(result["problem"]) == bool(result["crashes"])

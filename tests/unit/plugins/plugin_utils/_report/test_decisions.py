@@ -58,3 +58,16 @@ def test_a_failure_that_a_bare_id_did_not_excuse_gets_the_entry_that_does():
     outcome = {"status": "unverified", "reason": "Fix it, or add verification-partial to fleet_accept."}
     report = build({}, plan(node("b")).to_dict(), [{"name": "b", "outcome": outcome}])
     assert list(decisions(report, ["verification-partial"]))[-1].endswith(",verification-partial@b")
+
+
+def test_a_crash_is_offered_with_a_time_unless_the_server_is_still_down():
+    crashed = node("a", version="1.4.3", findings=found("node-relapsed"))
+    down = node("b", version="1.4.3", findings=found("node-relapsed") + found("api-unreachable", severity="error"))
+    report = build({"started": 86400}, plan(crashed, down, node("c")).to_dict(), [{"name": name} for name in "abc"])
+    assert "  -e fleet_accept=node-relapsed:19700102T000000Z@a,node-relapsed@b" in decisions(report, [])
+
+
+def test_the_verdict_names_a_crash_that_stops_nothing():
+    crashed = node("a", version="1.4.3", findings=found("node-relapsed"))
+    for made in (plan(crashed), plan(crashed, node("b"), accept=["node-relapsed"])):
+        assert "a has crashed" in build({"check": True}, made.to_dict(), [{"name": "a"}])["verdict"]

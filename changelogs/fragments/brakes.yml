@@ -1,0 +1,4 @@
+---
+minor_changes:
+  - "``node-relapsed:TIME@HOST`` in ``fleet_accept`` accepts only the crashes until that time. The verdict names a crash that has not stopped the run."
+  - If an upgraded node keeps rejecting clients that the plan did not name, no further wave or run starts (``clients-rejected``).

@@ -1,0 +1,125 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Finds the clients that an upgraded server keeps rejecting, minutes or days after its change. They hold a rollout.
+
+comparison.py reports whatever deserves a look. This needs more evidence: the client was served before the change, did
+not get this refusal then, was not named by the plan, and has not been served since. So it ends once the client works.
+
+Not seen: a client whose refusals come between successes of its own, or of another with the same names. On a server that
+does not count failed logins, only a steady writer that has never returned shows them.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import time
+
+from .comparison import MAX_PAUSE, POLL, is_nameless_refusal, is_new, is_stream, matching, refused_name
+from .usage import client_name, identity, is_counter, served
+
+try:
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+
+    Use = Dict[str, Any]
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+REPEATED = 3
+"""Fewer refusals can be a mistyped query, or a moment of overload."""
+LOGIN_REFUSALS = ("HTTP 401", "HTTP 403")
+
+
+def expected_uses(before, reader):
+    # type: (Dict[str, Any], Any) -> List[Use]
+    """Return the uses from before a change that must still be served."""
+    announced = before.get("announced", [])
+    return [use for use in served(before) if reader.expects(use) and not _is_announced(use, announced)]
+
+
+def _is_announced(use, announced):
+    # type: (Use, List[Use]) -> bool
+    for named in announced:
+        # The endpoint of a trait is a row of a table, so only the client can be compared.
+        endpoint = use["endpoint"] if named.get("is_trait") else named["endpoint"]
+        if matching(use, [dict(named, endpoint=endpoint)]):
+            return True
+    return False
+
+
+class Rejections(object):
+    """before, after: the usage before the change, and that of the running process.
+
+    is_whole: after is meant to cover all the time since the change.
+    """
+
+    def __init__(self, before, after, reader, is_whole, clock=time):
+        # type: (Dict[str, Any], Dict[str, Any], Any, bool, Any) -> None
+        self._before = before
+        self._after = after
+        self._reader = reader
+        self._is_whole = is_whole
+        self._clock = clock
+        self._rises = None  # type: Any
+
+    def of(self, use, may_lose_login):
+        # type: (Use, bool) -> List[str]
+        """Describe how an earlier use is rejected. may_lose_login: the operator has accepted that."""
+        current = matching(use, self._after["uses"])
+        problems = []
+        for refusal in current:
+            if not refusal["refusal"] or not is_new(refusal, self._before["uses"]):
+                continue
+            if may_lose_login and refusal["refusal"] in LOGIN_REFUSALS:
+                continue
+            if self._lasts(use, refusal, current):
+                name = refused_name(use, refusal)
+                problems.append("{0} gets {1} on {2}".format(name, refusal["refusal"], use["endpoint"]))
+        if not problems and not may_lose_login and self._is_locked_out(use, current):
+            problems.append("{0} wrote steadily to {1}, and no longer does".format(client_name(use), use["endpoint"]))
+        return problems
+
+    def _lasts(self, use, refusal, current):
+        # type: (Use, Use, List[Use]) -> bool
+        """Return whether a refusal is what the client now gets."""
+        successes = [match for match in current if not match["refusal"]]
+        is_nameless = is_nameless_refusal(refusal)
+        if is_nameless and not is_stream(use, self._before["time"]):  # it may be anybody's
+            return False
+        # A nightly job has only one try. A server that is starting may fail for a moment.
+        is_lost_write = use["writes"] and not refusal["refusal"].startswith("HTTP 5")
+        is_telling = not successes and (is_lost_write or refusal["refusal"] in LOGIN_REFUSALS)
+        if refusal["count"] < REPEATED and not is_telling:
+            return False
+
+        if is_counter(refusal):
+            if self._is_whole and not successes and not is_nameless:
+                return True
+            return self._is_rising(refusal) and not any(self._is_rising(success) for success in successes)
+        return all(self._has_ended(success, refusal) for success in successes)
+
+    def _has_ended(self, success, refusal):
+        # type: (Use, Use) -> bool
+        """Return whether logged refusals have replaced a client's successes."""
+        if is_counter(success):  # the log is filtered, or was not read to its beginning
+            return not self._is_rising(success)
+        usual_pause = max(MAX_PAUSE, success["pause"] or 0)
+        return bool(refusal["last"] - success["last"] > usual_pause)
+
+    def _is_locked_out(self, use, current):
+        # type: (Use, List[Use]) -> bool
+        if self._reader.shows_failed_logins or not self._is_whole:
+            return False
+        return is_stream(use, self._before["time"]) and all(match["refusal"] for match in current)
+
+    def _is_rising(self, counter):
+        # type: (Use) -> bool
+        """Return whether a counter still rises. It has no times, so all are read once more after a writer's pause."""
+        if self._rises is None:
+            volumes = {identity(use): use.get("volume", 0) for use in self._after["uses"]}
+            self._clock.sleep(MAX_PAUSE + POLL)
+            later = self._reader.counters()
+            self._rises = {identity(use) for use in later if use["volume"] > volumes.get(identity(use), 0)}
+        return identity(counter) in self._rises

@@ -1,0 +1,75 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Reads a server's clients again, long after its change was verified. _clients/rejections.py has the rule.
+
+The comparison that passes leaves the member "watch" in the baseline, so that any later run needs only a login:
+
+    time       when it passed
+    options    those of node_service that find the server
+    lost_logins   whose logins may fail as announced: ALL, ANONYMOUS or ""
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import time
+
+from .._clients.rejections import Rejections, expected_uses
+from .._clients.usage import listing, served
+from .._errors import FleetError, problem_of
+from .._verdict import accepted_ids
+
+try:
+    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+OPTIONS = ("product", "service", "program", "config", "url", "certificate", "validate_certs", "ca_path", "timeout")
+LOGIN_BLOCKERS = ("logins-locked", "logins-lost", "passwords-short", "passwords-unchecked", "trial-logins")
+"""These announce failing logins, and name no client."""
+ALL = "all"
+ANONYMOUS = "anonymous"
+
+
+def new_watch(params, comparison):
+    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    """Return the member "watch", given the options and the result of node_service."""
+    lost_logins = ""
+    if set(accepted_ids(params["accept"])).intersection(LOGIN_BLOCKERS):
+        lost_logins = ALL
+    elif any(change["kind"] == "anonymous" for change in comparison["changes"]):
+        lost_logins = ANONYMOUS
+    return {"time": time.time(), "options": {name: params.get(name) for name in OPTIONS}, "lost_logins": lost_logins}
+
+
+def check(baseline, options, observer_of):
+    # type: (Dict[str, Any], Dict[str, Any], Callable[[str], Any]) -> Dict[str, str]
+    """Return the result clients of node_health_info, given its option of that name."""
+    # Before 0.6.0, a baseline did not say what the plan had announced.
+    if not baseline.get("watch") or not baseline.get("usage") or not served(baseline["usage"]):
+        return {"rejected": "", "gap": ""}
+    params = dict(baseline["watch"]["options"], **options)
+    try:
+        observer = observer_of(params["product"])(params, {})
+        settings = observer.observe_settings()
+        reader = observer.client_reader(settings) if observer.processes else None
+        if not reader:
+            raise FleetError("the server's process was not found")
+        return _read(baseline["usage"], baseline["watch"], reader, options["period"])
+    except FleetError as error:
+        return {"rejected": "", "gap": problem_of(error)}
+
+
+def _read(before, watch, reader, period):
+    # type: (Dict[str, Any], Dict[str, Any], Any, int) -> Dict[str, str]
+    since = time.time() - period
+    after = reader.read(max(since, reader.first_second()))
+    rejections = Rejections(before, after, reader, is_whole=since < reader.started < watch["time"])
+    problems = []
+    for use in expected_uses(before, reader):
+        may_lose_login = watch["lost_logins"] == ALL or (watch["lost_logins"] == ANONYMOUS and not use["user"])
+        problems += rejections.of(use, may_lose_login)
+    return {"rejected": listing(problems), "gap": "; ".join(after["gaps"])}

@@ -1,0 +1,56 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Asks an upgraded node for what speaks against its release: crashes, and rejected clients.
+
+Preflight does so for the upgrades of earlier runs, and the health check before each wave.
+"""
+
+from __future__ import annotations
+
+import time
+from typing import Any
+
+from ....module_utils._evidence import REJECTED, not_checked
+from ..._inputs.accept import crashes_accepted_until
+from ..._node.checks import finding
+from ..._node.fleet import Fleet
+from ..._products.registry import BY_ROLE
+from ..._records import Facts, Finding, Result
+from ..._steps.scope import text
+
+REJECTION_REMEDY = (
+    "fix these clients or roll the node back. If they have moved or now log in differently,"
+    " set fleet_clients_period=60 a minute later"
+)
+
+
+def read_health(fleet: Fleet, change: str, **options: Any) -> Result:
+    """Return the result of node_health_info. change: the id of the upgrade whose clients are to be checked, or ""."""
+    if accepted_until := crashes_accepted_until(fleet.accept):
+        options["period"] = time.time() - accepted_until  # not a time, because the node's clock may differ
+    product = BY_ROLE.get(fleet.role)
+    if change and product and product.login_variables:
+        # The engine runs without the role's defaults, which are empty for these.
+        login = {option: text(fleet.variables.get(name)) or None for option, name in product.login_variables.items()}
+        options["clients"] = {"backup_dir": fleet.backup_dir_of(change), "period": fleet.clients_period, **login}
+    return fleet.host.call("node_health_info", **options, state_dir=fleet.state_dir)
+
+
+def record_clients(fleet: Fleet, health: Facts) -> Finding | None:
+    """Add the findings for the clients in a result of read_health(). Return the blocker, if there is one."""
+    clients = health.get("clients", {})
+    if clients.get("gap"):
+        _add_once(fleet, not_checked("whether every client is served after the change", clients["gap"]))
+    if not clients.get("rejected"):
+        return None
+    message = f"Clients that were served before the upgrade are rejected: {clients['rejected']}"
+    blocker = finding(REJECTED, "blocker", message, REJECTION_REMEDY)
+    _add_once(fleet, blocker)
+    return blocker
+
+
+def _add_once(fleet: Fleet, new_finding: Finding) -> None:
+    if new_finding not in fleet.findings:
+        fleet.findings += [new_finding]

@@ -1,0 +1,42 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What holds a rollout after its canary was verified, on real servers, and the remedies that let it go on."""
+
+import json
+
+import pytest
+from conftest import packages
+from test_nightly_rollout import NEW, OLD, needs_influxdb
+
+pytestmark = [pytest.mark.vendor, needs_influxdb]
+
+WRITE = "curl -s -A agent/1 localhost:8086/write?db=db -d"
+CRASH = "systemctl kill -s KILL influxdb; sleep 2; until systemctl -q is-active influxdb; do sleep 1; done; sleep 2"
+
+
+def test_a_canary_rejects_its_client_and_later_crashes(fleet, tmp_path):
+    package = str(min(packages().glob(f"influxdb_{NEW}*.deb")))
+    two = fleet("--version", OLD, "--nodes", "2", "--data", "none", fleet_target_version=NEW, fleet_package=package)
+    two.sh("influx1", f"curl -sf localhost:8086/query -d 'q=CREATE DATABASE db'; {WRITE} 'm v=1'")
+    hook = tmp_path / "reject.yml"
+    hook.write_text(json.dumps([{"raw": f"{WRITE} malformed"}]))
+
+    run = two.run(fleet_canary=1, fleet_hook_after_node=str(hook))
+    assert [node["status"] for node in run.nodes.values()] == ["relapsed", "held"], run.text
+    assert run.offered("fleet_accept") == "clients-rejected@influx1"
+    run = two.run(fleet_plan_only=True)
+    assert run.is_stopped_by("clients-rejected", "influx1"), run.text
+
+    two.sh("influx1", f"{WRITE} 'm v=2'; {CRASH}")
+    entry = two.run(fleet_plan_only=True).offered("fleet_accept")
+    assert entry.startswith("node-relapsed:")
+    run = two.run(fleet_accept=entry)
+    assert (run.code, run.nodes["influx2"]["status"]) == (0, "done"), run.text
+    assert "node-relapsed" in run.report["verdict"]
+
+    two.sh("influx1", CRASH)
+    run = two.run(fleet_accept=entry)
+    assert (run.code, "2 times" in run.message("node-relapsed")) == (0, True), run.text
+    assert "node-relapsed" in run.report["verdict"]

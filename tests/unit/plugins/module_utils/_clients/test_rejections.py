@@ -1,0 +1,88 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.rejections import Rejections, expected_uses
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._clients.test_comparison import (
+    NIGHTLY,
+    NOW,
+    STEADY,
+    Clock,
+    counted,
+    logged,
+    usage,
+)
+
+EARLY = range(NOW, NOW + 100, 10)
+LATE = range(NOW + 100, NOW + 200, 10)
+
+
+class Reader(object):
+    def __init__(self, later):
+        self.shows_failed_logins = later is None
+        self.counters = lambda: later
+        self.expects = lambda use: True
+
+
+def refused(uses, status=401, **fields):
+    return [dict(use, refusal="HTTP " + str(status), **fields) for use in uses]
+
+
+def holds(earlier, uses, later=None, announced=(), is_whole=True, may_lose_login=False):
+    before = dict(usage(earlier), announced=announced)
+    reader = Reader(later)
+    rejections = Rejections(before, usage(uses), reader, is_whole, Clock())
+    return any(rejections.of(use, may_lose_login) for use in expected_uses(before, reader))
+
+
+LOGS = {
+    "at once": (logged(STEADY), refused(logged(EARLY)), True),
+    "only later": (logged(STEADY), logged(EARLY) + refused(logged(LATE), 500), True),
+    "a nightly job": (logged(NIGHTLY), refused(logged([NOW]), 400), True),
+    "fixed since": (logged(STEADY), refused(logged(EARLY)) + logged(LATE), False),
+    "never served": (refused(logged(STEADY)), refused(logged(EARLY)), False),
+    "rejected before too": (logged([5]) + refused(logged(STEADY)), refused(logged(EARLY)), False),
+    "a stranger": (logged(STEADY), refused(logged(EARLY, address="10.9.9.9")), False),
+    "one bad request": (logged(STEADY), logged(EARLY) + refused(logged([NOW + 500]), 400), False),
+    "between successes": (logged(STEADY), logged(LATE) + refused(logged(LATE), 400), False),
+    "during the start": (logged(NIGHTLY), refused(logged([NOW]), 503), False),
+    "silent": (logged(STEADY), [], False),
+}
+
+
+@pytest.mark.parametrize("case", sorted(LOGS))
+def test_only_a_new_refusal_that_lasts_holds_a_rollout(case):
+    before, after, expected = LOGS[case]
+    assert holds(before, after) == expected
+
+
+@pytest.mark.parametrize(("successes", "refusals", "expected"), [(5, 6, True), (6, 6, False), (5, 5, False)])
+def test_counters_are_read_twice(successes, refusals, expected):
+    later = counted(successes) + refused(counted(refusals), 500)
+    assert holds(counted(9), counted(5) + refused(counted(5), 500), later) == expected
+
+
+def test_a_nameless_refusal_is_not_held_against_a_client_that_is_not_due():
+    assert not holds(logged(NIGHTLY), refused(counted(5, ""), 404), refused(counted(9, ""), 404))
+
+
+def test_a_steady_writer_must_return_to_a_server_that_hides_failed_logins():
+    assert holds(logged(STEADY), [], later=[])
+    assert not holds(logged(STEADY), [], later=[], is_whole=False)
+    assert not holds(logged(NIGHTLY), [], later=[])
+
+
+def test_an_announcement_covers_only_its_own_client_or_refusal():
+    before = logged(STEADY)
+    after = refused(logged(EARLY))
+    assert not holds(before, after, announced=before)
+    assert not holds(before, after, announced=[dict(before[0], endpoint="a precision", is_trait=True)])
+    assert holds(before, after, announced=logged(STEADY, program="curl/8"))
+    assert not holds(before, after, may_lose_login=True)
+    assert holds(before, refused(after, 500), may_lose_login=True)
