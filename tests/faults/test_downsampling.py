@@ -30,7 +30,7 @@ def test_it_is_rehearsed_upgraded_and_rolled_back(fleet, tmp_path):
     with one.writer(NODE) as writer:
         rehearsal = one.run(playbook="rehearse")
         assert (rehearsal.code, result(rehearsal)["status"]) == (0, "passed"), rehearsal.text
-        assert '"downsample"' not in str(result(rehearsal)["not_checked"])
+        assert "2 continuous queries" in result(rehearsal)["passed"], rehearsal.text
         assert int(one.sh(NODE, STARTS)) == starts
 
         for options in ({}, ROLLBACK):

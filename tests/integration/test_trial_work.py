@@ -236,6 +236,27 @@ def test_only_a_wide_continuous_query_is_compared_in_parts(
     assert sent.read_text().count("SELECT") == statement_count
 
 
+def test_a_verdict_on_a_query_outlasts_the_worker(server, run, monkeypatch):
+    seen = set()
+
+    def fail_then_die(api, query):
+        if query.text not in seen:  # the running version comes first
+            seen.add(query.text)
+            return read_query(api, query)
+        if "max(" in query.text:
+            os.kill(os.getpid(), signal.SIGKILL)
+        raise FleetError("it is refused")
+
+    server.write("db", f"m v=1 {time.time_ns() - 60 * 10**9}")
+    create_query(server, "first", "SELECT mean(v) INTO means FROM m GROUP BY time(1m)")
+    create_query(server, "second", "SELECT max(v) INTO peaks FROM m GROUP BY time(1m)")
+    monkeypatch.setattr(query_server, "read", fail_then_die)
+    result = run(queries=[{"database": "db", "query": "SELECT v FROM m"}])
+    assert "first" in result["messages"]["trial-continuous-queries"]
+    assert [name in result["messages"]["not-checked"] for name in ("first", "second")] == [False, True]
+    assert [query["result"] for query in result["queries"]] == ["fails"]
+
+
 def fail_to_clone(_factory, _unneeded):
     raise OSError(errno.ENOSPC, "No space left on device")
 

@@ -16,6 +16,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ..._errors import name_list
+from ..._host.job import monotonic
 from ..._text import plural
 from ..api.query import QueryFailed
 from ..api.timestamps import BILLION
@@ -81,10 +82,12 @@ class ContinuousQueries(object):
                 self._problems.append("{0} does not parse: {1}".format(query.name, error))
                 self.selects.remove(query)
 
-    def question(self, version):
-        # type: (str) -> str
-        """Return what stays unknown if no query runs."""
-        return _question([query.name for query in self.selects], version)
+    def question(self, finished, version):
+        # type: (List[Comparison], str) -> str
+        """Return what stays unknown if no further comparison finishes, or ""."""
+        settled = {comparison.query.name for comparison in finished}.union(*self._gaps.values())
+        names = [query.name for query in self.selects if query.name not in settled]
+        return _question(names, version) if names else ""
 
     def begin(self, running):
         # type: (Any) -> List[Comparison]
@@ -102,7 +105,10 @@ class ContinuousQueries(object):
     def _begin_one(self, running, query):
         # type: (Any, Query) -> Comparison
         """Begin the comparison for the first range that gives rows or an error, or else for the last."""
+        running.open()  # its start does not count
+        begun = monotonic()
         parts = wide_queries.parts(running, query, self._stored[query.name])
+        self._seconds_left -= monotonic() - begun
         for start, end in self._ranges(statements.interval_of(query.text) or MINUTE):
             text = u"; ".join(statements.closed(part, end, start) for part in parts)
             in_range = query._replace(text=text)
@@ -132,6 +138,7 @@ class ContinuousQueries(object):
         # type: (List[Comparison], str, Any) -> None
         """Add the results to an Outcome. Without comparisons, these are what is known before any query runs."""
         problems = list(self._problems)
+        gaps = {cause: list(names) for cause, names in self._gaps.items()}
         passed = 0
         for comparison in comparisons:
             name = comparison.query.name
@@ -140,7 +147,7 @@ class ContinuousQueries(object):
             if problem:
                 problems.append("{0} {1}".format(name, problem))
             elif gap:
-                self._leave_out(name, gap)
+                gaps.setdefault(gap, []).append(name)
             else:
                 passed += 1
 
@@ -149,7 +156,7 @@ class ContinuousQueries(object):
         if problems:
             remedy = "drop each of these and create it in a form that gives the same rows on both versions"
             outcome.differs(ID, "On {0}, {1}".format(version, name_list(problems, 5)), remedy)
-        for cause, names in sorted(self._gaps.items()):
+        for cause, names in sorted(gaps.items()):
             outcome.not_checked(_question(names, version), cause)
 
 

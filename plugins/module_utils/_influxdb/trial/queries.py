@@ -34,7 +34,16 @@ from .spool import Spool
 from .statements import closed
 
 try:
-    from typing import Any, Dict, Iterable, Iterator, List, Mapping, Tuple  # noqa: F401 (read by type comments)
+    from typing import (
+        Any,
+        Callable,
+        Dict,
+        Iterable,
+        Iterator,
+        List,
+        Mapping,
+        Tuple,
+    )  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -225,19 +234,23 @@ class Comparison(object):
             self.record["examples"] = [_example(only_running), _example(only_new)]
 
 
-def compare(comparisons, running, new, directory):
-    # type: (List[Comparison], Any, Any, str) -> None
-    """Give each comparison its result. running, new: a closed QueryServer each. directory: for temporary files."""
+def compare(comparisons, running, new, directory, on_result):
+    # type: (List[Comparison], Any, Any, str, Callable[[], None]) -> None
+    """Give each comparison its result, and call on_result after each.
+
+    running, new: a closed QueryServer each. directory: for temporary files.
+    """
     with contextlib.closing(new):
-        differing_rows = Spool(directory, _read_new(comparisons, new))
+        differing_rows = Spool(directory, _read_new(comparisons, new, on_result))
     with contextlib.closing(running):
         for number, new_rows in differing_rows:
             comparison = comparisons[number]
             comparison.confirm(running.read(comparison.query), new_rows)
+            on_result()
 
 
-def _read_new(comparisons, new):
-    # type: (List[Comparison], Any) -> Iterator[Tuple[int, List[Row]]]
+def _read_new(comparisons, new, on_result):
+    # type: (List[Comparison], Any, Callable[[], None]) -> Iterator[Tuple[int, List[Row]]]
     """Run the queries with the new version, and yield the number and the rows of each that seems to differ."""
     for number, comparison in enumerate(comparisons):
         if not comparison.is_open():
@@ -246,6 +259,8 @@ def _read_new(comparisons, new):
         comparison.add_new(reading)
         if comparison.is_open():
             yield number, reading.rows
+        else:
+            on_result()
 
 
 def give_up(pending, cause, outcome):

@@ -46,7 +46,7 @@ class QueryServer(object):
     def read(self, query):
         # type: (Query) -> Reading
         """Return the rows of a query, or why there are none."""
-        self._open()
+        self.open()
         if self.start_error:
             return Reading(error=self.start_error, is_unfinished=True)
 
@@ -59,7 +59,7 @@ class QueryServer(object):
     def client(self, seconds):
         # type: (float) -> Any
         """Return a client with a timeout. Raises FleetError."""
-        self._open()
+        self.open()
         if self.start_error:
             raise FleetError(self.start_error)
         return connect(dict(self._options, timeout=seconds))
@@ -70,8 +70,9 @@ class QueryServer(object):
             self._server.stop()
         self._server = None
 
-    def _open(self):
+    def open(self):
         # type: () -> None
+        """Start the server unless it runs. A failure becomes start_error."""
         if self._server or self.start_error:
             return
         try:

@@ -158,7 +158,8 @@ class Supervisor(object):
         if abort:
             problem = abort.message
             reason = abort.reason or reason
-        if not problem:
+        is_complete = "comparison" in reported and not any(reported["pending_queries"].values())
+        if not problem and not is_complete:
             problem = "The trial ended unexpectedly: {0}.".format(self._last_error())
         unanswered = Outcome()
         if "comparison" in reported:  # whatever has ended the worker, only its pending queries are lost

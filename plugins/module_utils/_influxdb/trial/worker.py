@@ -251,29 +251,31 @@ class Worker(object):
     def _check_queries(self, binary):
         # type: (str) -> None
         """Compare the operator's queries and the continuous ones."""
-        pending = {"of_operator": bool(self._queries), "continuous": ""}
-        if self._continuous and self._continuous.selects:
-            pending["continuous"] = self._continuous.question(self._status["version"])
-        self._report_outcome([], pending)
-        if not any(pending.values()):
+        self._report_outcome([], [])
+        if not any(self._status["pending_queries"].values()):
             return
         self._report(phase="queries", pid=None, is_expendable=True)
         self._factory.freeze(self._shards_without_queries())
         with running_binary.copied(self._params, self._workspace.storage) as old_binary:
-            of_continuous = self._compare_queries(old_binary, binary)
-        self._report_outcome(of_continuous, pending={})
+            self._compare_queries(old_binary, binary)
 
-    def _report_outcome(self, of_continuous, pending):
-        # type: (List[queries.Comparison], Dict[str, Any]) -> None
-        """Report the findings so far. pending: the queries that are still to run, as queries.give_up() takes them."""
+    def _report_outcome(self, of_operator, of_continuous, start_error=""):
+        # type: (List[queries.Comparison], List[queries.Comparison], str) -> None
+        """Report the results so far, and the queries that have none yet, as queries.give_up() takes them."""
         outcome = copy.deepcopy(self._outcome)
+        records = [comparison.record for comparison in of_operator if not comparison.is_open()]
+        if start_error and any(record["result"] == queries.UNFINISHED for record in records):
+            queries.give_up({"of_operator": True}, start_error, outcome)
+        pending = {"of_operator": len(records) < len(self._queries), "continuous": ""}
         if self._continuous:
-            self._continuous.report(of_continuous, self._status["version"], outcome)
-        self._report(findings=outcome.findings, passed=outcome.passed, pending_queries=pending)
+            finished = [comparison for comparison in of_continuous if not comparison.is_open()]
+            self._continuous.report(finished, self._status["version"], outcome)
+            pending["continuous"] = self._continuous.question(finished, self._status["version"])
+        self._report(findings=outcome.findings, passed=outcome.passed, queries=records, pending_queries=pending)
 
     def _compare_queries(self, old_binary, binary):
-        # type: (str, str) -> List[queries.Comparison]
-        """Report the results of the operator's queries, and return the comparisons of the continuous ones."""
+        # type: (str, str) -> None
+        """Run the queries. Each result is reported at once, because the next query may end the worker."""
         running = QueryServer(lambda: self._factory.running_version(old_binary), self._serve, self._live.version)
         new = QueryServer(lambda: self._factory.new_version(binary).server, self._serve)
         with contextlib.closing(running):
@@ -281,13 +283,13 @@ class Worker(object):
             of_continuous = []
             if self._continuous:
                 of_continuous = self._continuous.begin(running)
-        queries.compare(of_operator + of_continuous, running, new, self._workspace.storage)
-        self._report(queries=[comparison.record for comparison in of_operator])
-        start_error = running.start_error or new.start_error
-        is_incomplete = any(comparison.record["result"] == queries.UNFINISHED for comparison in of_operator)
-        if start_error and is_incomplete:
-            queries.give_up({"of_operator": True}, start_error, self._outcome)
-        return of_continuous
+
+        def report():
+            # type: () -> None
+            self._report_outcome(of_operator, of_continuous, running.start_error or new.start_error)
+
+        report()
+        queries.compare(of_operator + of_continuous, running, new, self._workspace.storage, report)
 
     def _shards_without_queries(self):
         # type: () -> Set[str]

@@ -120,7 +120,7 @@ def compare_clones(running, new, shown=ANSWERS["shown"]):
     continuous = ContinuousQueries(live, 10**9, seconds=60)
     comparisons = continuous.begin(running_server)
     running_server.close()
-    queries.compare(comparisons, running_server, new_server, tempfile.gettempdir())
+    queries.compare(comparisons, running_server, new_server, tempfile.gettempdir(), on_result=lambda: None)
     outcome = Outcome()
     continuous.report(comparisons, "1.12.4", outcome)
     return outcome
@@ -179,6 +179,19 @@ def test_a_query_with_rows_is_run_for_one_interval():
     running = query_server.QueryServer(lambda: Clone([ROWS]), Clone.start)
     [comparison] = ContinuousQueries(Server(ANSWERS["shown"], None), now=650, seconds=60).begin(running)
     assert "time >= '1970-01-01T00:09:00Z' AND time < '1970-01-01T00:10:00Z'" in comparison.query.text
+
+
+def test_the_lookups_for_a_wide_query_count_against_the_budget(monkeypatch):
+    clock = [0]
+
+    def slow_parts(_server, query, _stored):
+        clock[0] += 1000
+        return [query.text]
+
+    monkeypatch.setattr(ContinuousQueries.__module__ + ".wide_queries.parts", slow_parts)
+    monkeypatch.setattr(ContinuousQueries.__module__ + ".monotonic", lambda: clock[0])
+    outcome = compare_clones(Clone([ROWS]), Clone([ROWS]), TWO_QUERIES)
+    assert outcome.passed == ["1 continuous query"]
 
 
 def test_the_query_after_a_slow_one_gets_a_fresh_server():
