@@ -189,6 +189,7 @@ def owner_of(path, manager, run):
         return None if result.rc else str(result.out.splitlines()[0])
     # With a merged /usr, dpkg knows a file by only one of its two names.
     outside_usr = re.sub(r"^/usr(?=/lib/)", "", path)
-    listing = run(["dpkg-query", "-S", outside_usr, "/usr" + outside_usr]).out
+    names = [outside_usr, "/usr" + outside_usr] if outside_usr.startswith("/lib/") else [path]
+    listing = run(["dpkg-query", "-S"] + names).out
     owner = re.search(r"(?m)^([^\s:,]+)[:,]", listing)
     return owner.group(1) if owner else None

@@ -149,6 +149,7 @@ class Client(object):
         self.url = transport.url
         self._transport = transport
         self._ignores_time = None  # type: Optional[bool]
+        self._is_cluster = None  # type: Optional[bool]
 
     # Queries
 
@@ -207,6 +208,13 @@ class Client(object):
     def servers(self):
         # type: () -> Any
         return self._get("/cluster/servers")
+
+    def is_cluster(self):
+        # type: () -> bool
+        """Return whether there are several servers. The server is asked only once."""
+        if self._is_cluster is None:
+            self._is_cluster = len(self.servers()) > 1
+        return self._is_cluster
 
     def shards(self):
         # type: () -> Any

@@ -244,7 +244,7 @@ def _queryable_columns(client, columns):
     queryable = {column for column in columns if QUERYABLE.match(column)}
     needing_quotes = {column for column in queryable if KEYWORD.match(column) or not PLAIN_NAME.match(column)}
     # A cluster forwards a name without its quotes (parser/value.go).
-    if needing_quotes and len(client.servers()) > 1:
+    if needing_quotes and client.is_cluster():
         return queryable - needing_quotes
     return queryable
 

@@ -14,6 +14,7 @@ import re
 from ... import _release
 from ..._host.account import account_for
 from ..conffiles import staged
+from ..installed import owner_of
 from . import tar_file
 
 try:
@@ -120,4 +121,4 @@ def _is_packaged(path, run):
     # type: (str, Callable[..., Any]) -> bool
     """Return whether dpkg or rpm owns a file."""
     real_path = os.path.realpath(path)
-    return run(["dpkg-query", "-S", real_path]).rc == 0 or run(["rpm", "-qf", real_path]).rc == 0
+    return any(owner_of(real_path, manager, run) for manager in ("dpkg", "rpm"))

@@ -190,7 +190,9 @@ def test_the_binary_is_found_by_unit_process_or_staged_record(tmpdir, host):
 
 def test_other_products_and_packaged_files_are_left_alone(host):
     def packaged(argv):
-        return run(argv)._replace(rc=0)
+        if argv[0] == "dpkg-query":
+            return run(argv)._replace(rc=0, out="influxdb: " + argv[-1])
+        return run(argv)
 
     assert host.detect(host.binary, package="influxdb") == {}
     assert host.detect(host.binary, runner=packaged) == {}

@@ -305,7 +305,7 @@ def test_columns_that_cannot_be_queried_are_read(column):
 @pytest.mark.parametrize("members", [1, 2])
 @pytest.mark.parametrize("column", ["a b", "a-b", u"\xe9", "5m", "95", "in", "Group", "a\n"])
 def test_only_a_cluster_reads_columns_that_need_quotes(column, members):
-    client = Client(servers=lambda: [{"id": number} for number in range(members)])
+    client = Client(is_cluster=lambda: members > 1)
     client.answers["select *"][0]["columns"][-1] = column
     client.answers["select count"] = client.answers['select count("value")']
     assert fingerprint(client)["fingerprint"]["totals"]["values"] == (3 if members == 1 else 1)
