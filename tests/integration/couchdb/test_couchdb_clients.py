@@ -84,7 +84,7 @@ def test_clients_that_break_are_named_in_both_directions(start_couchdb, tmp_path
     assert request() == 401
     (problem,) = observe(server, "compared", accept=["service-changed"])["clients"]["problems"]
     assert "/_dbs_info succeeded before, and now get HTTP 401" in problem
-    assert rejected(server) == "127.0.0.1 as ann b gets HTTP 401 on POST /_dbs_info"
+    assert rejected(server) == "a client at 127.0.0.1 as ann b gets HTTP 401 on /_dbs_info"
     assert [use["user"] for use in broken_uses(usage, [], OLD, NEW)] == [ANN[0]]
 
     assert "clients-unsupported" not in plan(server, OLD)

@@ -9,12 +9,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ....module_utils._errors import problem_of
+from ....module_utils._evidence import RELAPSED, relapsed_until
+from ....module_utils._text import plural
 from ..._node.checks import finding
 from ..._node.fleet import Fleet
+from ..._records import Facts
 from ..._versions import same
 from .. import history
 from ..history import Attempt
 from ..packages import moves
+from . import relapse
 from .handback import node_record
 
 
@@ -76,23 +80,33 @@ def _check_relapse(fleet: Fleet, attempts: Sequence[Attempt]) -> None:
     attempt = _installation(fleet, attempts)
     if not attempt or fleet.recovery.get("unfinished"):
         return
-    if problem := _problem_since_upgrade(fleet):
-        message = f"Run {attempt.run_id} upgraded it to {attempt.target}. {problem.rstrip('.')}"
-        remedy = "Look at the service's log, and roll the node back if the new version is the cause"
-        fleet.findings += [finding("node-relapsed", "blocker", message, remedy)]
-
-
-def _problem_since_upgrade(fleet: Fleet) -> str:
     node = node_record(fleet)
     if "service" not in node:
-        return ""
+        return
+    upgraded = f"Run {attempt.run_id} upgraded it to {attempt.target}."
+    remedy = "Look at the service's log, and roll the node back if the new version is the cause"
+    if outage := _outage(fleet, node):
+        fleet.findings += [finding(RELAPSED, "blocker", f"{upgraded} {outage}", remedy)]
+        return
+
+    # Over days, a restart of unknown cause is ordinary. Only a recorded crash counts.
+    health = relapse.read_health(fleet, attempt.change, service=node["service"]["name"])
+    if health["crashes"]:
+        entry = f"{relapsed_until(fleet.run.info['started'])}@{fleet.host.name}"
+        remedy += f". To accept only the crashes so far, add {entry} to fleet_accept"
+        fleet.findings += [finding(RELAPSED, "blocker", f"{upgraded} {health['problem'].rstrip('.')}", remedy)]
+    elif accepted := health.get("accepted_crashes"):
+        message = f"{upgraded} It has crashed {plural(accepted, 'time')} since, which was accepted"
+        fleet.findings += [finding(RELAPSED, "warning", message, "")]
+    relapse.record_clients(fleet, health)
+
+
+def _outage(fleet: Fleet, node: Facts) -> str:
     if not node["processes"] and not node.get("server"):  # one that answers runs, whatever its process is called
         return "Its server no longer runs"
     if fleet.has_finding("api-unreachable"):
         return "Its server does not answer"
-    # Over days, a restart of unknown cause is ordinary. Only a recorded crash counts.
-    health = fleet.host.call("node_health_info", service=node["service"]["name"], state_dir=fleet.state_dir)
-    return str(health["problem"]) if health["crashes"] else ""
+    return ""
 
 
 def _select_for_rollback(fleet: Fleet, attempts: Sequence[Attempt], run_ids: Sequence[str]) -> None:

@@ -80,4 +80,6 @@ def _health(fleet: Fleet) -> Result:
     # Rejected clients only hold further waves. They fail neither a finished upgrade nor a rollback.
     if fleet.direction == "upgrade" and "fleet_wave" in fleet.variables:
         change = fleet.plan_node.get("backup_id") or ""
+        if not change and (earlier := fleet.recovery.get("last")):  # an earlier run has made it
+            change = earlier["id"]
     return relapse.read_health(fleet, change, **fleet.health_options)

@@ -15,6 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
 RUN = "20300131T020000Z-7"
+UPGRADE = {"fleet_run": {"direction": "upgrade", "started": 86400}}
 
 
 def shell(arguments):
@@ -69,7 +70,9 @@ def test_a_missing_journal_is_empty_but_an_unreadable_one_is_an_error(tmp_path):
 def test_a_crash_or_a_stop_since_an_earlier_run_is_a_relapse(tmp_path, processes, server, crashes, count):
     attempt(tmp_path, "r1", "1.3.9", "1.4.3")
     record = {"service": {"name": "influxdb"}, "processes": processes, "server": server}
-    fleet = checked(tmp_path, "1.4.3", "1.3.9", {"problem": "It restarted.", "crashes": crashes}, influxdb_node=record)
+    fleet = checked(
+        tmp_path, "1.4.3", "1.3.9", {"problem": "It restarted.", "crashes": crashes}, influxdb_node=record, run=UPGRADE
+    )
     assert [finding["id"] for finding in fleet.findings] == ["node-relapsed"] * count
 
 
