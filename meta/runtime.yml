@@ -28,6 +28,12 @@ plugin_routing:
     influxdb_metadata: {action_plugin: dbfleet.upgrade.api}
     influxdb_writers_info: {action_plugin: dbfleet.upgrade.api}
 
+    cloudant_copies_info: {action_plugin: dbfleet.upgrade.resumable}
+    influxdb_backup: {action_plugin: dbfleet.upgrade.resumable}
+    influxdb_join: {action_plugin: dbfleet.upgrade.resumable}
+    influxdb_metastore_backup: {action_plugin: dbfleet.upgrade.resumable}
+    node_hold: {action_plugin: dbfleet.upgrade.resumable}
+
 # For module_defaults: group/dbfleet.upgrade.all.
 action_groups:
   all:

@@ -6,12 +6,14 @@
 
 from __future__ import annotations
 
+from functools import partial
 from importlib import import_module
 from typing import Any
 
 from ansible.plugins.action.normal import ActionModule as NormalAction
 
 from ..plugin_utils._ansible.in_process import ApiAction
+from ..plugin_utils._batches import resumable
 from ..plugin_utils._records import Result
 
 NAMES = (
@@ -45,4 +47,4 @@ class ActionModule(ApiAction):
             result: Result = NormalAction.run(self, tmp, task_vars)
             return result
         self.module = MODULES[name]
-        return super().run(tmp, task_vars)
+        return resumable.run_module(self.task.name, task_vars or {}, partial(super().run, tmp, task_vars))

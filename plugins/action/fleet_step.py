@@ -28,12 +28,15 @@ from ..plugin_utils._ansible.follower import HEARTBEAT
 from ..plugin_utils._ansible.heartbeat import WORKER
 from ..plugin_utils._ansible.invocation import entry_point
 from ..plugin_utils._ansible.results import PENDING
+from ..plugin_utils._batches import resumable
+from ..plugin_utils._batches.replay import TaskResult
 from ..plugin_utils._engine.role import FLEET
+from ..plugin_utils._engine.steps.rounds import is_at_risk, open_round
 from ..plugin_utils._engine.usage import entry_point_error
 from ..plugin_utils._node.fleet import Fleet
 from ..plugin_utils._products.registry import PRODUCTS, UTILITIES
 from ..plugin_utils._records import Result
-from ..plugin_utils._steps.host import Host
+from ..plugin_utils._steps.host import Host, plain
 from ..plugin_utils._steps.trace import TracingExecutor, origin
 
 # ansible-playbook imports this action before it forks. Otherwise each worker would compile the actions that its step
@@ -78,21 +81,29 @@ class ActionModule(Base):
         variables = dict(task_vars or {})
         executor = TracingExecutor(self, variables, step)
         host = Host(variables, executor.renderer(), executor, self.task.check_mode)
-        self._set_facts_of_failed_step(host, variables)
+        done = resumable.run(self.task.name, variables, lambda: self._perform(name, host, executor, task_vars or {}))
+        if done.result.get("failed"):
+            return done.result
+        return executor.publish(done.result, done.facts)
+
+    def _perform(self, name: str, host: Host, executor: TracingExecutor, task_vars: dict[str, Any]) -> TaskResult:
+        """Run the step, which may happen in a background process."""
+        self._set_facts_of_failed_step(host, task_vars)
         misuse = entry_point_error(*entry_point(self.task), Fleet(host))
         if misuse:
             if self.task.no_log:  # which hides the result
                 console.show(misuse)
-            return {"msg": misuse, "failed": True}
+            return TaskResult({"msg": misuse, "failed": True})
 
-        result = self._run_with_heartbeat(name, host, executor)
-        if not result.get("failed"):
-            return executor.publish(result, host.facts)
-        pending: Result = {}
-        if not self.task.delegate_facts:
-            pending.update(host.facts)
-        pending[FAILURE_ID] = uuid.uuid4().hex
-        return {**result, **executor.result, PENDING: pending}
+        result = {**self._run_with_heartbeat(name, host, executor), **executor.result}
+        own_facts = {} if self.task.delegate_facts else host.facts
+        if result.get("failed"):
+            result[PENDING] = {**own_facts, FAILURE_ID: uuid.uuid4().hex}
+        if not resumable.applies(task_vars):
+            return TaskResult(result, host.facts)
+        replaced = {fact: task_vars[fact] for fact in own_facts if fact in task_vars}
+        replaced[FAILURE_ID] = task_vars.get(FAILURE_ID)
+        return TaskResult(plain(result), host.facts, plain(replaced), is_at_risk(Fleet(host)))
 
     def _set_facts_of_failed_step(self, host: Host, variables: dict[str, Any]) -> None:
         """Set the facts that the last failed step has left pending, unless an earlier step has done so."""
@@ -106,6 +117,8 @@ class ActionModule(Base):
 
     def _run_with_heartbeat(self, name: str, host: Host, executor: TracingExecutor) -> Result:
         """Run a step, show the elapsed time while it is silent, and close the executor."""
+        if STEPS[name][1] is open_round:  # the steps that it waits for show their own time
+            return _run_step(name, host, executor)
         label = f"{host.name}  {self.task.name or name}"
         try:
             # A little later than the heartbeat of an action that the step calls, which says more.

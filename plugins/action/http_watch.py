@@ -7,8 +7,8 @@
 from __future__ import annotations
 
 from ..plugin_utils._ansible.action import Action
-from ..plugin_utils._ansible.follower import playbook_pid
 from ..plugin_utils._ansible.in_process import routed
+from ..plugin_utils._ansible.processes import playbook_pid
 from ..plugin_utils._records import Result
 
 

@@ -16,22 +16,18 @@ import getpass
 import math
 import os
 import platform
-import subprocess
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any
 
 from ..module_utils._errors import FleetError
-from ..module_utils._host import procfs
 from ..module_utils._host.lock import ARGUMENTS, holder
 from ..plugin_utils._ansible import keeper
 from ..plugin_utils._ansible.action import Action
-from ..plugin_utils._ansible.follower import playbook_pid
+from ..plugin_utils._ansible.processes import PROC, playbook_pid, start_of
 from ..plugin_utils._node import lock_commands
 from ..plugin_utils._records import Result
 
 MODULE = "dbfleet.upgrade.node_lock"
-PROC = Path("/proc")
 CONTROLLER_KEYS = ("host", "boot_id", "namespace")
 
 
@@ -111,18 +107,6 @@ def identity() -> dict[str, Any]:
         "pid": pid,
         "pid_started": start_of(pid),
     }
-
-
-def start_of(pid: int, proc: Path = PROC) -> str | None:
-    """Return a process's start time as an opaque value, or None if it is dead or a zombie."""
-    has_procfs = (proc / "self").exists()
-    if not has_procfs:
-        ps = subprocess.run(["ps", "-o", "lstart=", "-p", str(pid)], capture_output=True, text=True, check=False)
-        return ps.stdout.strip() or None
-    process = procfs.stat(pid, str(proc))
-    if not process or not process.is_alive:
-        return None
-    return str(process.ticks)
 
 
 def user() -> str:

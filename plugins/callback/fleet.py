@@ -33,6 +33,7 @@ from typing import Any
 from ansible import constants as C
 
 from ..plugin_utils._ansible.callback import Callback, Event, including_task, rescuing_task, unpack
+from ..plugin_utils._ansible.results import SET_ASIDE
 from ..plugin_utils._report.screen import Screen
 from ..plugin_utils._steps.errors import reason
 
@@ -75,6 +76,7 @@ class CallbackModule(Callback):
         self._is_report_pending = False  # the last report was quiet, so the summary is still to come
         self._rescued: list[Event] = []  # the failures since the last summary that a rescue section has handled
         self._screen: Screen | None = None  # the status lines, only on a terminal
+        self._set_aside: set[str] = set()  # their status lines keep the task that continues
         self._print = self.display.display
         self._main_pid = os.getpid()
 
@@ -119,7 +121,7 @@ class CallbackModule(Callback):
     def v2_runner_on_start(self, host: Any, task: Any) -> None:
         if not self._is_ours(task):
             super().v2_runner_on_start(host, task)
-        elif self._screen:
+        elif self._screen and host.name not in self._set_aside:
             self._screen.update(host.name, task.name)
 
     def _track_phase(self, event: Event) -> None:
@@ -166,6 +168,10 @@ class CallbackModule(Callback):
             return
         self.show_warnings(event)
         self._track_phase(event)
+        if event.result.get(SET_ASIDE):
+            self._set_aside.add(event.host)
+        elif not event.task.run_once:
+            self._set_aside.discard(event.host)
         if "quiet" in event.result:  # the result of fleet_report
             self._is_report_pending = bool(event.result.get("quiet"))
             self._is_reported = not self._is_report_pending

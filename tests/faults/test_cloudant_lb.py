@@ -13,7 +13,7 @@ import pytest
 import yaml
 from conftest import Fleet, packages
 from runs import FindingId, Run, phrase
-from triggers import after, has_reached, kill_at, module, step
+from triggers import after, has_reached, kill_at, step
 
 from dbfleet_lab.clients.influxdb_load import Prober
 from dbfleet_lab.shell import wait_until
@@ -132,7 +132,7 @@ def test_the_last_balancer_is_left_alone_unless_that_is_accepted(pair: Fleet) ->
 
 
 def test_a_controller_that_is_killed_in_one_phase_after_the_other(pair: Fleet) -> None:
-    keepalived_stopped = after(module("service"))
+    keepalived_stopped = after(step("cloudant_lb.stop_keepalived"))
     for moment in (keepalived_stopped, step("cloudant_lb.install"), after(step("cloudant_lb.compare_service"))):
         kill_at(pair.start(playbook="cloudant_lb"), moment)
     again = upgrade(pair)

@@ -17,7 +17,7 @@ import pytest
 from conftest import LAB, TESTS, Fleet, packages
 from runs import Run
 from test_influxdb_legacy import LATER, NEW, OLD, SHARED, Legacy, back, done, fill, rollback
-from triggers import Moment, is_in, kill_at, module, step
+from triggers import Moment, is_in, kill_at, step
 
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.clients.influxdb_legacy_clients import FAILED
@@ -34,7 +34,11 @@ pytestmark = [
 ]
 
 BATCH = 200
-UP_TO_THE_STOP = (step("influxdb_legacy.turn_clients_away"), module("service"), step("influxdb_legacy.swap"))
+UP_TO_THE_STOP = (
+    step("influxdb_legacy.turn_clients_away"),
+    step("influxdb_legacy.restart"),
+    step("influxdb_legacy.swap"),
+)
 
 
 def start(fleet: Callable[..., Any], nodes: int = 1) -> Legacy:

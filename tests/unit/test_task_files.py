@@ -62,7 +62,30 @@ def test_no_step_is_repeated_by_its_task():
     tasks = [task for file in ROOT.glob("roles/*/tasks/*.yml") for task in tasks_in(yaml.safe_load(file.read_bytes()))]
     steps = [task for task in tasks if "dbfleet.upgrade.fleet_step" in task]
     assert steps
-    assert [task["name"] for task in steps if {"loop", "until"} & set(task)] == []
+    repeated = {task["dbfleet.upgrade.fleet_step"]["step"] for task in steps if {"loop", "until"} & set(task)}
+    assert repeated == {"fleet.run_command"}  # it sets none
+
+
+def actions_from(files):
+    """Return the actions of the task files, and of those that they include."""
+    actions = set()
+    for file in files:
+        for task in tasks_in(yaml.safe_load(file.read_bytes())):
+            actions.update(key for key in task if "." in key)
+            included = task.get("ansible.builtin.include_tasks") or task.get("ansible.builtin.import_tasks")
+            if included and file.with_name(included) not in files:
+                files.append(file.with_name(included))
+    return actions
+
+
+def test_every_task_of_a_change_can_be_set_aside_and_replayed():
+    """Any other task would hold up the batch, and run again in a replay."""
+    phases = ("backup", "upgrade", "verify", "rollback", "copy", "compare", "finish")
+    files = [file for file in ROOT.glob("roles/*/tasks/*.yml") if file.stem in phases and file.parts[-3] != "fleet"]
+    routed = yaml.safe_load((ROOT / "meta/runtime.yml").read_bytes())["plugin_routing"]["modules"]
+    resumable = {f"dbfleet.upgrade.{name}" for name in ("fleet_step", *routed)}
+    without_effect = {f"ansible.builtin.{name}" for name in ("include_tasks", "import_tasks", "fail")}
+    assert actions_from(files) - resumable == without_effect
 
 
 def test_no_role_option_is_marked_no_log():

@@ -13,7 +13,6 @@ from __future__ import annotations
 
 import copy
 import multiprocessing
-import os
 import sys
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -29,7 +28,7 @@ from .._records import Facts, Result
 from .._records.container import Container
 from .action import Base, hiding_file_content, option_variables
 from .compatibility import ANSIBLE_CORE
-from .follower import playbook_alive
+from .processes import playbook_alive, playbook_pid
 
 INTERPRETER = "discovered_interpreter_python"
 
@@ -100,7 +99,7 @@ class Executor:
         else:
             # These versions decide by the action's name. They read it back from the worker, unless the task has a loop.
             self._action._task.action = "ansible.builtin.set_fact"
-        return _as_data({**result, **self.result, "ansible_facts": facts})  # Ansible would trust a result of set_fact
+        return _as_data({**result, "ansible_facts": facts})  # Ansible would trust a result of set_fact
 
     def close(self) -> None:
         """Close the connections to delegates, and remove the step's temporary directory from the node."""
@@ -186,7 +185,7 @@ class Executor:
 
         templar = node_templar.copy_with_new_env(available_variables=delegate_vars)
         context.connection = templar.template(delegate_vars.get("ansible_connection") or task.get_play().connection)
-        connection = connection_loader.get(context.connection, context, ansible_playbook_pid=str(os.getppid()))
+        connection = connection_loader.get(context.connection, context, ansible_playbook_pid=str(playbook_pid()))
         # On the controller, discovery may find a Python without the libraries.
         if connection.transport == "local" and find_spec("influxdb"):
             delegate_vars.setdefault("ansible_python_interpreter", sys.executable)

@@ -12,8 +12,6 @@ outlive a killed one, and must not resume a swap during a recovery.
 from __future__ import annotations
 
 import contextlib
-import multiprocessing
-import os
 import time
 from typing import ClassVar
 
@@ -24,6 +22,7 @@ from .._records import Result
 from . import console
 from .action import Action
 from .heartbeat import WORKER
+from .processes import playbook_alive
 
 RECONNECT_TIMEOUT = 300
 
@@ -32,21 +31,6 @@ PAUSES = (1.0, 2.0, 4.0, 8.0, 15.0)
 
 HEARTBEAT = 9.0
 """Seconds of silence before the elapsed time is shown. With the pause between calls, lines are at most 10 s apart."""
-
-
-def playbook_pid() -> int:
-    """Return the PID of ansible-playbook, which forks a worker for every task."""
-    parent = multiprocessing.parent_process()
-    if parent and parent.pid:
-        return parent.pid
-    return os.getpid()
-
-
-def playbook_alive() -> bool:
-    """Return whether ansible-playbook, which forked this worker, is alive."""
-    # An orphan gets a new parent at once. multiprocessing's is_alive() is unreliable here: later workers inherit the
-    # pipe that it checks.
-    return playbook_pid() in (os.getpid(), os.getppid())
 
 
 def crashed(result: Result) -> bool:

@@ -30,7 +30,7 @@ from ...module_utils._http import routing
 from .._records import Result
 from . import console
 from .action import Base
-from .follower import playbook_alive
+from .processes import playbook_alive
 from .ssh_routes import Routes
 
 QUIET = 4.0

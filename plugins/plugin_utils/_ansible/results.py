@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from .._records import Facts
 
+SET_ASIDE = "set_aside"
+"""The key in the result of a task whose work continues."""
 PENDING = "_ansible_dbfleet_facts"
 """Ansible ignores the facts of a failed task. They stay in its result under this key, which is never displayed."""
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from .._node.fleet import Fleet
 from .._node.packages import stage_installer
 from .._steps.scope import Role
-from .steps import change, controller, health, inspection, pacing, report, restart, review, stage
+from .steps import change, controller, health, inspection, pacing, report, restart, review, rounds, stage
 from .usage import check_usage
 
 FLEET = Role(
@@ -54,6 +54,9 @@ FLEET = Role(
         change.record_hook,
         change.record_hook_failure,
         change.finish_hooks,
+        rounds.open_round,
+        rounds.rewind,
+        rounds.run_command,
         report.discard_report,
         report.report_start,
         report.report_results,

@@ -45,7 +45,7 @@ from .._records.packages import (
     SwapPackage,
 )
 from .._records.plan import PlanEntry, Planning, PlanRecord
-from .._records.run import CheckedPeer, HostSettings, Peer, RunInfo, RunSettings, RunStart, WaveTiming
+from .._records.run import BatchInfo, CheckedPeer, HostSettings, Peer, RunInfo, RunSettings, RunStart, WaveTiming
 from .._steps.modules import NODE_COPIES
 from .._steps.scope import Fact, LargeFact, Scope, Setting, flag, raw, text
 
@@ -75,6 +75,7 @@ class Run(Scope):
     wave_timing = Fact[WaveTiming]()
     staging = Fact[list[str]]()  # the nodes that must be staged by its start
     decisions = LargeFact[dict[str, Outcome]]()  # see _engine/rollout.py
+    batches = Fact[dict[str, BatchInfo]]()  # of the nodes that start
 
     @property
     def variables(self) -> Facts:
@@ -150,6 +151,9 @@ class Fleet(Scope):
     is_watched = Fact(False)  # its health was checked after its change
     ready = Fact(False)
     entered = Fact(False)
+    batch = Setting[BatchInfo](raw, "__fleet_batch", {})  # a loop variable
+    replay_dir = Fact("")  # on the controller, if the node's batch has other clusters
+    finished_phases = Fact[list[str]]([])  # those that a replay leaves out
     phase_entered = Fact("")
     serving = Fact("")  # the version that a rollback leaves
     upgrade_fingerprint = Fact[Verification]({})

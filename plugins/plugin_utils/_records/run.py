@@ -126,6 +126,13 @@ class RunStart(TypedDict, total=False):
     error: str
 
 
+class BatchInfo(TypedDict, total=False):
+    """The nodes of a wave that change at the same time. It is empty for a node that does not start."""
+
+    number: int
+    directory: str  # on the controller; "" if the batch has only one cluster
+
+
 class WaveTiming(TypedDict):
     """fleet_wave_timing."""
 

@@ -1,7 +1,8 @@
 ---
 - name: Read each balancer's IP addresses, and check its keepalived
-  ansible.builtin.command:
-    argv: "{{ item.argv }}"
+  dbfleet.upgrade.fleet_step: {step: fleet.run_command}
+  vars:
+    __fleet_command: "{{ item.argv }}"
   loop: "{{ cloudant_lb_probes }}"
   delegate_to: "{{ item.host }}"
   register: __cloudant_lb_probed
@@ -17,21 +18,18 @@
   when: cloudant_lb_mark.keepalived
   block:
     - name: Stop keepalived to release the virtual address
-      ansible.builtin.service:
-        name: "{{ cloudant_lb_keepalived_service }}"
-        state: stopped
+      dbfleet.upgrade.fleet_step: {step: cloudant_lb.stop_keepalived}
 
     - name: Stop HAProxy so that only a peer can respond
-      ansible.builtin.service:
-        name: "{{ cloudant_lb_service }}"
-        state: stopped
+      dbfleet.upgrade.fleet_step: {step: cloudant_lb.stop_haproxy}
 
     - name: Wait until the virtual address responds
       dbfleet.upgrade.fleet_step: {step: cloudant_lb.wait_for_failover}
 
     - name: Find the holder of the virtual address
-      ansible.builtin.command:
-        argv: "{{ item.argv }}"
+      dbfleet.upgrade.fleet_step: {step: fleet.run_command}
+      vars:
+        __fleet_command: "{{ item.argv }}"
       loop: "{{ cloudant_lb_probes }}"
       delegate_to: "{{ item.host }}"
       register: __cloudant_lb_probed

@@ -6,9 +6,7 @@
   dbfleet.upgrade.fleet_step: {step: cloudant_lb.compare_service}
 
 - name: Start keepalived
-  ansible.builtin.service:
-    name: "{{ cloudant_lb_keepalived_service }}"
-    state: started
+  dbfleet.upgrade.fleet_step: {step: cloudant_lb.start_keepalived}
   when: cloudant_lb_mark.keepalived
 
 - name: Wait until the virtual address has failed back
@@ -16,8 +14,9 @@
   changed_when: false
 
 - name: Find the holder of the virtual address
-  ansible.builtin.command:
-    argv: "{{ item.argv }}"
+  dbfleet.upgrade.fleet_step: {step: fleet.run_command}
+  vars:
+    __fleet_command: "{{ item.argv }}"
   loop: "{{ cloudant_lb_probes }}"
   delegate_to: "{{ item.host }}"
   register: __cloudant_lb_probed

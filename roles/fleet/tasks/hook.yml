@@ -7,9 +7,13 @@
 
     - name: Include the hook's tasks
       ansible.builtin.include_tasks: "{{ fleet_hook_files[fleet_hook] }}"
+      when: not __fleet_replays
+      vars:
+        __fleet_is_resumable: false
 
-    - name: Record the end of the hook
+    # A replay leaves out the hook. With the same name, this task then repeats the result of either.
+    - name: Record the result of the hook
       dbfleet.upgrade.fleet_step: {step: fleet.record_hook}
   rescue:
-    - name: Record the failure of the hook
+    - name: Record the result of the hook
       dbfleet.upgrade.fleet_step: {step: fleet.record_hook_failure}

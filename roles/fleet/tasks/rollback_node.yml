@@ -5,6 +5,8 @@
   block:
     - name: Record the start of the rollback
       dbfleet.upgrade.fleet_step: {step: fleet.enter_rollback}
+      vars:
+        __fleet_replay_starts_here: true
 
     - name: Roll back
       ansible.builtin.include_role:

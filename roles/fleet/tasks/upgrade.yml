@@ -30,6 +30,12 @@
   delegate_to: localhost
   delegate_facts: true
 
-- name: Change the wave's nodes
+# Ansible runs the hosts with the same loop item together, and one such group after another.
+- name: Change the wave's nodes, batch by batch
   ansible.builtin.include_tasks: change.yml
+  loop:
+    - "{{ hostvars['localhost'].fleet_batches[inventory_hostname] | default({}) }}"
+  loop_control:
+    loop_var: __fleet_batch
+    label: "{{ __fleet_batch.number | default('none') }}"
   when: inventory_hostname in hostvars['localhost'].fleet_decisions

@@ -1,14 +1,4 @@
 ---
-# Stop first, because systemd still considers a killed server active.
-- name: Stop the server
-  ansible.builtin.service:
-    name: "{{ influxdb_legacy_service }}"
-    state: stopped
-
-- name: Start the server
-  ansible.builtin.service:
-    name: "{{ influxdb_legacy_service }}"
-    state: started
-
-- name: Wait until the server responds
-  dbfleet.upgrade.fleet_step: {step: influxdb_legacy.await_response}
+# One task, so that a cluster that is set aside in it cannot resume with another member's stop.
+- name: Restart the server, and wait until it responds
+  dbfleet.upgrade.fleet_step: {step: influxdb_legacy.restart}

@@ -23,9 +23,7 @@
           dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.record_stop}
 
         - name: Stop the server
-          ansible.builtin.service:
-            name: "{{ influxdb_node.service.name }}"
-            state: stopped
+          dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.stop_server}
 
         - name: Read the final metadata of the stopped server
           dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.require_same_metadata}

@@ -4,7 +4,7 @@
 
 """The steps around a node's phases, its rollback and its hooks. They record its outcome.
 
-roles/fleet/tasks/change.yml runs them, and steers by fleet_outcome: the phases start only while it is empty, and a
+roles/fleet/tasks/procedure.yml runs them, and steers by fleet_outcome: the phases start only while it is empty, and a
 node that still has none after them is rolled back. A node succeeds only if nothing objects after its last phase.
 A failure is left to the automatic rollback only if the node may have changed, fleet_rollback is auto, the role has not
 declared the node's state safe, and more is wrong than an incomplete comparison.
@@ -26,6 +26,7 @@ from ..outcome import failure, node_objection, rollback_outcome
 from .handback import hand_back, record_baseline
 from .journal import announce, journal, journal_failure
 from .locks import lock_gate
+from .rounds import join_batch
 
 _HOOK_FAILED = "The after_node hook failed"
 
@@ -33,6 +34,7 @@ _HOOK_FAILED = "The after_node hook failed"
 def enter(fleet: Fleet) -> None:
     """Let the node start, unless the rollout policy holds it back."""
     fleet.entered = True
+    join_batch(fleet)
     # A comparison from before the change says nothing about it.
     fleet.fingerprint = {}
     fleet.service = {}

@@ -17,6 +17,7 @@ from ..._plan.verdict import names
 from .. import waves
 from ..rollout import Rollout, State, States, not_started, starting
 from .report import report_progress
+from .rounds import batches_of
 
 NAMES_SHOWN = 10
 
@@ -83,6 +84,7 @@ def start_wave(fleet: Fleet) -> None:
         if not fleet.host.hostvars[name].get("fleet_ready"):  # it would replace a canary that has just been refused
             decisions[name] = not_started("later", "it was not staged for this wave")
     run.decisions = decisions
+    run.batches = batches_of(fleet, starting(decisions), rollout.cluster_of)
     if nodes := starting(run.decisions):
         report_progress(fleet, under_way=nodes)
         console.show(f"Wave {fleet.wave} of {len(rollout.waves)}: {names(nodes, NAMES_SHOWN)}")

@@ -7,7 +7,15 @@
     ansible_ssh_common_args: -o ProxyCommand=false
 
 - name: Write the new version
-  ansible.builtin.raw: >-
-    sleep {{ delay | default(0) }}; cd {{ fleet_state_dir }};
-    echo {{ fleet_plan_node.to }} > version; echo upgrade {{ inventory_hostname }} >> ../events; {{ afterwards | default('true') }}
+  dbfleet.upgrade.fleet_step: {step: fleet.run_command}
+  vars:
+    __fleet_command: >-
+      sleep {{ delay | default(0) }}; cd {{ fleet_state_dir }};
+      echo {{ fleet_plan_node.to }} > version; echo upgrade {{ inventory_hostname }} >> ../events; {{ afterwards | default('true') }}
   changed_when: true
+
+- name: Run the further steps that the test asks for
+  ansible.builtin.include_tasks: command.yml
+  loop: "{{ range(commands | default([]) | length) | list }}"
+  loop_control:
+    loop_var: command_number

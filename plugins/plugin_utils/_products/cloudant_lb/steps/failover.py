@@ -118,6 +118,14 @@ def _note_in_journal(lb: Balancer) -> None:
     lb.host.call("node_journal", state_dir=fleet.state_dir, run_id=fleet.run.id, **event)
 
 
+def stop_keepalived(lb: Balancer) -> None:
+    lb.host.call("ansible.builtin.service", name=lb.keepalived_service, state="stopped")
+
+
+def stop_haproxy(lb: Balancer) -> None:
+    lb.host.call("ansible.builtin.service", name=lb.service, state="stopped")
+
+
 def wait_for_failover(lb: Balancer) -> None:
     """Require that the virtual address responds while this balancer is stopped."""
     url = lb.virtual_url
@@ -227,6 +235,10 @@ def _observe_service(lb: Balancer, state: str, backup_dir: str) -> None:
         accept=lb.fleet.accept,
     )
     fail_on(lb.fleet.service.get("objection"))
+
+
+def start_keepalived(lb: Balancer) -> None:
+    lb.host.call("ansible.builtin.service", name=lb.keepalived_service, state="started")
 
 
 def wait_for_failback(lb: Balancer) -> None:

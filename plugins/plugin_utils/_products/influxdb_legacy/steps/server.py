@@ -56,6 +56,13 @@ def query_server(db: InfluxLegacy) -> Result:
     return info
 
 
+def restart(db: InfluxLegacy) -> None:
+    # Stop first, because systemd still considers a killed server active.
+    db.host.call("ansible.builtin.service", name=db.service, state="stopped")
+    db.host.call("ansible.builtin.service", name=db.service, state="started")
+    await_response(db)
+
+
 def await_response(db: InfluxLegacy) -> None:
     """Wait until the API responds, or fail with the last error."""
 

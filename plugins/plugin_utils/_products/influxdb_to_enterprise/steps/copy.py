@@ -141,6 +141,10 @@ def record_stop(db: ToEnterprise) -> None:
     _write_state(db, stopping=True)
 
 
+def stop_server(db: ToEnterprise) -> None:
+    db.host.call("ansible.builtin.service", name=db.server["service"]["name"], state="stopped")
+
+
 def require_same_metadata(db: ToEnterprise) -> None:
     """Require that the stopped server has no database, user or continuous query that this run has not copied."""
     final_metadata = modules.stored_metadata(db)

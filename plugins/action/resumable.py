@@ -1,0 +1,21 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The action of the node's modules that are tasks of a change, so that they can be set aside like its steps."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+
+from ansible.plugins.action.normal import ActionModule as NormalAction
+
+from ..plugin_utils._ansible.action import Base
+from ..plugin_utils._batches import resumable
+from ..plugin_utils._records import Result
+
+
+class ActionModule(Base, NormalAction):
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
+        return resumable.run_module(self.task.name, task_vars or {}, partial(super().run, tmp, task_vars))

@@ -1,0 +1,166 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Who works and who waits in a batch, and when a slow cluster is set aside.
+
+A task sees other hosts' facts only as they were when it began. So this state is kept in the directories
+BATCH/CLUSTER/NODE on the controller. The nodes of a cluster that change together rely on taking each task together,
+and are therefore set aside and resumed as one.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import hashlib
+import json
+import shutil
+from collections.abc import Mapping, Sequence
+from dataclasses import asdict, dataclass
+from pathlib import Path
+from typing import IO
+
+from ...module_utils._host.files import replacing
+from .replay import Replay
+
+MAX_NODES = 10
+"""With more, the controller's own work for the others would keep a node waiting."""
+DELAY_BUDGET = 40.0
+"""The seconds that a node waits for others' tasks in all. The rest of a minute is left for the replays."""
+SHARE_PER_TASK = 0.1
+"""Of what remains of the budget. Short differences are waited out, because that is cheaper than a replay."""
+MIN_PATIENCE = 0.5
+
+
+def split(nodes: Sequence[str], cluster_of: Mapping[str, str], forks: int) -> list[list[str]]:
+    """Return a wave's batches, in which no node has to wait for a fork that another cluster occupies."""
+    members: dict[str, list[str]] = {}
+    for name in nodes:
+        members.setdefault(cluster_of[name], []).append(name)
+    size = min(forks, MAX_NODES)
+    batches: list[list[str]] = []
+    for together in members.values():
+        if batches and len(batches[-1]) + len(together) <= size:
+            batches[-1] += together
+        else:
+            batches.append(together)
+    return batches
+
+
+@dataclass(frozen=True)
+class Wait:
+    """A node's state after its last task."""
+
+    since: float = 0.0
+    is_at_risk: bool = False
+    earlier_seconds: float = 0.0
+
+    def total(self, now: float) -> float:
+        """Return how long the node has been at risk without a task running for it."""
+        if not self.is_at_risk:
+            return self.earlier_seconds
+        return self.earlier_seconds + now - self.since
+
+    def is_too_long(self, task_started: float, now: float) -> bool:
+        """Return whether another cluster's task has held up this node for as long as it may."""
+        patience = max(MIN_PATIENCE, SHARE_PER_TASK * (DELAY_BUDGET - self.total(now)))
+        return now - max(self.since, task_started) > patience
+
+
+@dataclass(frozen=True)
+class Node:
+    directory: Path
+
+    @property
+    def cluster(self) -> Cluster:
+        return Cluster(self.directory.parent)
+
+    @property
+    def replay(self) -> Replay:
+        return Replay(self.directory)
+
+    def open_lock(self) -> IO[bytes]:
+        """Open the file that is locked while a task runs for the node. Even a killed process releases it."""
+        return (self.directory / "lock").open("a+b")
+
+    @property
+    def is_working(self) -> bool:
+        with self.open_lock() as lock:
+            try:
+                fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
+            except BlockingIOError:
+                return True
+        return False
+
+    def read_wait(self) -> Wait:
+        try:
+            return Wait(**json.loads((self.directory / "wait").read_bytes()))
+        except FileNotFoundError:  # before its first task
+            return Wait()
+
+    def write_wait(self, wait: Wait) -> None:
+        with replacing(str(self.directory / "wait"), durable=False) as stream:
+            stream.write(json.dumps(asdict(wait)).encode())
+
+
+@dataclass(frozen=True)
+class Cluster:
+    directory: Path
+
+    @property
+    def nodes(self) -> list[Node]:
+        return [Node(path) for path in self.directory.iterdir() if path.is_dir()]
+
+    @property
+    def is_working(self) -> bool:
+        return any(node.is_working for node in self.nodes)
+
+    @property
+    def _marker(self) -> Path:
+        return self.directory / "set-aside"  # roles/fleet/vars/main.yml tests whether it exists
+
+    @property
+    def is_set_aside(self) -> bool:
+        return self._marker.exists()
+
+    def set_aside(self) -> None:
+        self._marker.touch()
+
+    def resume(self) -> None:
+        for node in self.nodes:
+            node.replay.rewind()
+        self._marker.unlink()
+
+    def holds_up_another(self, task_started: float, now: float) -> bool:
+        for other in Batch(self.directory.parent).clusters:
+            if other == self or other.is_working:
+                continue
+            waits = [node.read_wait() for node in other.nodes]
+            latest = max(waits, key=lambda wait: wait.since)
+            if any(wait.is_at_risk for wait in waits) and latest.is_too_long(task_started, now):
+                return True
+        return False
+
+
+@dataclass(frozen=True)
+class Batch:
+    directory: Path
+
+    @property
+    def clusters(self) -> list[Cluster]:
+        return [Cluster(path) for path in self.directory.iterdir()]
+
+    def add(self, cluster: str, name: str) -> Node:
+        directory = self.directory / _file_name(cluster) / _file_name(name)
+        directory.mkdir(parents=True, exist_ok=True)
+        return Node(directory)
+
+    def remove_finished(self) -> None:
+        """Call this between rounds, when every cluster has either run all its tasks or is set aside."""
+        for cluster in self.clusters:
+            if not cluster.is_set_aside:
+                shutil.rmtree(cluster.directory)
+
+
+def _file_name(name: str) -> str:
+    return hashlib.sha256(name.encode()).hexdigest()
