@@ -88,4 +88,4 @@ def fork_background(work: Callable[[], None]) -> int:
 def _exit_with_playbook() -> None:
     while playbook_alive():
         time.sleep(WATCH_SECONDS)
-    os._exit(1)
+    os.kill(os.getpid(), signal.SIGKILL)

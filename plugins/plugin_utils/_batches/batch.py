@@ -25,11 +25,16 @@ from .replay import Replay
 
 MAX_NODES = 10
 """With more, the controller's own work for the others would keep a node waiting."""
-DELAY_BUDGET = 40.0
-"""The seconds that a node waits for others' tasks in all. The rest of a minute is left for the replays."""
-SHARE_PER_TASK = 0.1
-"""Of what remains of the budget. Short differences are waited out, because that is cheaper than a replay."""
-MIN_PATIENCE = 0.5
+PATIENCE = 3.0
+"""Seconds. While the clusters finish a task at shorter intervals, waiting costs them less than replays would."""
+BUDGET = 50.0
+"""The seconds that a node at risk waits in all, while it keeps pace with others."""
+BUDGET_WHEN_SET_ASIDE = 15.0
+"""Less, because the node also has to wait for replays."""
+SHARE_PER_TASK = 1 / 3
+"""Of what remains of a budget."""
+SHORTEST_TASK = 0.2
+"""Seconds for which a task runs in any case. Many only set a fact."""
 
 
 def split(nodes: Sequence[str], cluster_of: Mapping[str, str], forks: int) -> list[list[str]]:
@@ -61,10 +66,11 @@ class Wait:
             return self.earlier_seconds
         return self.earlier_seconds + now - self.since
 
-    def is_too_long(self, task_started: float, now: float) -> bool:
-        """Return whether another cluster's task has held up this node for as long as it may."""
-        patience = max(MIN_PATIENCE, SHARE_PER_TASK * (DELAY_BUDGET - self.total(now)))
-        return now - max(self.since, task_started) > patience
+    def patience(self, now: float, is_set_aside: bool) -> float:
+        """Return the seconds for which one task of another cluster may hold up this node."""
+        if is_set_aside:
+            return max(SHORTEST_TASK, SHARE_PER_TASK * (BUDGET_WHEN_SET_ASIDE - self.total(now)))
+        return max(PATIENCE, SHARE_PER_TASK * (BUDGET - self.total(now)))
 
 
 @dataclass(frozen=True)
@@ -131,15 +137,26 @@ class Cluster:
             node.replay.rewind()
         self._marker.unlink()
 
+    def wait_at_risk(self) -> Wait | None:
+        """Return the wait of the last node at risk to finish a task, unless the cluster still waits for itself."""
+        if self.is_working:
+            return None
+        waits = [node.read_wait() for node in self.nodes]
+        at_risk = [wait for wait in waits if wait.is_at_risk]
+        return max(at_risk, key=lambda wait: wait.since, default=None)
+
     def holds_up_another(self, task_started: float, now: float) -> bool:
+        """Return whether this cluster's running task has kept a node at risk waiting for too long."""
+        delays = []
         for other in Batch(self.directory.parent).clusters:
-            if other == self or other.is_working:
+            wait = other.wait_at_risk()
+            if other == self or not wait:
                 continue
-            waits = [node.read_wait() for node in other.nodes]
-            latest = max(waits, key=lambda wait: wait.since)
-            if any(wait.is_at_risk for wait in waits) and latest.is_too_long(task_started, now):
+            delay = now - max(wait.since, task_started)
+            if delay > wait.patience(now, other.is_set_aside):
                 return True
-        return False
+            delays.append(delay)
+        return bool(delays) and min(delays) > PATIENCE
 
 
 @dataclass(frozen=True)

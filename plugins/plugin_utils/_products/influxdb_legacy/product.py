@@ -74,7 +74,7 @@ PRODUCT = Product(
         upgrade.begin,
         upgrade.precopy,
         upgrade.turn_clients_away,
-        server.await_response,
+        server.restart,
         server.restore_config,
         upgrade.record_wal_applied,
         server.require_stopped,

@@ -55,6 +55,7 @@ PRODUCT = Product(
         copy.await_switch,
         copy.require_idle,
         copy.record_stop,
+        copy.stop_server,
         copy.require_same_metadata,
         copy.apply_write_limits,
         copy.restart_server,

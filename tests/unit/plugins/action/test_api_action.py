@@ -54,7 +54,7 @@ def test_the_routed_modules_are_those_of_the_action():
 def test_the_action_runs_the_module_that_the_task_names(name, prefix):
     action = api.ActionModule.__new__(api.ActionModule)
     task = {"delegate_to": None, "async_val": 0, "environment": [], "check_mode": False}
-    action._task = SimpleNamespace(action=prefix + name, args={"no_such_option": 1}, **task)
+    action._task = SimpleNamespace(name="", action=prefix + name, args={"no_such_option": 1}, **task)
     action._connection = SimpleNamespace(transport="local", become=None)
     action._templar = SimpleNamespace(template=lambda value: sys.executable)
     assert "no_such_option" in action.run(None, {})["msg"]

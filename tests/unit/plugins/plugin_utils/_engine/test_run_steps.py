@@ -102,7 +102,7 @@ def test_only_the_first_wave_may_outlast_the_deadline_in_staging(
     settings = {"deadline": 100, "soak_time": 10}
     run = {"fleet_settings": settings, "fleet_planning": {"plan": TWO_WAVES}, "fleet_planned": ["a", "b"]}
     others = {"b": DONE if wave == 2 else {"fleet_ready": True}}
-    fleet, _modules = node(run=run, others=others, fleet_wave=wave, fleet_ready=True)
+    fleet, _modules = node(run=run, others=others, ansible_forks=5, fleet_wave=wave, fleet_ready=True)
     monkeypatch.setattr(pacing, "report_progress", lambda _fleet, under_way: None)
     monkeypatch.setattr(pacing, "time", SimpleNamespace(time=iter([opened, staged]).__next__))
     pacing.open_wave(fleet)
@@ -202,7 +202,7 @@ def test_a_failed_staging_is_journaled_only_on_an_idle_node_of_this_run(lock, un
 def test_a_node_that_is_not_staged_neither_starts_nor_is_blamed():
     run = {"fleet_settings": {"deadline": 0}, "fleet_planning": {"plan": TWO_WAVES}, "fleet_planned": ["a", "b"]}
     run["fleet_wave_timing"] = {"late": False}
-    fleet, _modules = node(run=run, others={"b": DONE}, fleet_wave=2, fleet_staging_wave=2)
+    fleet, _modules = node(run=run, others={"b": DONE}, ansible_forks=5, fleet_wave=2, fleet_staging_wave=2)
     assert report_nodes(["a"], fleet.host.hostvars, TWO_WAVES)[0]["outcome"]["status"] == "held"
     pacing.start_wave(fleet)
     assert fleet.run.decisions["a"]["status"] == "later"
