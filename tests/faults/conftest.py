@@ -14,6 +14,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any, ClassVar
 
+import forced_replays
 import pytest
 import yaml
 
@@ -66,6 +67,8 @@ BAD: dict[str, Any] = {
 def installation(core: str) -> user.Installation:
     """Return the collection installed with this ansible-core."""
     there = user.install(core, f"faults-{WORKER}")
+    if interval := os.environ.get("DBFLEET_REPLAY_EVERY"):
+        forced_replays.force(there.folder, int(interval))
     return replace(there, settings={**there.settings, **common.packed_once(there.folder)})
 
 

@@ -133,7 +133,7 @@ def arrived(one: Legacy, run: Run, acknowledged: dict[str, int]) -> None:
 def test_a_run_that_is_killed_while_clients_are_turned_away(fleet: Callable[..., Any], playbook: str) -> None:
     one = start(fleet)
     before, config = one.holdings(), one.sh("influx1", f"cat {SHARED}/config.toml")
-    kill_at(one.start(), step("influxdb_legacy.await_response"))
+    kill_at(one.start(), step("influxdb_legacy.restart"))
     run = one.run(playbook=playbook, fleet_hosts="all")
     back(one, before) if playbook else done(one, run, before)
     assert one.sh("influx1", f"cat {SHARED}/config.toml") == config
