@@ -131,7 +131,7 @@ class Run:
 
     def offered(self, variable: str) -> str:
         """Return the value in the last option -e VARIABLE=VALUE that the console offers. No report has these."""
-        values = re.findall(rf"-e {variable}=([\w@,-]+)", self.console)
+        values = re.findall(rf"-e {variable}=([\w@:,-]+)", self.console)
         assert values, f"{variable} is not offered:\n{self.text}"
         return values[-1]
 
