@@ -4,9 +4,12 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import ClassVar
+
+from common import ToolError
 
 from dbfleet_bench.comparison import FLOOR, Method
 from dbfleet_bench.fleets import Fleet
@@ -17,6 +20,9 @@ from dbfleet_lab.datasets.couch_fixture import ADMIN
 RELEASES: Mapping[str, Sequence[str]] = {"3.2.2": ("--balancers", "1")}
 STAGED_PACKAGE, CREDENTIALS = "/root/couchdb.deb", "/root/couchdb.curl"
 INSTALL = f"{Fleet.install} {STAGED_PACKAGE}"
+MEMBERS = 3
+SLOW_START = 60
+"""Seconds by which the other cluster's member starts later. Waiting for it would miss the target."""
 
 
 @dataclass(frozen=True)
@@ -28,6 +34,15 @@ class Cluster(Fleet):
     package_name: ClassVar[str] = "couchdb"
     new: ClassVar[str] = "3.3.1"
     releases: ClassVar[Mapping[str, Sequence[str]]] = RELEASES
+
+
+@dataclass(frozen=True)
+class TwoClusters(Cluster):
+    """The measured cluster, followed by the members of another one."""
+
+    releases: ClassVar[Mapping[str, Sequence[str]]] = {
+        release: (*options, "--cluster", "measured," * MEMBERS + "slow") for release, options in RELEASES.items()
+    }
 
 
 @dataclass(frozen=True)
@@ -62,7 +77,7 @@ class Member:
 
     def _wait(self, name: str | None) -> None:
         user, password = ADMIN
-        nodes = [{"host": address} for address in self.cluster.addresses]
+        nodes = [{"host": address} for address in self.cluster.addresses[:MEMBERS]]
         self.gate.wait(nodes=nodes, port=self.couch.port, node=name, username=user, password=password)
 
 
@@ -94,10 +109,30 @@ def nothing(_member: Member) -> None:
 
 
 def collection(member: Member) -> None:
-    """Upgrade only this node. The collection requires a rollback package."""
-    cluster = member.cluster
-    way_back = {"file": str(cluster.package(cluster.release))}
-    cluster.run(cluster.upgrade(fleet_hosts=f"db{member.index + 1}", fleet_rollback_package=way_back))
+    _upgrade(member.cluster, [member.index])
+
+
+def slow_down_neighbor(member: Member) -> None:
+    """Delay the start of the other cluster's first member, without using the CPU that all nodes share."""
+    directory = "/etc/systemd/system/couchdb.service.d"
+    drop_in = f"[Service]\nExecStartPre=/bin/sleep {SLOW_START}\n"
+    script = f"mkdir -p {directory} && cat > {directory}/slow.conf && systemctl daemon-reload"
+    member.cluster.ssh(script, drop_in.encode(), MEMBERS)
+
+
+def collection_with_neighbor(member: Member) -> None:
+    _upgrade(member.cluster, [member.index, MEMBERS])
+
+
+def _upgrade(cluster: Cluster, indexes: list[int]) -> None:
+    """Upgrade only these nodes, in one wave. The collection requires a rollback package."""
+    hosts = ",".join(f"db{index + 1}" for index in indexes)
+    old_package = {"file": str(cluster.package(cluster.release))}
+    cluster.run(cluster.upgrade(fleet_hosts=hosts, fleet_canary=0, fleet_rollback_package=old_package))
+    report = json.loads((cluster.bench.folder / "reports" / cluster.label / "report.json").read_bytes())
+    waves = {node["wave"] for node in report["nodes"] if node["status"] == "done"}
+    if len(waves) != 1:
+        raise ToolError(f"{hosts} changed in {len(waves)} waves; expected one")
 
 
 BY_HAND = "by_hand"
@@ -107,3 +142,9 @@ METHODS = [
     Method(FLOOR, "maintenance on, stop, install, start, sync check, maintenance off (lower bound)", stage, floor),
     COLLECTION,
 ]
+BESIDE_SLOW = Method(
+    "beside_slow",
+    f"the same, while a member of another cluster starts {SLOW_START} s late",
+    slow_down_neighbor,
+    collection_with_neighbor,
+)

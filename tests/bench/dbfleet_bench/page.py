@@ -103,8 +103,8 @@ def rotation(found: Rotation, repeat: int) -> list[str]:
         f"## CouchDB out of rotation, from {found.release} to {Cluster.new}",
         f"One node of three, measured at /_up; {repeat} interleaved runs per method. No client writes.",
         table(head, rows),
-        f"Target {met(found.met)}: the collection keeps a node out for {found.ratio:.2f} times as long as it takes by hand"
-        f" (at most {found.target}).",
+        f"Target {met(found.met)}: the collection keeps a node out for {found.ratio:.2f} times as long as it takes by hand,"
+        f" and {found.ratio_beside_slow:.2f} times beside a slow cluster (at most {found.target}).",
         "Swap steps recorded on the node (part of that time):",
         steps(found.steps),
     ]

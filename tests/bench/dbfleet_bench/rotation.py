@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from common import ToolError
 
 from dbfleet_bench.comparison import Method, Sample, Summary, interleaved, median_steps, ratio, summarize, swap_steps
-from dbfleet_bench.couchdb import BY_HAND, COLLECTION, METHODS, Cluster, Member
+from dbfleet_bench.couchdb import BESIDE_SLOW, BY_HAND, COLLECTION, MEMBERS, METHODS, Cluster, Member, TwoClusters
 from dbfleet_bench.fleets import Bench, fleet
 from dbfleet_bench.gate import Gate
 from dbfleet_lab.clients.couchdb_api import PORT
@@ -33,6 +33,7 @@ class Rotation:
     release: str
     target: float
     ratio: float
+    ratio_beside_slow: float
     met: bool
     methods: list[Summary]
     steps: dict[str, float]
@@ -40,15 +41,15 @@ class Rotation:
 
 
 def measure(bench: Bench, repeat: int, release: str) -> Rotation:
-    """Start a cluster for each round, with one node per method, and rotate the order of the methods."""
+    """In each round, start a cluster with one node per method, in rotating order, and then two for the slow start."""
     samples = []
     with Gate(bench.installation) as gate:
         for turn in range(repeat):
             with fleet(bench, Cluster, len(METHODS), f"{release}-{turn + 1}", release) as cluster:
                 for index, method in enumerate(interleaved(METHODS, turn)):
                     samples.append(measure_once(Member(cluster, gate, index), method))
-                    took = f"out for {samples[-1].seconds:.2f} s"
-                    print(f"{release} {method.name} {turn + 1}/{repeat}: {took}", flush=True)
+            with fleet(bench, TwoClusters, 2 * MEMBERS, f"{release}-slow-{turn + 1}", release) as clusters:
+                samples.append(measure_once(Member(clusters, gate, 0), BESIDE_SLOW))
     return evaluate(samples, release)
 
 
@@ -67,11 +68,14 @@ def measure_once(member: Member, method: Method[Member]) -> Sample:
             f"{method.name}: {version} serves, {len(prober.outages)} times out; expected {member.cluster.new}, once out"
         )
     steps = swap_steps(member.cluster, member.index) if method is COLLECTION else {}
+    print(f"{member.cluster.label} {method.name}: out for {prober.downtime:.2f} s", flush=True)
     return Sample(method.name, prober.downtime, steps)
 
 
 def evaluate(samples: list[Sample], release: str) -> Rotation:
     """Compare the medians of all methods."""
-    methods = summarize(samples, METHODS)
-    found = ratio(methods, COLLECTION.name, BY_HAND)
-    return Rotation(release, TARGET, found, found <= TARGET, methods, median_steps(samples))
+    methods = summarize(samples, [*METHODS, BESIDE_SLOW])
+    alone = ratio(methods, COLLECTION.name, BY_HAND)
+    beside_slow = ratio(methods, BESIDE_SLOW.name, BY_HAND)
+    is_met = max(alone, beside_slow) <= TARGET
+    return Rotation(release, TARGET, alone, beside_slow, is_met, methods, median_steps(samples))
