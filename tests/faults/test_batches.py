@@ -8,6 +8,7 @@ import json
 
 import pytest
 from test_engine import Simulation, statuses
+from triggers import after, has_reached, step
 
 
 def until(event):
@@ -74,3 +75,10 @@ def test_a_failed_run_once_task_does_not_abandon_a_node_that_is_set_aside(tmp_pa
     (tmp_path / "hook.yml").write_text(json.dumps([{"raw": command, "run_once": True}]))
     run = fleet.run(fleet_canary=0, fleet_hook_after_node="hook.yml")
     assert statuses(run) == {"a": "done", "b": "rolled_back", "c": "done"}, run.text
+
+
+def test_a_failed_node_is_rolled_back_before_the_hooks_of_others(tmp_path):
+    fleet = Simulation(tmp_path, a={"afterwards": until("upgrade b")}, b={"afterwards": "false"})
+    run = fleet.run(fleet_canary=0, fleet_hook_after_node=fleet.hooks()["fleet_hook_after_node"])
+    assert statuses(run) == {"a": "done", "b": "rolled_back"}, run.text
+    assert has_reached(run, step("fleet.enter_rollback", "b"), after(step("fleet.enter_hook", "a")))

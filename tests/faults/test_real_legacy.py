@@ -17,7 +17,7 @@ import pytest
 from conftest import LAB, TESTS, Fleet, packages
 from runs import Run
 from test_influxdb_legacy import LATER, NEW, OLD, SHARED, Legacy, back, done, fill, rollback
-from triggers import Moment, is_in, kill_at, step
+from triggers import Moment, after, is_in, kill_at, step
 
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.clients.influxdb_legacy_clients import FAILED
@@ -133,7 +133,7 @@ def arrived(one: Legacy, run: Run, acknowledged: dict[str, int]) -> None:
 def test_a_run_that_is_killed_while_clients_are_turned_away(fleet: Callable[..., Any], playbook: str) -> None:
     one = start(fleet)
     before, config = one.holdings(), one.sh("influx1", f"cat {SHARED}/config.toml")
-    kill_at(one.start(), step("influxdb_legacy.restart"))
+    kill_at(one.start(), after(step("influxdb_legacy.restart")))
     run = one.run(playbook=playbook, fleet_hosts="all")
     back(one, before) if playbook else done(one, run, before)
     assert one.sh("influx1", f"cat {SHARED}/config.toml") == config

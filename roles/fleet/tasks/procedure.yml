@@ -7,7 +7,7 @@
     __fleet_is_resumable: true
   block:
     - name: Upgrade the node
-      when: __fleet_upgrades and __fleet_started and 'before_node' not in fleet_hooks_failed and not fleet_failure
+      when: &is_upgrading __fleet_upgrades and __fleet_started and 'before_node' not in fleet_hooks_failed and not fleet_failure
       block:
         - name: Run the phases
           ansible.builtin.include_tasks: phase.yml
@@ -18,6 +18,18 @@
         - name: Require a complete comparison without differences
           dbfleet.upgrade.fleet_step: {step: fleet.finish_phases}
 
+      rescue:
+        - name: Record the failure
+          dbfleet.upgrade.fleet_step: {step: fleet.record_failure}
+
+    # A hook cannot be set aside, so a failed node goes before the others' hooks.
+    - name: Roll back the node after a failed phase
+      ansible.builtin.include_tasks: rollback_node.yml
+      when: not fleet_outcome and fleet_failure.phase | default('') in fleet_phases
+
+    - name: Finish the upgrade
+      when: *is_upgrading
+      block:
         - name: Run the after_node hook
           ansible.builtin.include_tasks: hook.yml
           when: fleet_hook_files.after_node is defined and not fleet_waiting
