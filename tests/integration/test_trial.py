@@ -185,6 +185,20 @@ def test_the_server_does_not_outlive_the_supervisor(trial, monkeypatch, how):
     assert not trial.path.exists()
 
 
+def test_the_space_of_a_canceled_runs_trial_does_not_refuse_the_retry(trial, monkeypatch):
+    pid = trial.hold(monkeypatch)
+    monkeypatch.setattr(resources, "disk_reserve", lambda disk: 0 if is_gone(pid) else disk["total"])
+    assert trial.call(check_mode=True, run_id="retry", replace=True)["disk_bytes"]
+    assert trial.hold(monkeypatch, run_id="retry", replace=True) != pid
+
+
+def test_the_last_poll_of_a_canceled_run_leaves_the_trial_of_the_retry(trial, monkeypatch):
+    monkeypatch.setattr(control, "wait_for_exit", lambda _pid: trial.hold(monkeypatch, run_id="retry", replace=True))
+    with pytest.raises(FleetError, match="interrupted"):
+        trial.call(resume="yes")
+    assert "resume" in trial.call(run_id="retry", resume="yes", interval=0.01)
+
+
 def test_a_state_directory_on_another_file_system_still_gets_hard_links(trial, server):
     others = [path for path in ("/var/tmp", "/dev/shm") if os.stat(path).st_dev != server.data_dir.stat().st_dev]
     if not others or shutil.disk_usage(others[0]).free < 2 * resources.LARGEST_DISK_RESERVE:

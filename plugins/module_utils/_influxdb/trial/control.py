@@ -116,7 +116,9 @@ def _plan(params, workspace):
     production_memory = resources.process_memory(params["process"])
     memory_limit = _memory_limit(params, workspace, production_memory)
     storage = workspace.storage_for(dirs["data"])
-    disk_plan = resources.disk_plan(dirs, storage, workspace.path, params["package_bytes"])
+    # A trial that is replaced gives its space back. The start checks again after that.
+    is_replacing = params["replace"] and not workspace.lock.is_free()
+    disk_plan = resources.disk_plan(dirs, storage, workspace.path, params["package_bytes"], must_fit=not is_replacing)
     return dict(disk_plan, memory_limit_bytes=memory_limit, production_memory_bytes=production_memory or None)
 
 
@@ -184,5 +186,7 @@ def _follow(params, workspace):
 
     # The lock is free, so the supervisor is gone.
     wait_for_exit(status.get("pid"))
-    workspace.remove()
+    # After a cancel there is no lock file, or that of the next trial. This call may have outlived its run.
+    if workspace.lock.holder().get("run_id") == params["run_id"]:
+        workspace.remove()
     raise FleetError("The trial was interrupted on the node and has been removed", remedy="run again")

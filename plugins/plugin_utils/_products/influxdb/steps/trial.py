@@ -26,7 +26,7 @@ from ..trial_queries import input_findings, not_run
 from .data import query_deferred
 
 POLL_SECONDS = 12
-"""Each poll costs the node up to a second of CPU. A killed run's last one must end before the next run's trial."""
+"""Each poll costs the node up to a second of CPU."""
 
 
 def trial_id(db: InfluxDB) -> str:
