@@ -12,7 +12,7 @@ from typing import Any
 from ..plugin_utils._ansible import console
 from ..plugin_utils._ansible.action import ControllerAction
 from ..plugin_utils._records import Result
-from ..plugin_utils._report import files, interruptions
+from ..plugin_utils._report import files, interruptions, out_of_service
 from ..plugin_utils._report.sanitize import to_builtin, without_secrets
 from ..plugin_utils._status.hops import select_hops
 from ..plugin_utils._status.table import table
@@ -21,6 +21,7 @@ ARGUMENTS: dict[str, Any] = {
     "nodes": {"type": "list", "elements": "dict", "required": True},
     "dest": {"type": "path"},
     "hops": {"type": "list", "elements": "str", "default": []},
+    "out_of_service": {"type": "list", "elements": "dict", "default": []},
 }
 
 
@@ -30,10 +31,13 @@ class ActionModule(ControllerAction):
     def _run(self) -> Result:
         arguments = to_builtin(self._validate(ARGUMENTS))
         nodes = without_secrets(arguments["nodes"])
-        status = {"format": 1, "nodes": nodes}
+        absent = without_secrets(arguments["out_of_service"])
+        status = {"format": 1, "nodes": nodes, "out_of_service": absent}
         if interrupted := [node["name"] for node in nodes if interruptions.among(node.get("drift", ()))]:
             console.show(interruptions.headline(interrupted))
         console.show(table(nodes))
+        if absent:
+            console.show("\n".join(["", out_of_service.headline(absent), *out_of_service.lines(absent)]))
         if arguments["dest"] and not self.task.check_mode:
             files.write(Path(arguments["dest"]), {"status.json": files.dumped(status)})
         return {"changed": False, "status": status, "hops": select_hops(nodes, arguments["hops"])}

@@ -18,6 +18,11 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes
 options:
+  out_of_service:
+    description: The nodes that may be out of service and their commands, as in C(report.json).
+    type: list
+    elements: dict
+    default: []
   nodes:
     description: The fact C(fleet_status) of each node.
     type: list

@@ -50,6 +50,9 @@ options:
       - Never breaks the lock of a running process on this controller.
     type: bool
     default: false
+  pulse:
+    description: Recorded in the lock. The caller promises to renew it after this many seconds while the node is RV(at_risk).
+    type: int
   takeover_from:
     description: Set by the action plugin. The id of the dead run, which must still hold the lock for the takeover to succeed.
     type: str
@@ -116,12 +119,22 @@ unfinished:
   type: bool
   returned: if reason is lock-held
   version_added: 0.5.0
+left_out:
+  description: What may keep the node out of service until a run ends it. The items are V(change) and V(hooks).
+  type: list
+  elements: str
+  returned: if O(state=held)
+at_risk:
+  description: Whether RV(left_out) has items, or the lock's holder is changing the node.
+  type: bool
+  returned: if O(state=held)
 """
 
 import time
 
-from ..module_utils._errors import run_module
+from ..module_utils._errors import FleetError, run_module
 from ..module_utils._host import lock as locks
+from ..module_utils._host import outstanding
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -136,7 +149,18 @@ def lock(options, now, check_mode):
     claim = {key: options[key] for key in ("run_id", "target", "path", "controller", "user")}
     if options["state"] == "free":
         return locks.release(state_dir, claim, check_mode)
-    return locks.acquire(state_dir, claim, now, options["takeover_from"], options["break_lock"], check_mode)
+    if options.get("pulse"):
+        claim["pulse"] = options["pulse"]
+    left_out = outstanding.left_out(state_dir)
+    try:
+        result = locks.acquire(state_dir, claim, now, options["takeover_from"], options["break_lock"], check_mode)
+    except FleetError as error:
+        holder = error.facts.get("held_by")
+        if holder:
+            is_at_work = outstanding.is_at_work(state_dir, holder["run_id"])
+            error.facts.update(left_out=left_out, at_risk=is_at_work or bool(left_out))
+        raise
+    return dict(result, left_out=left_out, at_risk=bool(left_out))
 
 
 if __name__ == "__main__":

@@ -43,6 +43,11 @@ unfinished:
   returned: success
   type: list
   elements: str
+left_out:
+  description: What may keep the node out of service until a run ends it. The items are V(change) and V(hooks).
+  returned: success
+  type: list
+  elements: str
 lock_target:
   description: The target version of the run that holds the node's lock; empty if there is none.
   returned: success

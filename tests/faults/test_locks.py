@@ -24,7 +24,7 @@ NEW_CONTAINER = ["unshare", "--pid", "--fork", "--mount-proc"]
 
 def with_quick_renewals(installed):
     keeper = next(installed.folder.glob("**/_ansible/keeper.py"))
-    keeper.write_text(re.sub(r"(?m)^INTERVAL = .*", "INTERVAL = 2", keeper.read_text()))
+    keeper.write_text(re.sub(r"(?m)^(INTERVAL|PULSE) = .*", r"\1 = 2", keeper.read_text()))
     return installed
 
 
@@ -120,7 +120,7 @@ def test_the_advice_after_a_killed_job_works(runners, tmp_path):
     first.kill()
     (tmp_path / "waits").unlink()
 
-    refused = runners.elsewhere("--check", playbook="recover")
+    refused = runners.elsewhere("--check")
     assert re.search(phrase("lock expires in") + r" \d+ s", refused.message("lock-held")), refused.text
     advice = re.search(r"(-e) (\w+=true)", refused.remedy("lock-held")).groups()
     for options in (["--check"], []):

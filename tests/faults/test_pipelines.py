@@ -9,6 +9,8 @@ from __future__ import annotations
 import json
 import os
 import re
+import select
+import shutil
 import signal
 import subprocess
 import sys
@@ -20,11 +22,14 @@ import pytest
 import yaml
 from conftest import TESTS
 from test_engine import Simulation, installation
+from test_locks import NEW_CONTAINER
+from test_locks import installation as quick_installation
 
 from dbfleet_lab.shell import PATIENCE, wait_until
 
 TARGET = {"fleet_target_version": "1.4.3", "fleet_package": {"repository": "influxdb"}}
 UPGRADES = ["upgrade a1", "upgrade b1"]
+GO = "Verdict: go. 2 nodes"
 
 
 def example(name):
@@ -57,12 +62,12 @@ class Project:
         self.environment["PATH"] = f"{Path(sys.base_prefix, 'bin')}:{os.defpath}"
         self.environment["PIP_REQUIRE_VIRTUALENV"] = "1"
 
-    def start(self, script, **variables):
+    def start(self, script, prefix=(), **variables):
         file = self.directory / "step.sh"
         file.write_text(script + "\n")
         environment = {**self.environment, **variables}
         streams = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
-        return subprocess.Popen(["bash", "-e", file], cwd=self.directory, env=environment, text=True, **streams)
+        return subprocess.Popen([*prefix, "bash", "-e", file], cwd=self.directory, env=environment, text=True, **streams)
 
     def run(self, script, succeeds=True, **variables):
         process = self.start(script, **variables)
@@ -89,6 +94,7 @@ def test_gitlab_saves_a_plan_and_runs_it(project):
         script = "\n".join(pipeline["default"]["before_script"] + pipeline[job]["script"])
         output = project.run(script, **given, **variables)
         assert "TASK [" not in output
+        assert GO in output
         assert project.nodes.events == events
         assert (project.directory / pipeline["default"]["artifacts"]["reports"]["junit"]).exists()
     assert project.report["outcome"] == "complete"
@@ -103,9 +109,13 @@ def test_github_saves_a_plan_and_runs_it(project):
     variables.update(GITHUB_PATH=str(added_path), GITHUB_STEP_SUMMARY="summary")
     for job, events in (("plan", []), ("upgrade", UPGRADES)):
         added_path.write_text("")
+        output = ""
         for step in pipeline["jobs"][job]["steps"]:
             path = ":".join([*added_path.read_text().splitlines(), project.environment["PATH"]])
-            project.run(step.get("run", ""), PATH=path, **variables)
+            output += project.run(step.get("run", ""), PATH=path, **variables)
+        assert "TASK [" not in output
+        assert GO in output
+        (project.directory / "fleet-report" / "junit.xml").unlink()  # each job must write it
         assert project.nodes.events == events
     assert project.report["outcome"] == "complete"
     assert project.report["run"]["id"] in (project.directory / "summary").read_text()
@@ -119,6 +129,74 @@ def test_githubs_cancel_reaches_ansible(project):
     process.send_signal(signal.SIGTERM)
     process.communicate(timeout=PATIENCE)
     assert project.nodes.events == []
+
+
+class Drain:
+    """A job in a container of its own that has drained a1 in a hook, and waits."""
+
+    def __init__(self, project):
+        self.marker = project.directory / "a1" / "drained"
+        hooks = {"before_node": "touch drained; sleep 600", "always": "rm drained"}
+        variables = {}
+        for name, command in hooks.items():
+            (project.directory / f"{name}.yml").write_text(json.dumps([{"raw": "cd {{ fleet_state_dir }}; " + command}]))
+            variables[f"fleet_hook_{name}"] = f"{name}.yml"
+        (project.directory / "group_vars").mkdir()
+        (project.directory / "group_vars" / "all.yml").write_text(json.dumps(variables))
+        project.environment.update(quick_installation().settings, ANSIBLE_STDOUT_CALLBACK="dbfleet.upgrade.fleet")
+        self.command = "ansible-playbook dbfleet.upgrade.influxdb -i inventory.yml"
+        self.job = project.start(self.command, prefix=[*NEW_CONTAINER, "--kill-child"])
+
+    def cancel(self):
+        self.job.kill()
+        return self.job.communicate(timeout=PATIENCE)[0]
+
+
+@pytest.fixture
+def drain(project):
+    drain = Drain(project)
+    try:
+        wait_until("a1 is drained", lambda: drain.marker.exists() or drain.job.poll() is not None)
+        assert drain.marker.exists(), drain.cancel()
+        yield drain
+    finally:
+        drain.job.kill()
+
+
+def test_the_printed_command_returns_a_node_only_once_its_run_is_dead(project, drain):
+    [entry] = project.report["run"]["out_of_service"]
+    assert entry["nodes"] == ["a1"]
+    assert "lock-held" in project.run(entry["command"], succeeds=False)
+    assert entry["command"] in drain.cancel()
+
+    for refused_retry in (drain.command, f"{drain.command} -e fleet_canary=-1"):
+        assert entry["command"] in project.run(refused_retry, succeeds=False)
+        assert project.report["run"]["out_of_service"] == [entry]
+    assert drain.marker.exists()
+
+    project.run(entry["command"])
+    assert (drain.marker.exists(), project.nodes.events) == (False, [])
+    assert project.report["run"]["out_of_service"] == []
+
+
+@pytest.mark.parametrize("name", ["gitlab", "gitlab_nightly", "github_recover"])
+def test_a_job_returns_the_node_when_nobody_retries(project, drain, name):
+    pipeline = example(name)
+    if "jobs" in pipeline:
+        assert pipeline["on"]["workflow_run"]["workflows"] == [example("github")["name"]]
+        assert pipeline["env"] == example("github")["env"]
+        *setup, step, _summary = pipeline["jobs"]["recover"]["steps"]
+        assert setup == example("github")["jobs"]["plan"]["steps"][: len(setup)]
+        command = step["run"]
+    else:
+        [command] = pipeline["recover"]["script"]
+    drain.cancel()
+    shutil.rmtree(project.directory / "fleet-report")  # a job that is killed uploads nothing
+
+    output = project.run(command)
+    assert (drain.marker.exists(), project.nodes.events) == (False, []), output
+    assert project.report["run"]["out_of_service"] == []
+    assert [lock.parent.name for lock in project.directory.glob("*/lock")] == ["b1"]
 
 
 def test_a_night_is_undone_only_with_its_id(project):
@@ -153,17 +231,26 @@ def test_a_soak_is_not_silent_and_can_be_cut_short(tmp_path):
         for upgraded in (1, 2):
             terminal.expect("Pausing for 60 seconds")
             assert len(nodes.events) == upgraded
-            answer(terminal, "continue early", "\x03")
-            answer(terminal, "to continue the play", "c")
+            terminal.expect("continue early")
+            press(terminal, "\x03")
+            terminal.expect("to continue the play")
+            press(terminal, "c")
         terminal.expect(pexpect.EOF)
     assert (terminal.exitstatus, len(nodes.events)) == (0, 3)
 
 
-def answer(terminal, prompt, key):
-    terminal.expect(prompt)
-    terminal.waitnoecho()
-    terminal.delaybeforesend = 1  # Ansible discards the input that precedes its read
+def press(terminal, key):
+    """Send a key once Ansible reads the terminal. It discards the input that precedes its read."""
+    with open(f"/proc/{terminal.pid}/fd/0", "rb", buffering=0, opener=open_without_control) as keyboard:
+        terminal.waitnoecho()
+        # This space is read or discarded, and either shows that the discarding is over.
+        terminal.send(" ")
+        wait_until("the input is taken", lambda: not select.select([keyboard], [], [], 0)[0])
     terminal.send(key)
+
+
+def open_without_control(path, flags):
+    return os.open(path, flags | os.O_NOCTTY)
 
 
 @pytest.mark.parametrize(

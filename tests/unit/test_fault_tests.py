@@ -23,6 +23,7 @@ FAULTS = ROOT / "tests" / "faults"
 CONSOLE_IS_THE_SUBJECT = {
     "test_interruptions.py::require_headline",
     "runs.py",
+    "test_canceled_cluster.py::test_the_printed_command_returns_the_member_from_a_new_container",
     "test_first_run.py",
     "test_pipelines.py",
     "test_transcripts.py",

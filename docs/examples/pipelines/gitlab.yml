@@ -25,14 +25,29 @@ variables:
 
 plan:
   stage: plan
+  rules:
+    - if: $JOB != "recover"
   script:
     - ansible-playbook dbfleet.upgrade.influxdb -i inventory.yml -e fleet_plan_only=true
 
 upgrade:
   stage: upgrade
-  when: manual
+  rules:
+    - if: $JOB != "recover"
+      when: manual
   allow_failure: false  # otherwise a manual job that fails leaves the pipeline green
   timeout: 12 hours
   resource_group: databases
   script:
     - ansible-playbook dbfleet.upgrade.influxdb -i inventory.yml -e fleet_plan=fleet-report/plan.json
+
+# Returns the nodes that a canceled or failed job left out of service, and rolls back their unfinished upgrades.
+# A canceled pipeline starts no further job, so create a schedule with JOB=recover, such as every 15 minutes.
+recover:
+  stage: upgrade
+  rules:
+    - if: $JOB == "recover"
+  timeout: 6 hours
+  resource_group: databases
+  script:
+    - ansible-playbook dbfleet.upgrade.recover -i inventory.yml -e fleet_hosts=influxdb

@@ -26,7 +26,7 @@ variables:
 
 nightly:
   rules:
-    - if: $CI_PIPELINE_SOURCE == "schedule"
+    - if: $CI_PIPELINE_SOURCE == "schedule" && $JOB != "recover"
   timeout: 6 hours
   resource_group: databases
   script:
@@ -40,3 +40,13 @@ undo:
   resource_group: databases
   script:
     - ansible-playbook dbfleet.upgrade.rollback -i inventory.yml -e fleet_rollback_run="$RUN_ID"
+
+# Returns the nodes that a canceled or failed job left out of service, and rolls back their unfinished upgrades.
+# A canceled pipeline starts no further job, so create a schedule with JOB=recover, such as every 15 minutes.
+recover:
+  rules:
+    - if: $JOB == "recover"
+  timeout: 6 hours
+  resource_group: databases
+  script:
+    - ansible-playbook dbfleet.upgrade.recover -i inventory.yml -e fleet_hosts=databases

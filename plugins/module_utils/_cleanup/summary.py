@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import os
 
-from .._host import lock
+from .._host import lock, outstanding
 from .._host.command import run_command
 from .._host.paths import os_path
 from .._host.store import read_json
@@ -37,6 +37,7 @@ def summarize(state_dir, accept):
         "changed": False,
         "unfinished": unfinished,
         "lock_target": current_lock.get("target") or "",
+        "left_out": outstanding.left_out(state_dir),
         "staged": staged,
         "space": space,
         "footprint": footprint.find(state_dir, run_command),

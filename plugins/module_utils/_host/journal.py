@@ -124,3 +124,12 @@ def _parse(line):
     if not isinstance(parsed, dict):
         return {}
     return parsed
+
+
+def last_of_change(state_dir, run_id):
+    # type: (str, str) -> Dict[str, Any]
+    """Return a run's last entry about its change of the node, or {}."""
+    for entry in reversed(read_journal(os.path.join(state_dir, NAME))):
+        if entry.get("run_id") == run_id and entry.get("phase") not in ("stage", "health"):
+            return entry
+    return {}

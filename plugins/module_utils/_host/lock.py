@@ -28,7 +28,7 @@ from .._errors import FleetError
 from . import links
 from .job import try_flock, wait_until
 from .journal import NAME as JOURNAL
-from .journal import read_journal
+from .journal import last_of_change
 from .store import write_json
 
 try:
@@ -53,6 +53,7 @@ ARGUMENTS = {
     "path": {"type": "str"},
     "ttl": {"type": "int", "default": TTL},
     "break_lock": {"type": "bool", "default": False},
+    "pulse": {"type": "int"},
     "takeover_from": {"type": "str"},
     "controller": {"type": "dict"},
     "user": {"type": "str"},
@@ -102,10 +103,9 @@ def last_heartbeat(state_dir, lock):
 def is_unfinished(state_dir, lock):
     # type: (str, Dict[str, Any]) -> bool
     """Return whether the holder has begun to change the node and not finished, or took over from such a run."""
-    for entry in reversed(read_journal(os.path.join(state_dir, JOURNAL))):
-        is_about_change = entry.get("phase") not in ("stage", "health")
-        if entry.get("run_id") == lock["run_id"] and is_about_change:
-            return entry.get("status") != "ok" or entry.get("phase") not in LAST_PHASES
+    entry = last_of_change(state_dir, lock["run_id"])
+    if entry:
+        return entry.get("status") != "ok" or entry.get("phase") not in LAST_PHASES
     return bool(lock.get("resumes") or lock.get("unreadable"))
 
 

@@ -34,6 +34,11 @@ def command_line() -> CommandLine:
     )
 
 
+def given_options() -> Mapping[str, Any]:
+    """Return the options of ansible-playbook. They can hold secrets."""
+    return context.CLIARGS
+
+
 def has_hosts(pattern: Any, variables: Mapping[str, Any]) -> bool:
     """Return whether --limit leaves a host of a pattern."""
     inventory = InventoryManager(None, parse=False)

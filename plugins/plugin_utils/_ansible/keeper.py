@@ -10,6 +10,8 @@ forks the keeper, which ends when the directory is empty or ansible-playbook has
 Renewals are spread evenly over INTERVAL, and none waits for another, so dead hosts delay nobody. Each runs in a
 short-lived process, because a connection plugin cannot be interrupted otherwise. The keeper has no output, so it saves
 the error of a renewal for the task that releases the lock.
+
+The few locks that hurry() names are also renewed every PULSE seconds.
 """
 
 from __future__ import annotations
@@ -33,6 +35,7 @@ from .other_hosts import run_on
 
 INTERVAL = 240
 """Seconds between the renewals of a lock, and before the first round. A lock outlasts two failures in a row."""
+PULSE = 10
 TIMEOUT = 45
 """Seconds after which a renewal is killed."""
 POLL_SECONDS = 1
@@ -60,6 +63,21 @@ def forget(host: str, command: str) -> str:
         with suppress(OSError):  # it has other locks
             directory.rmdir()
     return error
+
+
+def hurry(host: str, command: str) -> None:
+    """Have a command that is kept repeated every PULSE seconds, until relax() or forget()."""
+    _hurried().mkdir(exist_ok=True)
+    _entry(_hurried(), host, command).touch()
+
+
+def relax(host: str, command: str) -> None:
+    _entry(_hurried(), host, command).unlink(missing_ok=True)
+
+
+def _hurried() -> Path:
+    """Return the directory that has an empty namesake of each hurried entry."""
+    return Path(C.DEFAULT_LOCAL_TMP, "dbfleet-hurried")
 
 
 def _error_file(entry: Path) -> Path:
@@ -130,6 +148,7 @@ class Keeper:
         self._renewals = renewals
         self._is_run_alive = is_run_alive
         self._sleep = sleep
+        self._since_pulse = 0.0
 
     def run(self) -> None:
         try:
@@ -151,12 +170,23 @@ class Keeper:
     def _wait(self, seconds: float) -> bool:
         """Sleep, but return False as soon as the keeper is no longer needed."""
         while seconds > 0:
-            self._sleep(min(seconds, POLL_SECONDS))
+            pause = min(seconds, POLL_SECONDS)
+            self._sleep(pause)
             seconds -= POLL_SECONDS
             self._renewals.reap(TIMEOUT)
             if not self._is_needed():
                 return False
+            self._since_pulse += pause
+            if self._since_pulse >= PULSE:
+                self._renew_hurried()
         return True
+
+    def _renew_hurried(self) -> None:
+        self._since_pulse = 0.0
+        for namesake in _hurried().glob("*"):
+            entry = self._directory / namesake.name
+            if entry.exists():  # otherwise it is released, or another keeper's
+                self._renewals.start(entry)
 
     def _is_needed(self) -> bool:
         try:

@@ -24,10 +24,15 @@ def planned(plan: PlanRecord, hostvars: HostVars) -> list[str]:
     """Return the nodes to change, to verify or to unlock."""
     names = []
     for node in plan["nodes"]:
-        needs_only_verification = node["state"] == "nothing" and not is_verified(hostvars[node["name"]])
+        needs_only_verification = node["state"] == "nothing" and not _is_settled(hostvars[node["name"]])
         if node["state"] == "upgrade" or needs_only_verification:
             names.append(node["name"])
     return names
+
+
+def _is_settled(facts: Facts) -> bool:
+    is_left_alone = bool(facts.get("fleet_outcome"))  # by a recovery, because another run has locked it
+    return is_left_alone or is_verified(facts)
 
 
 def is_verified(facts: Facts) -> bool:

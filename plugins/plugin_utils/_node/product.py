@@ -75,6 +75,10 @@ class Product(Role[S]):
     """The same for the rollback of recorded_change(), if that differs."""
     idle_footprint: Callable[[Facts], Iterable[str]] = lambda _facts: ()
     """The same for a node that keeps its version, and may have work left from an earlier run."""
+    can_stay_out: Callable[[Facts, str], bool] = lambda _facts, _direction: False
+    """Returns whether a change in a direction takes the node out of service in a way that only a controller ends."""
+    has_failed_over: Callable[[Facts], bool] = lambda _facts: False
+    """Returns whether a peer serves in the node's place, which does not count as an outage."""
     installations: Sequence[Installation] = ()
     health: Callable[[Facts], Health] = api_health
     """Judges a running node for the playbook status, given the fact ROLE_node."""

@@ -133,6 +133,7 @@ class StateInfo(ModuleResult, total=False):
     """The result of node_state_info."""
 
     unfinished: list[str]
+    left_out: list[str]
     lock_target: str
     staged: list[StagedName]
     footprint: list[Leftover]
@@ -149,6 +150,7 @@ class Lock(TypedDict, total=False):
     controller: Facts  # identity() in action/node_lock.py
     acquired: float
     renewed: float
+    pulse: int  # the seconds between renewals while the node is at risk
     unreadable: bool
 
 
@@ -162,6 +164,8 @@ class LockResult(ModuleResult, total=False):
     held_by: Lock
     age: float
     unfinished: bool
+    left_out: list[str]
+    at_risk: bool
 
 
 class Slurped(ModuleResult, total=False):

@@ -19,7 +19,7 @@ from collections.abc import Callable, Sequence
 
 from ...module_utils._evidence import REJECTED
 from ...module_utils._verdict import ACCEPT_PARTIAL
-from . import fold, interruptions, status
+from . import fold, interruptions, out_of_service, status
 from . import formatting as fmt
 from .handback import TITLE, handback
 from .records import Advice, NodeFinding, NodeReport, PlanFindingReport, PlanReport, RunDetails
@@ -47,8 +47,9 @@ _UNFINISHED = (
 class _Context:
     """The advice that depends on other nodes, computed once per report."""
 
-    def __init__(self, nodes: Sequence[NodeReport], is_rollback: bool) -> None:
+    def __init__(self, nodes: Sequence[NodeReport], is_rollback: bool, absent: Sequence[str]) -> None:
         self.is_rollback = is_rollback
+        self.absent = set(absent)  # a section of their own has their command
         changed = [node for node in nodes if node["status"] == "failed" and status.was_changed(node)]
         lost = [node for node in nodes if node["status"] in ("unreachable", "unknown")]
         self.rollback_step = f"Not rolled back. {_CHECK_FIRST} To roll back: {_command('rollback', changed)}"
@@ -92,7 +93,7 @@ def _entries(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeRepor
     if warning and run_steps in ([_AFTER_UPGRADE], [_AFTER_ROLLBACK]):
         run_steps = []
     has_handback = bool(handback(nodes))
-    if has_handback:
+    if has_handback or run["out_of_service"]:
         run_steps = [step.removeprefix(NOTHING) for step in run_steps]
 
     entries = []
@@ -160,7 +161,7 @@ def _run_steps(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeRep
 
 def _node_entries(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]) -> list[Advice]:
     """Return the steps of single nodes. Nodes with the same status and steps share an entry."""
-    context = _Context(nodes, status.is_rollback(plan))
+    context = _Context(nodes, status.is_rollback(plan), out_of_service.hosts(run["out_of_service"]))
     entries: dict[tuple[str, ...], Advice] = {}
     for node in nodes:
         steps_for = _STEPS_BY_STATUS.get(node["status"])
@@ -328,7 +329,7 @@ def _lost(node: NodeReport, context: _Context) -> list[str]:
     if status.was_changed(node):
         steps.append(_backup_location(node, context))
     steps.append(AGAIN)
-    if not context.is_rollback and not node["one_way"]:
+    if not context.is_rollback and not node["one_way"] and node["name"] not in context.absent:
         steps.append(context.recover_step)
     return steps
 

@@ -26,6 +26,8 @@ def banner(report: Report) -> Banner:
     """Return the label, color class and icon of the overall result."""
     if interruptions.hosts(report["nodes"]):
         return Banner(word=interruptions.TITLE, tone="warn" if report["ok"] else "bad", icon="bad")
+    if report["ok"] and report["run"]["out_of_service"]:
+        return Banner(word="Needs attention", tone="warn", icon="held")
     if report["ok"]:
         return _banner_of_success(report)
     if is_provisional(report["plan"], report["nodes"]):

@@ -14,7 +14,8 @@ import shutil
 from pathlib import Path
 
 from ...module_utils._errors import FleetError
-from . import files
+from . import files, normalize
+from .records import RunDetails
 from .run_info import RUN_ID
 
 DIRECTORY = "earlier"
@@ -23,7 +24,7 @@ KEPT = 30
 
 def keep(report_dir: Path) -> None:
     """Copy the report in a directory, if there is one, and remove the oldest copies. Raises OSError."""
-    run_id = _run_id(report_dir / files.JSON)
+    run_id = run_of(report_dir)["id"] or ""
     if not RUN_ID.fullmatch(run_id):  # a merged report has several
         return
     directory = report_dir / DIRECTORY
@@ -39,8 +40,10 @@ def keep(report_dir: Path) -> None:
         outdated.unlink()
 
 
-def _run_id(path: Path) -> str:
+def run_of(report_dir: Path) -> RunDetails:
+    """Return the run of the report in a directory. It has no values if there is no readable report."""
     try:
-        return str(json.loads(files.read(path))["run"]["id"])
+        run = json.loads(files.read(report_dir / files.JSON))["run"]
     except (FleetError, ValueError, LookupError, TypeError):
-        return ""
+        run = None
+    return normalize.read_run(run)

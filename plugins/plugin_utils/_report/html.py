@@ -15,7 +15,7 @@ import jinja2
 from markupsafe import Markup
 
 from ...module_utils._text import plural
-from . import comparisons, fold, handback, overview
+from . import comparisons, fold, handback, out_of_service, overview
 from . import formatting as fmt
 from .banner import banner
 from .normalize import PHASES
@@ -103,6 +103,7 @@ def page(report: Report) -> str:
     return _template().render(
         **vars(sections),
         banner=banner(report),
+        out_of_service=out_of_service,
         eyebrow=_eyebrow(report),
         tiles=tiles(report),
         drawings=[draw(report, WIDE), draw(report, NARROW)],

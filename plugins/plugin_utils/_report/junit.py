@@ -12,7 +12,7 @@ from __future__ import annotations
 import xml.etree.ElementTree as ET
 from collections.abc import Sequence
 
-from . import comparisons, interruptions
+from . import comparisons, interruptions, out_of_service
 from . import formatting as fmt
 from .records import NodeReport, Phase, Report
 from .status import GOOD, WAITING
@@ -31,7 +31,7 @@ def junit(report: Report) -> str:
     root = ET.Element("testsuites", name="dbfleet.upgrade")
     for cluster, cases in cases_by_cluster.items():
         _add_suite(root, cluster, cases)
-    _add_suite(root, "fleet", [_verdict_case(report)])
+    _add_suite(root, "fleet", [*_out_of_service_cases(report), _verdict_case(report)])
     _set_totals(root, list(root.iter("testcase")))
     ET.indent(root)
     return _DECLARATION + ET.tostring(root, encoding="unicode", xml_declaration=False) + "\n"
@@ -101,6 +101,19 @@ def _outcome_case(node: NodeReport, classname: str) -> ET.Element:
     if node["accepted_loss"]:
         ET.SubElement(case, "system-out").text = f"Data: {comparisons.data(node)}"
     return case
+
+
+def _out_of_service_cases(report: Report) -> list[ET.Element]:
+    absent = report["run"]["out_of_service"]
+    if not absent:
+        return []
+    case = _new_case("fleet", "out of service", 0.0)
+    message = "\n".join(out_of_service.lines(absent))
+    if report["ok"]:  # an earlier run left them, and this one was not asked to return them
+        _mark_skipped(case, message)
+    else:
+        _mark_failed(case, "out_of_service", message)
+    return [case]
 
 
 def _verdict_case(report: Report) -> ET.Element:

@@ -12,7 +12,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 
-from . import comparisons, fold, handback, next_steps, overview
+from . import comparisons, fold, handback, next_steps, out_of_service, overview
 from . import formatting as fmt
 from .banner import banner
 from .records import Advice, HandbackSteps, NodeFinding, NodeReport, PlanReport, Report, SwapStepReport
@@ -36,6 +36,7 @@ def markdown(report: Report) -> str:
     parts = [
         f"# {sections.title}",
         _verdict(report),
+        _section(out_of_service.TITLE, _recover_commands(report)),
         _listing(sections.clients, icon="⚠️ "),
         _section(next_steps.TITLE, _next_steps(report["next"])),
         _section("Nodes", _table(_NODE_COLUMNS, [_node_row(row) for row in sections.rows])),
@@ -126,6 +127,13 @@ def _verdict(report: Report) -> str:
     if verdict.startswith(label["word"]):
         return f"{mark} **{verdict}**"
     return f"{mark} {label['word']}: **{verdict}**"
+
+
+def _recover_commands(report: Report) -> str:
+    parts = []
+    for entry in report["run"]["out_of_service"]:
+        parts += [escaped(out_of_service.lead(entry)), block(entry["command"], "sh")]
+    return _paragraphs(parts)
 
 
 def _listing(listing: Listing, icon: str = "") -> str:

@@ -18,9 +18,10 @@ from collections.abc import Iterable, Sequence
 from itertools import zip_longest
 
 from ...module_utils._errors import FleetError
+from . import out_of_service
 from .model import build
-from .records import NodeOutcome, NodeReport, PlanReport, Report, RunDetails
-from .status import is_dry
+from .records import NodeOutcome, NodeReport, OutOfService, PlanReport, Report, RunDetails
+from .status import GOOD, is_dry
 
 # A slice is named NUMBER/COUNT. A longer count is ignored.
 _MAX_COUNT_DIGITS = 4
@@ -43,7 +44,7 @@ def merge(reports: Sequence[Report]) -> Report:
         if names:
             parts.append(_reduced_to(names, report))
 
-    run = _merged_run(parts)
+    run = _merged_run(parts, _still_out(ordered))
     nodes = []
     for part in parts:
         may_be_planned = run["plan_only"] or part["run"]["unfinished"]
@@ -112,7 +113,22 @@ def _outcome(status: str, phase: str | None, reason: str | None) -> NodeOutcome:
     }
 
 
-def _merged_run(reports: Sequence[Report]) -> RunDetails:
+def _still_out(ordered: Sequence[Report]) -> list[OutOfService]:
+    entries: list[OutOfService] = []
+    for report in ordered:
+        entries = _out_after(entries, report)
+    return entries
+
+
+def _out_after(earlier: Sequence[OutOfService], report: Report) -> list[OutOfService]:
+    """Return a report's nodes that are out of service, and the earlier ones that it does not show to serve."""
+    own = report["run"]["out_of_service"]
+    settled = {node["name"] for node in report["nodes"] if node["status"] in (*GOOD, "rolled_back")}
+    settled.update(out_of_service.hosts(own))
+    return out_of_service.narrowed(earlier, lambda name: name not in settled) + own
+
+
+def _merged_run(reports: Sequence[Report], absent: list[OutOfService]) -> RunDetails:
     runs = [report["run"] for report in reports]
     starts = [run["started"] for run in runs if run["started"]]
     ends = [run["ended"] for run in runs if run["ended"]]
@@ -122,6 +138,7 @@ def _merged_run(reports: Sequence[Report]) -> RunDetails:
     return {
         "id": _joined(run["id"] for run in runs),
         "undoes": sorted(undone),
+        "out_of_service": absent,
         "controller": _joined(run["controller"] for run in runs),
         "user": _joined(run["user"] for run in runs),
         "collection_version": _joined(run["collection_version"] for run in runs),

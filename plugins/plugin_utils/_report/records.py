@@ -266,6 +266,15 @@ AnyNode = NodeReport | PlanEntryReport | PlanEntry
 # The whole run.
 
 
+class OutOfService(TypedDict):
+    """Nodes that may be out of service, and the command that returns them."""
+
+    nodes: list[str]
+    command: str
+    omitted: list[str]  # what the operator must add to it
+    inventory: list[str]
+
+
 class RunDetails(TypedDict):
     id: str | None
     started: float | None
@@ -279,6 +288,7 @@ class RunDetails(TypedDict):
     unfinished: bool
     slice: str | None
     undoes: list[str]
+    out_of_service: list[OutOfService]
 
 
 class RunReport(RunDetails):

@@ -11,7 +11,18 @@ from collections.abc import Container, Iterable, Iterator, Sequence
 
 from ...module_utils._errors import split_remedy
 from ...module_utils._text import plural
-from . import clients, comparisons, fold, handback, next_steps, not_checked, overview, release_notes, scheduled_work
+from . import (
+    clients,
+    comparisons,
+    fold,
+    handback,
+    next_steps,
+    not_checked,
+    out_of_service,
+    overview,
+    release_notes,
+    scheduled_work,
+)
 from . import formatting as fmt
 from .records import ClientProblem, HandbackSteps, Line, NodeReport, PlanReport, Report
 from .status import BAD, GOOD, is_dry, is_refused, stops
@@ -61,6 +72,8 @@ def summary(
     if steps := next_steps.next_steps(report, follows_plan=plan_shown and is_compact):
         # Not wrapped, because a step can hold a command to copy.
         lines += ["", f"{next_steps.TITLE}:", *(f"  {step}" for step in steps)]
+    if absent := report["run"]["out_of_service"]:
+        lines += ["", *out_of_service.lines(absent)]
     return "\n".join(lines)
 
 

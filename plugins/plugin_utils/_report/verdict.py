@@ -22,7 +22,7 @@ from ...module_utils._errors import split_remedy
 from ...module_utils._evidence import REJECTED, RELAPSED
 from ...module_utils._text import plural
 from ...module_utils._verdict import RESTORED, depth
-from . import fold, interruptions, status
+from . import fold, interruptions, out_of_service, status
 from . import formatting as fmt
 from .normalize import HOOKS
 from .records import NodeReport, PlanReport, RunDetails
@@ -97,6 +97,8 @@ def is_ok(run: RunDetails, plan: PlanReport | None, nodes: Nodes) -> bool:
 def verdict(run: RunDetails, plan: PlanReport | None, nodes: Nodes) -> str:
     """Return the verdict on a run as one sentence, or a few short ones."""
     result = " ".join([_result(run, plan, nodes), *_tolerated_relapses(nodes)])
+    if run["out_of_service"]:
+        result = f"{out_of_service.headline(run['out_of_service'])} {result}"
     if interrupted := interruptions.hosts(nodes):
         return f"{interruptions.headline(interrupted)} {result}"
     return result

@@ -18,6 +18,7 @@ from typing import Any, NamedTuple, TypedDict
 
 from ...module_utils._errors import problem_of
 from ...module_utils._evidence import NOT_CHECKED, is_gap, unknown
+from ...module_utils._host.outstanding import HOOKS
 from ...module_utils._runtime.health import UNHEALTHY
 from ...module_utils._verdict import accepted_ids
 from ...module_utils._version_rules.influxdb import V1_PREFIX
@@ -125,7 +126,7 @@ def node_status(facts: Facts, state: StateInfo, failure: Facts) -> Status:
         health=health.status,
         health_detail=_health_detail(health, findings),
         container_health=container.get("health", ""),
-        unfinished=list(state.get("unfinished", ())),
+        unfinished=_unfinished(state),
         pending_target=_pending_target(recovery, state),
         rollback_to=rollback.version,
         rollback_detail=rollback.obstacle,
@@ -155,6 +156,13 @@ def objections(node: Status) -> list[str]:
         reasons.append("unfinished")
     reasons += [finding["id"] for finding in node["drift"] if not finding["accepted"]]
     return reasons
+
+
+def _unfinished(state: StateInfo) -> list[str]:
+    sentences = list(state.get("unfinished", ()))
+    if HOOKS in state.get("left_out", ()):
+        sentences.append("the hooks of a run are unfinished")
+    return sentences
 
 
 def _cluster(summary: NodeSummary, facts: Facts) -> str:

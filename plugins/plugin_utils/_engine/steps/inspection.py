@@ -17,6 +17,8 @@ import shlex
 from ansible.errors import AnsibleConnectionFailure
 
 from ....module_utils._errors import FleetError
+from ....module_utils._host.outstanding import CHANGE
+from ..._ansible import console
 from ..._node import containers, live_process, lock_commands
 from ..._node.checks import blocker_messages, of_signatures, without_restart_advice
 from ..._node.fleet import Fleet
@@ -29,13 +31,14 @@ from ..._records.node import LockResult
 from ..._records.run import NodeInfoOptions
 from ..._steps.errors import hook_reason, inspection_finding, reason
 from ..._steps.modules import NODE_LOCK, NODE_STATE_INFO
+from ..absence import Found, is_left_out
 from ..detection import detected, is_in_container, machine, role_of
 from ..hook_findings import hook_failure, read_findings
 from ..hooks import succeeded
 from ..packages import moves
 from ..peers import peer_findings, peer_gate, peers_to_check
 from ..products import INSTALLATIONS, inspection_options
-from . import container, earlier_runs, handback, host_checks, review
+from . import container, earlier_runs, handback, host_checks, pulse, review
 from .journal import announce
 from .restart import check_start
 
@@ -51,6 +54,8 @@ _HOOK_UNFINISHED = hook_failure("The preflight hook did not finish: it lost a co
 
 def connect(fleet: Fleet) -> None:
     """Identify the machine and its product, and select its packages, hooks and peers."""
+    found = Found(fleet.host)
+    found.reset()
     review.bind_to_saved_plan(fleet)
     run_start = fleet.run.start
     probe_result = _probe(fleet)
@@ -62,17 +67,14 @@ def connect(fleet: Fleet) -> None:
     hooks = dict(run_start["hooks"].get(fleet.host.name, {}))
     fleet.preflight_tasks = hooks.pop("preflight", "")
     fleet.hook_files = hooks
-    fleet.hooks_pending = "hooks-pending" in probe and bool(fleet.hook_files)
+    found.hooks = "hooks-pending" in probe
+    fleet.hooks_pending = found.hooks and bool(fleet.hook_files)
 
     if "machine=" not in probe:
         fleet.unreachable = reason(probe_result)
         return
-    if "locked" in probe:
-        lock = _test_lock(fleet)
-        if "reason" in lock:  # the run that holds the lock is alive
-            fleet.findings = [inspection_finding(lock)]
-            announce(fleet, "preflight", "failed", detected(fleet.node, fleet.findings))
-            return
+    if "locked" in probe and not _can_take_lock(fleet):
+        return
     announce(fleet, "preflight", "started")
     try:
         _select_server(fleet)
@@ -99,13 +101,43 @@ def _select_server(fleet: Fleet) -> None:
         fleet.role = role_for(fleet.role, fleet.target_version)
 
 
+def _can_take_lock(fleet: Fleet) -> bool:
+    """Return whether another run's lock is stale. If not, add the finding that keeps this run away from the node."""
+    found = Found(fleet.host)
+    lock = _test_lock(fleet)
+    is_recovery = fleet.direction == "recover"
+    if is_recovery and pulse.of(lock) and lock["at_risk"]:
+        console.show(f"{fleet.host.name}  checking for up to a minute whether run {lock['held_by']['run_id']} is alive")
+        found.lock_age = pulse.silence(lock, lambda: _test_lock(fleet))
+        lock = _test_lock(fleet)
+    if "reason" not in lock:
+        return True
+
+    if CHANGE in lock.get("left_out", ()):
+        found.out = True
+    if is_recovery and pulse.of(lock) and not lock["at_risk"] and not lock["unfinished"]:
+        message = f"Left alone: run {lock['held_by']['run_id']} has locked it, but is not changing it"
+        fleet.findings = [{**inspection_finding(lock), "severity": "info", "message": message}]
+        fleet.outcome = {"status": "later", "phase": "gate", "reason": message}
+        found.out = False
+    else:
+        fleet.findings = [inspection_finding(lock)]
+        announce(fleet, "preflight", "failed", detected(fleet.node, fleet.findings))
+    return False
+
+
 def _test_lock(fleet: Fleet) -> LockResult:
     """Return the result of node_lock, without taking the lock."""
     # A migration takes its target from the new cluster.
     has_target = fleet.direction == "upgrade" and not moves(fleet.path)
     target = fleet.target_version if has_target else ""
     return fleet.host.dry_run.attempt(
-        NODE_LOCK, state_dir=fleet.state_dir, run_id=fleet.run.id, target=target or None, break_lock=fleet.break_lock
+        NODE_LOCK,
+        state_dir=fleet.state_dir,
+        run_id=fleet.run.id,
+        target=target or None,
+        break_lock=fleet.break_lock,
+        ttl=Found(fleet.host).lock_age or None,
     )
 
 
@@ -168,8 +200,8 @@ def select_peers(fleet: Fleet) -> None:
 
 def _is_unwatched(facts: Facts) -> bool:
     """Return whether a node has the new version but gets no health checks, as when an earlier run upgraded it."""
-    is_left_out = facts.get("fleet_plan_node") and not succeeded(facts["fleet_outcome"])
-    return not is_left_out and not facts.get("fleet_is_watched")
+    is_skipped = facts.get("fleet_plan_node") and not succeeded(facts["fleet_outcome"])
+    return not is_skipped and not facts.get("fleet_is_watched")
 
 
 def judge_peers(fleet: Fleet) -> None:
@@ -215,6 +247,8 @@ def record_inspection_failure(fleet: Fleet) -> None:
 
 def finish_preflight(fleet: Fleet) -> None:
     """Add the findings that are common to all products, and announce the node's result."""
+    if fleet.node:
+        Found(fleet.host).out = is_left_out(fleet, handback.node_record(fleet))
     if fleet.direction == "rollback" and fleet.node:
         fleet.cleanup_record = fleet.host.slurp(f"{fleet.state_dir}/cleanup.json")
     try:

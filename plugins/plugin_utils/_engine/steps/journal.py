@@ -15,6 +15,7 @@ from ..._node.fleet import Fleet
 from ..._records import Facts
 from ..._report import accepted_loss
 from ..history import package_id
+from . import pulse
 from .locks import record_loss
 
 
@@ -31,14 +32,19 @@ def journal(fleet: Fleet, phase: str, state: str, detail: str, former: Facts | N
         if former:
             event["former"] = {**former, "detail": accepted_loss.phase_detail(former["phase"], former["detail"])}
     is_locked = bool(fleet.lock)
+    if state == "started":
+        pulse.hurry(fleet)
     try:
-        return fleet.host.call(
+        result = fleet.host.call(
             "node_journal", state_dir=fleet.state_dir, run_id=fleet.run.id, locked=is_locked, **event
         )
     except FleetError as error:
         if error.facts.get("reason") == "lock-lost":
             record_loss(fleet, str(error))
         raise
+    if state == "ok" and not fleet.hook_files:  # earlier phases end through former
+        pulse.relax(fleet)
+    return result
 
 
 def _has_accepted_loss(fleet: Fleet) -> bool:

@@ -18,11 +18,13 @@ from ..._node.fleet import Fleet
 from ..._records import Facts
 from ..._records.plan import PlanRecord
 from ..._records.run import ReportedRun
-from ..._report import earlier, files
+from ..._report import earlier, files, out_of_service
+from ..._report.model import build
 from ..._status.node import node_status, objections
 from ..._steps.scope import flag
 from ..results import blamed, progress_nodes, report_nodes, unfinished_nodes
 from ..start import refusal
+from . import absent_nodes
 from .review import given_entries
 
 
@@ -31,13 +33,21 @@ def discard_report(fleet: Fleet) -> None:
     if fleet.host.check_mode:
         return
     directory = Path(fleet.report_dir).expanduser()
-    with suppress(OSError):  # here and below, writing the report gives the better error
+    try:
         earlier.keep(directory)
+    except OSError as error:
+        console.show(f"WARNING: The previous report could not be kept in {directory / earlier.DIRECTORY}: {error}")
     names = [files.HTML, files.MARKDOWN, files.JUNIT]
     if not fleet.variables["fleet_rollback_run"]:  # which may name this file
         names.append(files.JSON)
+    if absent := earlier.run_of(directory)["out_of_service"]:  # which must outlast any failure of this run
+        nodes = unfinished_nodes(out_of_service.hosts(absent))
+        report = build({"out_of_service": absent}, None, nodes)
+        texts = {**files.rendered(report), files.JSON: files.dumped(report)}
+        files.write(directory, {name: texts[name] for name in names})
+        return
     for name in names:
-        with suppress(OSError):
+        with suppress(OSError):  # writing the report gives the better error
             (directory / name).unlink()
 
 
@@ -54,16 +64,19 @@ def report_start(fleet: Fleet) -> Facts:
 
 
 def report_progress(fleet: Fleet, under_way: Sequence[str]) -> None:
-    """Write the report that remains if the run is killed before its next wave."""
+    """Write the report that remains if the run is killed before its next wave. A killed job may keep only its log."""
     plan = fleet.run.plan
+    absent = absent_nodes.for_report(fleet, plan, under_way)
     fleet.host.call(
         "fleet_report",
         dest=fleet.run.settings["report_dir"],
-        run=_run_record(fleet, is_unfinished=True),
+        run={**_run_record(fleet, is_unfinished=True), "out_of_service": absent},
         plan=plan,
         nodes=progress_nodes(fleet.host.hostvars, plan, under_way),
         quiet=True,
     )
+    if leaving := out_of_service.narrowed(absent, lambda name: name in under_way):
+        console.show("\n".join(out_of_service.lines(leaving, is_ahead=True)))
 
 
 def report_results(fleet: Fleet) -> Facts:
@@ -100,7 +113,7 @@ def _report(fleet: Fleet, plan: PlanRecord) -> Facts:
     result = fleet.host.call(
         "fleet_report",
         dest=run.settings["report_dir"],
-        run=_run_record(fleet),
+        run={**_run_record(fleet), "out_of_service": absent_nodes.for_report(fleet, plan)},
         plan=plan,
         nodes=nodes,
         accept=accepted,
@@ -127,13 +140,16 @@ def record_status(fleet: Fleet) -> None:
     error = {"msg": fleet.failure.get("reason")}
     status = node_status(fleet.host.hostvars[fleet.host.name], fleet.state_info, error)
     fleet.host.set(fleet_status=status)
+    absent_nodes.inspect_for_status(fleet)
 
 
 def report_status(fleet: Fleet) -> Facts:
     """Write the status of all nodes, and publish it as an artifact."""
-    nodes = [fleet.host.hostvars[name]["fleet_status"] for name in fleet.variables["ansible_play_hosts"]]
+    hosts = fleet.variables["ansible_play_hosts"]
+    nodes = [fleet.host.hostvars[name]["fleet_status"] for name in hosts]
+    absent = absent_nodes.for_status(fleet, hosts)
     hops = as_list(fleet.variables["fleet_hops"])
-    result = fleet.host.call("fleet_status", nodes=nodes, dest=fleet.report_dir, hops=hops)
+    result = fleet.host.call("fleet_status", nodes=nodes, dest=fleet.report_dir, hops=hops, out_of_service=absent)
     return {**result, **_artifact("dbfleet_status", result["status"])}
 
 

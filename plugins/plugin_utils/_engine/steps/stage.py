@@ -14,7 +14,7 @@ from __future__ import annotations
 from ....module_utils._evidence import is_gap, noted_difference
 from ....module_utils._node_state import CHANGE
 from ....module_utils._verdict import objection
-from ..._ansible import console
+from ..._ansible import console, keeper
 from ..._node import live_process
 from ..._node import packages as staging
 from ..._node.checks import blocker_messages
@@ -27,7 +27,9 @@ from ..._steps.modules import NODE_LOCK
 from ..._steps.scope import flag, text
 from ..._versions import same
 from .. import waves
+from ..absence import Found
 from ..rollout import Rollout
+from . import pulse
 from .container import check_image
 from .handback import hand_back, node_record
 from .journal import announce, journal_failure
@@ -63,7 +65,11 @@ def lock(fleet: Fleet) -> None:
             target=entry["to"] if is_upgrade else None,
             path=fleet.role,
             break_lock=fleet.break_lock,
+            ttl=Found(fleet.host).lock_age or None,
+            pulse=keeper.PULSE,
         )
+        if fleet.lock.get("at_risk"):
+            pulse.hurry(fleet)
     if will_change:
         require_unchanged(fleet)
         fleet.staging_wave = _staging_wave(fleet)

@@ -100,6 +100,12 @@ def ready_probe(db: CloudantDb) -> Facts:
     return configuration.ready_probe(db.local_address, "", PROBE_SECONDS)
 
 
+def can_stay_out(facts: Facts, _direction: str) -> bool:
+    """Return whether the node enters maintenance mode. A single CouchDB does not, but is stopped if it fails."""
+    node = facts["cloudant_db_node"]
+    return node["product"] == "cloudant" or len(node["nodes"]) > 1 or bool(facts.get("fleet_failure"))
+
+
 PRODUCT = Product(
     name="cloudant_db",
     scope=CloudantDb,
@@ -147,6 +153,7 @@ PRODUCT = Product(
     ),
     footprint=footprint,
     rollback_footprint=rollback_footprint,
+    can_stay_out=can_stay_out,
     start_needs=lambda db: db.start_needs,
     kept_paths=lambda db: db.kept_paths,
     ready_probe=ready_probe,

@@ -74,6 +74,8 @@ PRODUCT = Product(
     ),
     footprint=footprint,
     rollback_footprint=rollback_footprint,
+    can_stay_out=lambda _facts, _direction: True,
+    has_failed_over=lambda facts: bool(facts.get("cloudant_lb_is_out")),
     ready_probe=lambda lb: lb.ready_probe,
     installations=[
         Installation("cloudant (load balancer)", "cloudant-lbnode", "haproxy", "haproxy"),

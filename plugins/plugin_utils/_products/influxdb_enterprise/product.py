@@ -92,6 +92,11 @@ def ready_probe(db: ClusterNode) -> Facts:
     return ready(db.node, "", PROBE_SECONDS)
 
 
+def can_stay_out(facts: Facts, direction: str) -> bool:
+    """Return whether the node is drained, or may be stopped for a joint rollback."""
+    return direction != "upgrade" or bool(facts.get("influxdb_enterprise_is_balanced"))
+
+
 PRODUCT = Product(
     name="influxdb_enterprise",
     scope=ClusterNode,
@@ -130,6 +135,7 @@ PRODUCT = Product(
     ),
     footprint=footprint,
     rollback_footprint=rollback_footprint,
+    can_stay_out=can_stay_out,
     start_needs=needs_at_start,
     ready_probe=ready_probe,
     login_variables={"username": "influxdb_enterprise_admin_user", "password": "influxdb_enterprise_admin_password"},

@@ -47,6 +47,7 @@ class ClusterNode(InfluxServer):
     full_backup = Fact[Facts]({})  # the options of influxdb_cluster_backup, if this node takes it
     has_rejoined = Fact(False)
     changes_to_verify = Fact[list[dict[str, str]]]([])  # host and id
+    is_balanced = Fact(False)  # it has own_balancers, which other hosts cannot read
     stops_cluster = Fact(False)  # the rollback changes all nodes at once
     awaits_metadata = Fact(False)  # the data node rolls back after the meta nodes have restored the metadata
     unknown_shards = Fact[list[dict[str, str]]]([])  # those that the restored metadata does not list

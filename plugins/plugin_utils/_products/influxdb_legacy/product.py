@@ -101,6 +101,7 @@ PRODUCT = Product(
     ),
     footprint=footprint,
     rollback_footprint=rollback_footprint,
+    can_stay_out=lambda _facts, _direction: True,
     idle_footprint=cleanup_footprint,
     start_needs=start_needs,
     ready_probe=lambda db: db.ready_probe,

@@ -35,6 +35,11 @@ def rollback_footprint(_facts: Facts) -> Iterator[str]:
     yield "Moves the data node's directories to DIRECTORY.dbfleet-newer-N, and puts back those of OSS with its configuration"
 
 
+def can_stay_out(facts: Facts, direction: str) -> bool:
+    """Return whether this is a join. No other migration can be undone."""
+    return direction != "upgrade" or summary_of(facts).get("path") == JOIN_PATH
+
+
 PRODUCT = Product(
     name="influxdb_to_enterprise",
     scope=ToEnterprise,
@@ -80,4 +85,5 @@ PRODUCT = Product(
     ),
     footprint=footprint,
     rollback_footprint=rollback_footprint,
+    can_stay_out=can_stay_out,
 )

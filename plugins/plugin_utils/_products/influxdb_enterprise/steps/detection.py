@@ -86,6 +86,7 @@ def inspect_cluster(db: ClusterNode) -> None:
         db.node = {**db.node, "version": state["running"]}
     if not db.node["resume"]:
         describe_target(fleet, db.node["version"])
+    db.is_balanced = bool(db.own_balancers)
     fleet.recovery = rollback_state(db.node)
     fleet.node = summary(db.node, fleet.packages["new"], fleet.cluster, fleet.rank, fleet.direction)
     record_state(fleet, state)

@@ -5,6 +5,7 @@
 import os
 import subprocess
 from collections import defaultdict
+from itertools import pairwise
 
 import pytest
 
@@ -50,6 +51,19 @@ def test_one_keeper_renews_every_lock_in_time_until_the_run_ends(directory, host
         assert times[3] - times[0] + keeper.TIMEOUT < TTL
     assert simulation.now <= 1501
     assert simulation.last_timeout == 0
+
+
+def test_only_a_hurried_lock_is_renewed_often(directory):
+    for number in range(500):
+        keeper._register(directory, f"n{number}", "renew")
+    for host in ("n1", "n2", "n3"):
+        keeper.hurry(host, "renew")
+    keeper.relax("n2", "renew")
+    keeper.forget("n3", "renew")
+    simulation = Simulation().run(directory, lifetime=keeper.INTERVAL * 2)
+    times = simulation.times.pop(keeper._entry(directory, "n1", "renew"))
+    assert max(later - earlier for earlier, later in pairwise([0, *times, simulation.now])) <= keeper.PULSE + 1
+    assert max(map(len, simulation.times.values())) <= 2
 
 
 def test_the_keeper_ends_with_the_last_lock_and_a_later_lock_gets_a_new_one(directory):

@@ -1,0 +1,42 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Reads what a node needs a controller for. Read-only."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from . import change_record, journal
+from .store import read_json
+
+try:
+    from typing import List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+HOOKS = "hooks"
+CHANGE = "change"
+
+
+def left_out(state_dir):
+    # type: (str) -> List[str]
+    """Return what may keep the node out of service until a run ends it: CHANGE, HOOKS, both or neither."""
+    causes = []
+    join_path = os.path.join(state_dir, "join.json")
+    is_joining = os.path.exists(join_path) and not read_json(join_path).get("finished")
+    if is_joining or change_record.read(state_dir)["open"]:
+        causes.append(CHANGE)
+    if os.path.exists(os.path.join(state_dir, "hooks-pending")):
+        causes.append(HOOKS)
+    return causes
+
+
+def is_at_work(state_dir, run_id):
+    # type: (str, str) -> bool
+    """Return whether a run has begun a phase or a hook, and not ended it successfully."""
+    entry = journal.last_of_change(state_dir, run_id)
+    return bool(entry) and entry.get("status") != "ok"
