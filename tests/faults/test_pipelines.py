@@ -67,7 +67,9 @@ class Project:
         file.write_text(script + "\n")
         environment = {**self.environment, **variables}
         streams = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
-        return subprocess.Popen([*prefix, "bash", "-e", file], cwd=self.directory, env=environment, text=True, **streams)
+        return subprocess.Popen(
+            [*prefix, "bash", "-e", file], cwd=self.directory, env=environment, text=True, **streams
+        )
 
     def run(self, script, succeeds=True, **variables):
         process = self.start(script, **variables)
@@ -139,7 +141,9 @@ class Drain:
         hooks = {"before_node": "touch drained; sleep 600", "always": "rm drained"}
         variables = {}
         for name, command in hooks.items():
-            (project.directory / f"{name}.yml").write_text(json.dumps([{"raw": "cd {{ fleet_state_dir }}; " + command}]))
+            (project.directory / f"{name}.yml").write_text(
+                json.dumps([{"raw": "cd {{ fleet_state_dir }}; " + command}])
+            )
             variables[f"fleet_hook_{name}"] = f"{name}.yml"
         (project.directory / "group_vars").mkdir()
         (project.directory / "group_vars" / "all.yml").write_text(json.dumps(variables))
@@ -167,6 +171,8 @@ def test_the_printed_command_returns_a_node_only_once_its_run_is_dead(project, d
     [entry] = project.report["run"]["out_of_service"]
     assert entry["nodes"] == ["a1"]
     assert "lock-held" in project.run(entry["command"], succeeds=False)
+    project.run(f"{entry['command']} -e fleet_hosts=b1")  # which the run has only locked
+    assert (project.report["outcome"], (project.directory / "b1" / "lock").exists()) == ("paused", True)
     assert entry["command"] in drain.cancel()
 
     for refused_retry in (drain.command, f"{drain.command} -e fleet_canary=-1"):

@@ -23,6 +23,7 @@ from ..._records.change import Outcome
 from ..._steps.errors import hook_reason, reason
 from ..hooks import after_hook_failure, hooks_finished
 from ..outcome import failure, node_objection, rollback_outcome
+from . import pulse
 from .handback import hand_back, record_baseline
 from .journal import announce, journal, journal_failure
 from .locks import lock_gate
@@ -207,3 +208,4 @@ def finish_hooks(fleet: Fleet) -> None:
     """Remove the marker that makes the next run repeat the hooks, unless it has to."""
     if hooks_finished(fleet.outcome, fleet.hooks_failed) and not fleet.lock_lost:
         fleet.host.remove(f"{fleet.state_dir}/hooks-pending")
+        pulse.relax(fleet)
