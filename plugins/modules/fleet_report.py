@@ -36,6 +36,7 @@ options:
         task and the version of this collection.
       - C(path) (string) is the requested upgrade path.
       - C(check) and C(plan_only) (booleans) mark a dry run, in which planned nodes need no outcome.
+      - C(out_of_service) lists the nodes that may be out of service, as in C(report.json).
       - C(unfinished) (boolean) marks the report of a run that is still under way. RV(ok) is then false.
     type: dict
   plan:

@@ -18,8 +18,7 @@ from .._products.registry import BY_ROLE
 from .._records import Facts
 from .._records.change import Outage, Outcome
 from .._steps.scope import Fact, Scope
-from .hooks import configured, hooks_finished, succeeded
-from .results import latest_timeline
+from .hooks import configured, succeeded
 
 
 class Found(Scope):
@@ -29,6 +28,7 @@ class Found(Scope):
 
     out = Fact[bool | None](None)  # its change keeps the node out of service; None if that is unknown
     hooks = Fact(False)  # its hooks are pending, whether or not this run has any
+    hooks_finished = Fact(False, "fleet_hooks_finished")  # by this run; they can follow the outcome
     lock_age = Fact(0)  # at which its lock proved stale; see steps/pulse.py
 
 
@@ -53,7 +53,7 @@ def is_out(facts: Facts, direction: str) -> bool | None:
     if has_started and not outcome and can_stay_out(facts, direction):  # the connection was lost
         return True
     if has_started or facts.get("fleet_found_hooks"):
-        if _may_drain(facts) and not _has_finished_hooks(facts, outcome):
+        if _may_drain(facts) and not facts.get("fleet_hooks_finished"):
             return True
 
     if has_started and _has_open_outage(facts, outcome) and can_stay_out(facts, direction):
@@ -85,16 +85,3 @@ def _has_open_outage(facts: Facts, outcome: Outcome) -> bool:
     if outage.get("since") or facts.get("fleet_out_of_service"):
         return True
     return BY_ROLE[facts["fleet_role"]].has_failed_over(facts)
-
-
-def _has_finished_hooks(facts: Facts, outcome: Outcome) -> bool:
-    """Return whether the node's last hook has ended. The connection can be lost between the outcome and that hook."""
-    if outcome.get("phase") == "health":
-        return True
-    if not outcome or not hooks_finished(outcome, facts["fleet_hooks_failed"]):
-        return False
-    closing = {"always", "after_node" if succeeded(outcome) else "on_failure"}
-    if outcome["status"] == "waiting":
-        closing = {"always"}
-    ended = {phase["phase"] for phase in latest_timeline(facts) if phase.get("ended")}
-    return closing.intersection(facts["fleet_hook_files"]) <= ended

@@ -21,6 +21,7 @@ from ..._node.gates import fail_on, require_together, turn
 from ..._records import Facts
 from ..._records.change import Outcome
 from ..._steps.errors import hook_reason, reason
+from ..absence import Found
 from ..hooks import after_hook_failure, hooks_finished
 from ..outcome import failure, node_objection, rollback_outcome
 from . import pulse
@@ -208,4 +209,5 @@ def finish_hooks(fleet: Fleet) -> None:
     """Remove the marker that makes the next run repeat the hooks, unless it has to."""
     if hooks_finished(fleet.outcome, fleet.hooks_failed) and not fleet.lock_lost:
         fleet.host.remove(f"{fleet.state_dir}/hooks-pending")
+        Found(fleet.host).hooks_finished = True
         pulse.relax(fleet)

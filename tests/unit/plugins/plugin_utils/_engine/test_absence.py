@@ -66,7 +66,7 @@ def test_which_changes_need_the_controller_to_end(facts, in_upgrade, in_rollback
         (MEMBER | ended("rolled_back", fleet_found_out=True), False),
         (BALANCER | ended("failed", cloudant_lb_is_out=True), True),
         (HOOKED | ended("done"), True),
-        (HOOKED | ended("done", fleet_timeline=[{"phase": "always", "ended": 1}]), False),
+        (HOOKED | ended("done", fleet_hooks_finished=True), False),
         (HOOKED | ended("failed", fleet_hooks_failed=["always"]), True),
         (HOOKED | {"fleet_entered": True, "fleet_outcome": {"status": "held", "phase": "gate"}}, False),
         (HOOKED | {"fleet_found_hooks": True}, True),
