@@ -26,6 +26,7 @@ def test_a_canary_rejects_its_client_and_later_crashes(fleet, tmp_path):
     run = two.run(fleet_canary=1, fleet_hook_after_node=str(hook))
     assert [node["status"] for node in run.nodes.values()] == ["relapsed", "held"], run.text
     assert run.offered("fleet_accept") == "clients-rejected@influx1"
+    assert "fleet_skip_refused" not in run.console
     run = two.run(fleet_plan_only=True)
     assert run.is_stopped_by("clients-rejected", "influx1"), run.text
 

@@ -117,7 +117,7 @@ def _skippable_nodes(report: Report) -> int:
     plan = report["plan"]
     if not plan or plan["direction"] != "upgrade":
         return 0
-    if any(finding["id"] in AGAINST_THE_RELEASE and stops(finding) for finding in plan["findings"]):  # never left out
+    if set(AGAINST_THE_RELEASE).intersection(_stopping_findings(report, "blocker")):  # never left out
         return 0
     unchanged = {node["name"] for node in plan["nodes"] if node["state"] == "nothing"}
     refused = [node for node in report["nodes"] if _is_refused_itself(node)]

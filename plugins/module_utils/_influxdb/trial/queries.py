@@ -34,7 +34,7 @@ from .spool import Spool
 from .statements import closed
 
 try:
-    from typing import (
+    from typing import (  # noqa: F401 (read by type comments)
         Any,
         Callable,
         Dict,
@@ -43,7 +43,7 @@ try:
         List,
         Mapping,
         Tuple,
-    )  # noqa: F401 (read by type comments)
+    )
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
