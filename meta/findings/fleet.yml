@@ -437,8 +437,10 @@ verification-partial:
     Raise the limit that the message names, start the server, or accept the finding. If something else started the new version
     before the snapshot was taken, the earlier data cannot be compared any more. Check it against your own backup, then accept.
 version-path:
-  severity: error
-  meaning: No path leads from the installed version to the target.
+  severity: [error, warning]
+  meaning: >-
+    No path leads from the installed version to the target. A warning for a node that keeps a later version of the same major version,
+    unless all nodes are ahead, or its cluster would be left with two minor versions.
   action: Choose the target that the message suggests.
 version-untested:
   severity: blocker

@@ -83,6 +83,17 @@ def same(first: str, second: str) -> bool:
     return first_version.release == second_version.release and first_version.candidate == second_version.candidate
 
 
+def is_ahead(installed: str, target: str) -> bool:
+    """Return whether an installed version is later than a target, within the same major version."""
+    own = parse(installed)
+    wanted = parse(target)
+    if own is None or wanted is None:
+        return False
+    if wanted.enterprise and not own.enterprise:  # the numbers are those of two products
+        return False
+    return own.release[0] == wanted.release[0] and own.release > wanted.release
+
+
 def revision_tag(package_version: str) -> str:
     """Return what distinguishes the packages of one version, in a form that can be part of a directory name.
 

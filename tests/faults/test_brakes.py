@@ -26,7 +26,6 @@ def test_a_canary_rejects_its_client_and_later_crashes(fleet, tmp_path):
     run = two.run(fleet_canary=1, fleet_hook_after_node=str(hook))
     assert [node["status"] for node in run.nodes.values()] == ["relapsed", "held"], run.text
     assert run.offered("fleet_accept") == "clients-rejected@influx1"
-    assert "fleet_skip_refused" not in run.console
     run = two.run(fleet_plan_only=True)
     assert run.is_stopped_by("clients-rejected", "influx1"), run.text
 
@@ -41,3 +40,17 @@ def test_a_canary_rejects_its_client_and_later_crashes(fleet, tmp_path):
     run = two.run(fleet_accept=entry)
     assert (run.code, "2 times" in run.message("node-relapsed")) == (0, True), run.text
     assert "node-relapsed" in run.report["verdict"]
+
+
+def test_a_host_that_is_ahead_keeps_its_version(fleet):
+    package = str(min(packages().glob(f"influxdb_{OLD}*.deb")))
+    ahead = fleet(
+        "--version", "1.4.3", "--nodes", "2", "--data", "none", fleet_target_version=OLD, fleet_package=package
+    )
+    later = str(min(packages().glob(f"influxdb_{NEW}*.deb")))
+    run = ahead.run(fleet_hosts="influx1", fleet_target_version=NEW, fleet_package=later)
+    assert run.code == 0, run.text
+
+    run = ahead.run()
+    assert (run.code, [node["status"] for node in run.nodes.values()]) == (0, ["nothing", "done"]), run.text
+    assert NEW in run.message("version-path")

@@ -48,6 +48,7 @@ from .._records.plan import PlanEntry, Planning, PlanRecord
 from .._records.run import BatchInfo, CheckedPeer, HostSettings, Peer, RunInfo, RunSettings, RunStart, WaveTiming
 from .._steps.modules import NODE_COPIES
 from .._steps.scope import Fact, LargeFact, Scope, Setting, flag, raw, text
+from .._versions import is_ahead
 
 
 class Run(Scope):
@@ -100,7 +101,7 @@ class Fleet(Scope):
     prefix = "fleet_"
 
     path = Setting(text)
-    target_version = Setting(lambda value: without_rebuild(text(value)))
+    requested_version = Setting(lambda value: without_rebuild(text(value)), "fleet_target_version")
     rollback_package = Setting(raw)
     status_strict = Setting(flag)
     cluster = Setting(text)
@@ -212,6 +213,14 @@ class Fleet(Scope):
         if not run_info:  # a user's playbook may call a role's detect without starting a run
             return "upgrade"
         return run_info["direction"]
+
+    @property
+    def target_version(self) -> str:
+        """The requested version, or the later one that detection has found. _plan/ahead.py decides on such a node."""
+        installed = self.node.get("version") or ""
+        if is_ahead(installed, self.requested_version) and not self.recovery.get("unfinished"):
+            return installed
+        return self.requested_version
 
     @property
     def accept(self) -> list[str]:

@@ -21,7 +21,7 @@ from .._records.change import Swap
 from .._records.packages import DisplacedPackage, PackageInfo, RollbackPackage, StagedPackage, SwapPackage
 from .._steps.errors import ModuleError
 from .._steps.modules import NODE_INSTALL_INFO, NODE_PACKAGE, NODE_PACKAGE_INFO, NODE_SWAP
-from .._versions import same
+from .._versions import is_ahead, same
 from . import containers, images, outage
 from .changes import swaps
 from .fleet import Fleet
@@ -56,8 +56,10 @@ def describe_target(fleet: Fleet, installed: str = "", version: str = "") -> Pac
     requested = fleet.packages["new"]
     if requested.get("source") != "repository":
         return requested
+    version = version or fleet.requested_version
+    if is_ahead(installed, version):  # it gets no package, and repositories drop old versions
+        return requested
     name = requested["name"]
-    version = version or fleet.target_version
     result = fleet.host.attempt(NODE_PACKAGE_INFO, name=name, version=version, only_newer=same(installed, version))
     # A node must not choose what the controller uploads or pulls.
     result.pop("path", None)

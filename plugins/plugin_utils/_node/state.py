@@ -119,7 +119,7 @@ def _foreign_responder(node: Facts, answer: str, installed: str) -> str:
 
 def record_state(fleet: Fleet, state: NodeState, restores: bool = False) -> None:
     """End a role's detection: set fleet_state, and correct what the planner reads. For restores, see resolves()."""
-    fleet.state = {**state, "is_resolved": resolves(state, fleet.direction, fleet.target_version, restores)}
+    fleet.state = {**state, "is_resolved": resolves(state, fleet.direction, fleet.requested_version, restores)}
     # Here the installed version does not show which change a rollback must undo.
     if state["name"] == "downgraded" or (state["name"] == "diverged" and not state["is_sound"]):
         fleet.recovery = {**fleet.recovery, "last": state["undo"]}
@@ -136,7 +136,7 @@ def adopts(fleet: Fleet) -> bool:
         return False
     if not state["is_sound"] or state["undo"]:
         return False
-    return fleet.direction == "upgrade" and same(state["running"], fleet.target_version)
+    return fleet.direction == "upgrade" and same(state["running"], fleet.requested_version)
 
 
 def state_finding(state: NodeState, severity: Severity) -> Finding:

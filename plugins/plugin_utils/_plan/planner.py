@@ -23,6 +23,7 @@ from ...module_utils._container.reference import NOT_PULLED
 from ...module_utils._release import number
 from .._report import release_notes
 from .._versions import revision_tag, revisions_of
+from .ahead import keep_later_versions
 from .checks import (
     check_names,
     flag_duplicate_machines,
@@ -90,6 +91,7 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
     settings = read_options(options)
     fleet = flag_duplicate_machines([read_node(node) for node in nodes])
     check_names(fleet)
+    fleet = keep_later_versions(fleet, settings, paths)
 
     planned: list[PlannedNode] = []
     findings: list[Finding] = []

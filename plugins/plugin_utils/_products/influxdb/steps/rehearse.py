@@ -42,7 +42,7 @@ def select_package(db: InfluxDB) -> None:
     fleet.request = {**fleet.request, "previous_run": "rehearsal"}
     platform = db.host.shell(PROBE)["stdout"]
     fleet.packages = packages_of(fleet.run.packages_read["results"], fleet.request, platform)
-    fleet.role = role_for("influxdb", fleet.target_version)
+    fleet.role = role_for("influxdb", fleet.requested_version)
     if fleet.container or fleet.image:
         containers.select(fleet)
 
@@ -63,14 +63,14 @@ def lock(db: InfluxDB) -> None:
     db = _detected_scope(db)
     findings = with_state(input_findings(db.trial_queries), fleet.state, "upgrade")
     require_no_blockers(fleet, findings)
-    if db.node["version"] == fleet.target_version:  # detection read only a newer package
+    if db.node["version"] == fleet.requested_version:  # detection read only a newer package
         db.candidate = describe_target(fleet)
-    fail_on(trial_refusal(db.node, fleet.target_version, db.candidate))
+    fail_on(trial_refusal(db.node, fleet.requested_version, db.candidate))
     db.host.call(
         NODE_LOCK,
         state_dir=fleet.state_dir,
         run_id=trial_id(db),
-        target=fleet.target_version,
+        target=fleet.requested_version,
         path="influxdb_rehearse",
         break_lock=fleet.break_lock,
     )
@@ -100,7 +100,7 @@ def stage(db: InfluxDB) -> None:
         NODE_PACKAGE,
         name=PACKAGE if isinstance(db, InfluxDB2) else db.package,
         binary=fleet.binary,
-        version=fleet.target_version,
+        version=fleet.requested_version,
         dest=directory,
         src=fleet.packages["new"].get("path"),
         image=fleet.image,
@@ -124,7 +124,7 @@ def try_restart(db: InfluxDB) -> None:
     log_gaps = _find_request_log(db)
     result = _run_trial(db, **db.trial_options, package=fleet.new_package["path"], config=config)
     result["findings"] = [*(result.get("findings") or ()), *log_gaps]
-    db.host.set(fleet_outcome=trial_outcome(result, fleet.target_version, fleet.accept))
+    db.host.set(fleet_outcome=trial_outcome(result, fleet.requested_version, fleet.accept))
 
 
 def _find_request_log(db: InfluxDB) -> list[Finding]:

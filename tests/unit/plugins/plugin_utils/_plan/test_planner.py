@@ -322,7 +322,7 @@ def test_one_finding_decides_for_all(
 def test_all_findings_of_all_nodes_are_listed_together() -> None:
     made = plan(
         node("a", findings=[found("one", "blocker"), found("two", "info")]),
-        node("b", version="1.12.4"),
+        node("b", version="2.7.12"),
         node("c", disk={"state_dir_free": 999, "needed": 1000}),
         node("d", reachable=False, reason="No route to host."),
     )

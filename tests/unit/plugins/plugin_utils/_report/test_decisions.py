@@ -71,3 +71,9 @@ def test_the_verdict_names_a_crash_that_stops_nothing():
     crashed = node("a", version="1.4.3", findings=found("node-relapsed"))
     for made in (plan(crashed), plan(crashed, node("b"), accept=["node-relapsed"])):
         assert "a has crashed" in build({"check": True}, made.to_dict(), [{"name": "a"}])["verdict"]
+
+
+def test_skipping_is_not_offered_for_clients_that_were_rejected_during_the_run():
+    canary = {"name": "a", "outcome": {"status": "relapsed"}, "findings": found("clients-rejected")}
+    report = build({}, plan(node("a"), node("b")).to_dict(), [canary, {"name": "b", "outcome": {"status": "held"}}])
+    assert list(decisions(report, []))[-1] == "  -e fleet_accept=clients-rejected@a"
