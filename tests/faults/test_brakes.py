@@ -24,7 +24,7 @@ def test_a_canary_rejects_its_client_and_later_crashes(fleet, tmp_path):
     hook.write_text(json.dumps([{"raw": f"{WRITE} malformed"}]))
 
     run = two.run(fleet_canary=1, fleet_hook_after_node=str(hook))
-    assert [node["status"] for node in run.nodes.values()] == ["relapsed", "held"], run.text
+    assert run.statuses() == {"influx1": "relapsed", "influx2": "held"}, run.text
     assert run.offered("fleet_accept") == "clients-rejected@influx1"
     run = two.run(fleet_plan_only=True)
     assert run.is_stopped_by("clients-rejected", "influx1"), run.text
@@ -52,5 +52,5 @@ def test_a_host_that_is_ahead_keeps_its_version(fleet):
     assert run.code == 0, run.text
 
     run = ahead.run()
-    assert (run.code, [node["status"] for node in run.nodes.values()]) == (0, ["nothing", "done"]), run.text
+    assert (run.code, run.statuses()) == (0, {"influx1": "nothing", "influx2": "done"}), run.text
     assert NEW in run.message("version-path")
