@@ -112,7 +112,7 @@
         rolespec_validate: false
 
 - name: Unlock
-  hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_locked | default([])) }}"
+  hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_locked | default([])) + (hostvars['localhost'].fleet_watched | default([])) }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   gather_facts: false
@@ -123,7 +123,7 @@
         name: dbfleet.upgrade.fleet
         tasks_from: release
         rolespec_validate: false
-      when: inventory_hostname in hostvars['localhost'].fleet_locked | default([])
+      when: inventory_hostname in hostvars['localhost'].fleet_locked | default([]) + hostvars['localhost'].fleet_watched | default([])
 
 - name: Report
   hosts: *everyone

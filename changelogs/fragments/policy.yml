@@ -7,3 +7,5 @@ breaking_changes:
 bugfixes:
   - A host that was set up with the target version no longer counts as a finished canary.
   - Interrupted nodes are resumed before others start.
+  - A retry or a later run continues the soak time, and watches the canaries of earlier runs.
+  - "``fleet_rollback_run`` also undoes an interrupted upgrade that the named run has verified and reported as done."

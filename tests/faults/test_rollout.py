@@ -71,10 +71,23 @@ def test_each_run_continues_the_waves_and_one_run_is_undone_once(tmp_path):
         assert (run.code, sorted(run.nodes), sorted(fleet.events)) == (0, ["n2", "n3"], expected), run.text
 
 
+@pytest.mark.parametrize(("culprit", "last"), [("n2", "held"), ("n3", "done")], ids=["between-waves", "at-the-end"])
+def test_the_canary_of_an_earlier_run_is_watched(tmp_path, culprit, last):
+    hosts = {"n1": {}, "n2": {}, "n3": {}, culprit: {"afterwards": "echo 1.3.9 > ../n1/version"}}
+    fleet = Simulation(tmp_path, **hosts)
+    fleet.run("--limit", "n1")
+    with simulated.servers(tmp_path) as url:
+        run = fleet.run(fleet_wave_limit=1, ping_url=url)
+    assert statuses(run) == {"n1": "relapsed", "n2": "done", "n3": last}, run.text
+    assert blamed(run) == ["n1"]
+
+
 def test_a_deadline_stages_only_the_clusters_that_start(tmp_path):
     fleet = Simulation(tmp_path, a1=A, b1=B, a2=A, b2=B)
     run = fleet.run(fleet_deadline="1h", fleet_soak_time="2h", fleet_wave_limit=1)
     assert (run.code, fleet.events, staged(fleet)) == (0, ["upgrade a1"], ["a1", "a2"]), run.text
+    run = fleet.run(fleet_deadline="1h", fleet_soak_time="2h", fleet_wave_limit=1)
+    assert (run.code, run.report["outcome"], fleet.events) == (0, "paused", []), run.text
     run = fleet.run(fleet_deadline="1h", fleet_wave_limit=1)
     assert (run.code, fleet.events) == (0, ["upgrade a2", "upgrade b1", "upgrade b2"]), run.text
 

@@ -42,7 +42,7 @@ def after(start: Moment) -> Moment:
 
 SWAP = step("influxdb.swap")
 NODE_FINISHED = after(step("fleet.record_success"))
-SOAK = (NODE_FINISHED, module("pause"))
+SOAK = (NODE_FINISHED, step("fleet.wait_for_soak"))
 
 
 def has_reached(run: Run, *moments: Moment) -> bool:

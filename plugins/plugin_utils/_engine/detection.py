@@ -26,6 +26,7 @@ from .._node.product import recorded_change
 from .._plan.paths import PATHS
 from .._products.registry import BY_ROLE
 from .._records import Facts, Finding, HostVars
+from .._records.change import EarlierUpgrade
 from .._records.container import Container
 from .._records.node import Lock, NodeSummary, Recovery
 from .._records.plan import PlannerNode
@@ -54,6 +55,7 @@ def plan_nodes(hosts: Sequence[str], hostvars: HostVars, direction: str = "upgra
 def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
     node: NodeSummary = facts.get("fleet_node") or {}
     recovery: Recovery = facts.get("fleet_kept") or {}
+    earlier: EarlierUpgrade = facts.get("fleet_earlier_upgrade") or {}
     findings = list(facts.get("fleet_findings") or [])
     version = node.get("version") or ""
 
@@ -87,8 +89,8 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
         "idle_footprint": idle_footprint(facts) if node else [],
         "hold": facts.get("fleet_hold_state") or "",
         "failed_phase": facts.get("fleet_failed_phase") or "",
-        "upgraded": bool(recovery.get("upgraded")),
-        "interrupted": bool(recovery.get("interrupted")),
+        "upgraded": bool(earlier.get("has_succeeded")),
+        "interrupted": bool(facts.get("fleet_is_interrupted")),
         "moved": bool(node.get("moved")),
         "name": host,
         "machine": machine_id,

@@ -24,7 +24,7 @@ from .._versions import revisions_of, same
 
 _RELEVANT = '"event": "started", "phase": "(backup|upgrade|rollback)"|"status": "(failed|ok)"'
 _CLOCK = re.compile(r"^clock=(\d+)", re.MULTILINE)
-_COMPLETE = "end of the journal"
+"""The last line of a complete output."""
 
 
 @dataclass
@@ -40,8 +40,8 @@ class Attempt:
     precedes_rollback: bool = False
     failed_phase: str = ""
     error: str = ""
-    began: float = 0  # by the node's clock
-    ended: float = 0  # the time of its last entry
+    first_age: float = 0  # the seconds since its first entry, by the node's own clock
+    last_age: float = 0  # the same for its last entry
     verified_by: list[str] = field(default_factory=list)  # later runs that have finished its verification
 
     @property
@@ -53,39 +53,35 @@ class Attempt:
 def query(state_dir: str) -> str:
     """Return the command that prints the relevant entries. A module would cost ten times as much."""
     path = shlex.quote(f"{state_dir}/{NAME}")
-    return f"(test ! -e {path} || sed -rn '/{_RELEVANT}/p' {path}) && date +clock=%s && echo {_COMPLETE}"
-
-
-def read_clock(output: str) -> int:
-    """Return the node's time from the output of query(), or 0."""
-    match = _CLOCK.search(output)
-    return int(match[1]) if match else 0
+    return f"(test ! -e {path} || sed -rn '/{_RELEVANT}/p' {path}) && date +clock=%s"
 
 
 def read_attempts(output: str) -> list[Attempt]:
     """Parse the output of query(), oldest first. Raises FleetError if it is incomplete."""
-    if _COMPLETE not in output.splitlines():
+    clock = _CLOCK.search(output)
+    if not clock:
         raise FleetError(f"{NAME} in the state directory cannot be read")
     attempts: dict[str, Attempt] = {}
     for line in output.splitlines():
         try:
             entry = json.loads(line)
+            age = int(clock[1]) - entry["time"]
             if entry["phase"] == "rollback":
                 for attempt in attempts.values():
                     attempt.precedes_rollback = True
             elif resumed := attempts.get(entry["data"].get("verifies")):
                 resumed.verified_by.append(entry["run_id"])
-                resumed.ended = entry["time"]
+                resumed.last_age = age
             else:
-                _add(entry, attempts.setdefault(entry["run_id"], Attempt(entry["run_id"])))
+                attempt = attempts.setdefault(entry["run_id"], Attempt(entry["run_id"], first_age=age))
+                attempt.last_age = age
+                _add(entry, attempt)
         except (ValueError, LookupError, TypeError, AttributeError):  # a login banner, or a line that a crash has cut
             continue
     return [attempt for attempt in attempts.values() if attempt.target]
 
 
 def _add(entry: Facts, attempt: Attempt) -> None:
-    attempt.began = attempt.began or entry["time"]
-    attempt.ended = entry["time"]
     if entry["status"] == "ok":
         return
     if entry["event"] == "started":

@@ -25,6 +25,7 @@ FLEET = Role(
         controller.record_settings_failure,
         pacing.queue,
         pacing.open_wave,
+        pacing.wait_for_soak,
         pacing.start_wave,
         health.check_health,
         inspection.connect,

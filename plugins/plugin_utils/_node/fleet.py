@@ -23,6 +23,7 @@ from .._records.change import (
     Backup,
     ConfigChanges,
     Copies,
+    EarlierUpgrade,
     Handback,
     HealthOptions,
     Outage,
@@ -70,6 +71,8 @@ class Run(Scope):
     batch_sizes = Fact[list[int]]()
     locked = Fact[list[str]]()
     attendance = Fact[dict[str, list[int]]]()  # the waves in which each node is staged, changed or checked
+    watched = Fact[list[str]]([])  # the nodes of earlier runs whose health is checked
+    soak_start = Fact(0.0)  # when the latest upgrade of an earlier run ended
     blamed = Fact[list[str]]()  # the hosts that fail the playbook
 
     # Of the current wave:
@@ -147,6 +150,8 @@ class Fleet(Scope):
     journal_size = Fact[int | None](None)  # before the node was inspected
     lock_lost = Fact("")  # how; the run then leaves the node alone
     failed_phase = Fact("")  # of an earlier run's attempt with the same package
+    earlier_upgrade = Fact[EarlierUpgrade]({})
+    is_interrupted = Fact(False)  # an earlier run has begun its upgrade
     is_bystander = Fact(False)  # no run of fleet_rollback_run has changed the node
     staging_wave = Fact(0)  # set while staging is put off until that wave
     is_watched = Fact(False)  # its health was checked after its change

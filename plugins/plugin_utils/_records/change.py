@@ -111,7 +111,6 @@ class EarlierUpgrade(TypedDict, total=False):
     """fleet_earlier_upgrade: how an earlier run brought a node to its target. Times are by the controller's clock."""
 
     run_id: str
-    change: str  # its id; "" before 0.5.0
     has_succeeded: bool  # apart from a verification that precedes this run's first wave
     began: float
     ended: float

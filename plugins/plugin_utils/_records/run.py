@@ -38,8 +38,8 @@ class RunSettings(TypedDict, total=False):
     Until _engine/start.py has converted them, the values are as the user wrote them.
     """
 
-    canary: int
-    wave_limit: int
+    canary: int | None
+    wave_limit: int | None
     pause_after: int
     soak_time: int  # seconds
     deadline: int  # seconds since 1970; 0 for none
@@ -138,3 +138,4 @@ class WaveTiming(TypedDict):
 
     soak: int  # the seconds to wait before the wave
     late: bool  # it would start after fleet_deadline
+    soaking: bool  # only its soak time makes it late

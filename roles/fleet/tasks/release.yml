@@ -8,3 +8,4 @@
     run_id: "{{ __fleet_run.id }}"
     state: free
   ignore_unreachable: true
+  when: fleet_lock | length > 0

@@ -6,16 +6,11 @@
   delegate_to: localhost
   delegate_facts: true
 
-# A minute at a time, because CI systems end a job that stays silent. Continuing early skips the remaining minutes too.
 - name: Wait for the soak time
-  ansible.builtin.pause:
-    seconds: "{{ [__fleet_seconds_left, 60] | min }}"
-  loop: "{{ range(hostvars['localhost'].fleet_wave_timing.soak, 0, -60) | list }}"
-  loop_control:
-    loop_var: __fleet_seconds_left
-    index_var: __fleet_minutes_soaked
-  register: __fleet_soaked
-  when: __fleet_minutes_soaked == 0 or __fleet_soaked.delta | default(0) >= 55
+  dbfleet.upgrade.fleet_step: {step: fleet.wait_for_soak}
+  run_once: true
+  delegate_to: localhost
+  when: hostvars['localhost'].fleet_wave_timing.soak > 0
 
 - name: Stage the nodes that the deadline has put off
   ansible.builtin.include_tasks: stage.yml

@@ -113,6 +113,7 @@ def start_run(fleet: Fleet) -> None:
     run.planned = []
     run.queue = []
     run.locked = []
+    run.watched = []
     results = [_read_package(fleet, request) for request in run.start["packages"]]
     run.packages_read = {"results": results}
     run.input_error = run.start["error"] or _package_errors(results)

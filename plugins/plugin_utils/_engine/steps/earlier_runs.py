@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Sequence
 
 from ....module_utils._errors import problem_of
@@ -50,17 +51,25 @@ def _installation(fleet: Fleet, attempts: Sequence[Attempt]) -> Attempt | None:
 
 
 def _note_upgrade(fleet: Fleet, attempts: Sequence[Attempt]) -> None:
-    """Count the node as progress if a run has upgraded it. An outstanding verification precedes the first wave."""
+    """Note which run has upgraded the node, so that this one continues its rollout."""
     attempt = _installation(fleet, attempts)
-    if attempt and attempt.stands:
-        fleet.recovery = {**fleet.recovery, "upgraded": True}
+    if not attempt:
+        return
+    now = time.time()
+    fleet.earlier_upgrade = {
+        "run_id": attempt.run_id,
+        "has_succeeded": attempt.stands or bool(attempt.verified_by),
+        "began": now - attempt.first_age,
+        "ended": now - attempt.last_age,
+        "inspected": now,
+    }
 
 
 def _note_interruption(fleet: Fleet, attempts: Sequence[Attempt]) -> None:
     """Note that a run has begun the node's upgrade. Even before the swap, it may be out of service."""
     is_begun = bool(attempts) and attempts[-1].stands and same(attempts[-1].target, fleet.target_version)
-    if fleet.recovery.get("locked") and (is_begun or fleet.hooks_pending):
-        fleet.recovery = {**fleet.recovery, "interrupted": True}
+    may_be_out = fleet.recovery.get("locked") and (is_begun or fleet.hooks_pending)
+    fleet.is_interrupted = bool(may_be_out or fleet.recovery.get("unfinished"))
 
 
 def _check_failure(fleet: Fleet, attempts: Sequence[Attempt]) -> None:
@@ -111,7 +120,11 @@ def _outage(fleet: Fleet, node: Facts) -> str:
 
 def _select_for_rollback(fleet: Fleet, attempts: Sequence[Attempt], run_ids: Sequence[str]) -> None:
     """Leave the node nothing to undo, unless one of the runs installed its current version."""
-    fleet.is_bystander = not any(attempt.has_installed and attempt.run_id in run_ids for attempt in attempts)
+    changed_by: set[str] = set()
+    for earlier in attempts:
+        if earlier.has_installed:
+            changed_by.update([earlier.run_id, *earlier.verified_by])
+    fleet.is_bystander = changed_by.isdisjoint(run_ids)
     if not fleet.node.get("version"):
         return
     attempt = _installation(fleet, attempts)

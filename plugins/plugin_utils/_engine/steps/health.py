@@ -4,6 +4,7 @@
 
 """Checks that a node which this run has changed is still healthy. A relapse becomes its outcome, without a rollback.
 
+The same goes for the nodes of earlier runs that continuation.py selects.
 On any other node, the server must still be the process that detection has found.
 """
 
@@ -16,20 +17,55 @@ from ansible.errors import AnsibleConnectionFailure
 from ....module_utils._errors import FleetError
 from ..._node import live_process
 from ..._node.fleet import Fleet
+from ..._products.registry import BY_ROLE
 from ..._records import Result
+from ..._records.change import HealthOptions
+from ..hooks import succeeded
 from . import relapse
-from .journal import journal_failure
+from .handback import node_record
+from .journal import announce, journal_failure
 from .stage import interruption_of_stage
 
 RETRY_SECONDS = 5
 RETRIES = 2
 """One dropped connection must not hold a rollout."""
+_REPORT_THEIR_VERSION = ("influxdb", "couchdb")
 _REMEDY = "look at the service and its log on the node, which was left as it is"
 
 
 def check_health(fleet: Fleet) -> None:
+    if fleet.earlier_upgrade and fleet.host.name in fleet.run.watched:
+        _watch_earlier_upgrade(fleet)
+        return
     _check_unchanged_server(fleet)
-    if fleet.outcome.get("status") != "done" or not fleet.health_options:
+    if fleet.outcome.get("status") == "done":
+        _watch(fleet)
+
+
+def _watch_earlier_upgrade(fleet: Fleet) -> None:
+    if fleet.outcome and not succeeded(fleet.outcome):  # an earlier check has failed
+        return
+    fleet.health_options = fleet.health_options or _detected_options(fleet)
+    if not fleet.health_options.get("ready"):  # nothing else would show a server that was stopped
+        _check_unchanged_server(fleet)
+    _watch(fleet)
+
+
+def _detected_options(fleet: Fleet) -> HealthOptions:
+    """Return how to check a server that this run has not swapped."""
+    node = node_record(fleet)
+    if "service" not in node:
+        return {}
+    product = BY_ROLE[fleet.role]
+    probe = dict(product.ready_probe(product.scope(fleet.host)))
+    probe.pop("timeout", None)  # that of preflight is too short for a requested restart
+    if probe and fleet.node["product"] in _REPORT_THEIR_VERSION:
+        probe["version"] = fleet.node["version"]
+    return {"service": node["service"]["name"], "ready": probe or None}
+
+
+def _watch(fleet: Fleet) -> None:
+    if not fleet.health_options:
         return
     fleet.is_watched = True
     try:
@@ -47,7 +83,10 @@ def check_health(fleet: Fleet) -> None:
 def _record(fleet: Fleet, status: str, problem: str, remedy: str = _REMEDY) -> None:
     reason = f"{problem.rstrip('.')}. What to do: {remedy}."
     fleet.outcome = {**fleet.outcome, "status": status, "phase": "health", "reason": reason}
-    journal_failure(fleet, "health", problem)
+    if fleet.earlier_upgrade and not fleet.lock:  # the journal may be another run's
+        announce(fleet, "health", "failed", problem)
+    else:
+        journal_failure(fleet, "health", problem)
 
 
 def _check_unchanged_server(fleet: Fleet) -> None:

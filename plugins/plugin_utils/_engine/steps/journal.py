@@ -26,7 +26,7 @@ def announce(fleet: Fleet, phase: str, state: str, detail: str | None = None) ->
 
 def journal(fleet: Fleet, phase: str, state: str, detail: str, former: Facts | None = None) -> Facts:
     """Record an event on the node too. former ends the previous phase in the same call. Fails if the lock is lost."""
-    event = {"phase": phase, "state": state, "detail": detail, "former": former, "data": _attempt(fleet)}
+    event = {"phase": phase, "state": state, "detail": detail, "former": former, "data": _attempt(fleet, phase)}
     if _has_accepted_loss(fleet):
         event["detail"] = accepted_loss.phase_detail(phase, detail)
         if former:
@@ -52,9 +52,11 @@ def _has_accepted_loss(fleet: Fleet) -> bool:
     return any(finding_id in fleet.accept for finding_id in blockers.intersection(accepted_loss.FINDINGS))
 
 
-def _attempt(fleet: Fleet) -> Facts:
+def _attempt(fleet: Fleet, phase: str) -> Facts:
     """Return what history.py needs to recognize an upgrade in a later run."""
     entry = fleet.plan_node
+    if phase == "verify" and fleet.earlier_upgrade and entry["state"] == "nothing":
+        return {"verifies": fleet.earlier_upgrade["run_id"]}
     if fleet.direction != "upgrade" or not entry.get("backup_id"):
         return {}
     return {"change": entry["backup_id"], "target": entry["to"], "package": package_id(entry.get("package"))}

@@ -28,7 +28,10 @@ REJECTION_REMEDY = (
 
 def read_health(fleet: Fleet, change: str, **options: Any) -> Result:
     """Return the result of node_health_info. change: the id of the upgrade whose clients are to be checked, or ""."""
-    if accepted_until := crashes_accepted_until(fleet.accept):
+    accepted_until: float = crashes_accepted_until(fleet.accept)
+    if fleet.is_watched:
+        accepted_until = max(accepted_until, fleet.earlier_upgrade.get("inspected", 0))
+    if accepted_until:
         options["period"] = time.time() - accepted_until  # not a time, because the node's clock may differ
     product = BY_ROLE.get(fleet.role)
     if change and product and product.login_variables:

@@ -32,7 +32,7 @@ from ..rollout import Rollout
 from . import pulse
 from .container import check_image
 from .handback import hand_back, node_record
-from .journal import announce, journal_failure
+from .journal import announce, journal, journal_failure
 from .locks import lost_lock, require_unchanged
 from .review import bind_late_findings
 
@@ -108,6 +108,9 @@ def finish_stage(fleet: Fleet) -> None:
     elif adopts(fleet):
         adopted = {fleet.state["latest"]: fleet.state["running"]}
         fleet.host.call("node_record", state_dir=fleet.state_dir, adopted=adopted)
+    if fleet.plan_node["state"] == "nothing" and fleet.earlier_upgrade and concluded_change(fleet):
+        # The report counts the node, so fleet_rollback_run must find it.
+        journal(fleet, "verify", "ok", fleet.phase_detail)
     fleet.ready = True
     fleet.outcome = {}
     if fleet.plan_node["state"] == "nothing":

@@ -24,7 +24,8 @@ def next_start_needs(db: InfluxDB) -> StartNeeds:
 
 def ready_probe(db: InfluxDB) -> Facts:
     """Return the readiness probe, unless reading the clients' usage on the node has already needed it."""
-    if db.fleet.usage.get("sources") or not db.node.get("server"):
+    is_tested = db.fleet.usage.get("sources") and not db.fleet.earlier_upgrade  # whose health checks need it
+    if is_tested or not db.node.get("server"):
         return {}
     return arguments.ready(db.node, "", PROBE_SECONDS)
 

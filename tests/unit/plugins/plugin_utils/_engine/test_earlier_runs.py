@@ -123,8 +123,18 @@ def test_a_run_that_another_has_resumed_is_undone_too(tmp_path, between, is_undo
 
 
 def test_only_a_successful_upgrade_is_progress(tmp_path):
-    assert "upgraded" not in checked(tmp_path, "1.4.3").recovery
+    assert checked(tmp_path, "1.4.3").earlier_upgrade == {}
     attempt(tmp_path, "r1", "1.3.9", "1.4.3", error="The data differs")
-    assert "upgraded" not in checked(tmp_path, "1.4.3", "1.3.9").recovery
+    assert not checked(tmp_path, "1.4.3", "1.3.9").earlier_upgrade["has_succeeded"]
     attempt(tmp_path, "r2", "1.3.9", "1.4.3")
-    assert checked(tmp_path, "1.4.3", "1.3.9").recovery["upgraded"]
+    assert checked(tmp_path, "1.4.3", "1.3.9").earlier_upgrade["has_succeeded"]
+
+
+@pytest.mark.parametrize("run_id", ["r1", "r2"])
+def test_a_run_that_has_only_verified_an_upgrade_shares_it(tmp_path, run_id):
+    attempt(tmp_path, "r1", "1.3.9", "1.4.3")
+    journal.append(str(tmp_path / journal.NAME), journal.entry("r2", "verify", "ok", "", {"verifies": "r1"}, 500))
+    upgrade = checked(tmp_path, "1.4.3", "1.3.9").earlier_upgrade
+    assert upgrade["ended"] - upgrade["began"] == pytest.approx(500)
+    fleet = checked(tmp_path, "1.4.3", "1.3.9", run={"fleet_run": {"direction": "rollback", "undoes": [run_id]}})
+    assert (bool(fleet.recovery["last"]), fleet.is_bystander) == (True, False)

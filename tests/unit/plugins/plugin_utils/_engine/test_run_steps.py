@@ -201,7 +201,7 @@ def test_a_failed_staging_is_journaled_only_on_an_idle_node_of_this_run(lock, un
 
 def test_a_node_that_is_not_staged_neither_starts_nor_is_blamed():
     run = {"fleet_settings": {"deadline": 0}, "fleet_planning": {"plan": TWO_WAVES}, "fleet_planned": ["a", "b"]}
-    run["fleet_wave_timing"] = {"late": False}
+    run["fleet_wave_timing"] = {"late": False, "soaking": False}
     fleet, _modules = node(run=run, others={"b": DONE}, ansible_forks=5, fleet_wave=2, fleet_staging_wave=2)
     assert report_nodes(["a"], fleet.host.hostvars, TWO_WAVES)[0]["outcome"]["status"] == "held"
     pacing.start_wave(fleet)
