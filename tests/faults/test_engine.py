@@ -21,7 +21,10 @@ class Simulation:
         self.directory = directory
         self.inventory = simulated.inventory(directory, hosts)
 
-    def run(self, *options, playbook="influxdb", reports="report", **extra):
+    def run(self, *options, **extra):
+        return self.start(*options, **extra).wait()
+
+    def start(self, *options, playbook="influxdb", reports="report", **extra):
         (self.directory / "events").write_text("")
         settings = {
             "fleet_target_version": "1.4.3",
@@ -33,7 +36,7 @@ class Simulation:
         if playbook.endswith(".yml"):
             command[1] = playbook
         output = self.directory / "output.txt"
-        return launch(installation(), command, output, self.directory / reports).wait()
+        return launch(installation(), command, output, self.directory / reports)
 
     @property
     def events(self):

@@ -12,8 +12,14 @@
   ansible.builtin.include_tasks: hooks_before.yml
   when: fleet_hook_files | length > 0 and __fleet_started
 
-- name: Run the procedure
-  ansible.builtin.import_tasks: procedure.yml
+- name: Change the node, whatever happens to other nodes
+  block:
+    - name: Run the procedure
+      ansible.builtin.import_tasks: procedure.yml
+
+  rescue:
+    - name: Handle a failure that the procedure has not recorded
+      ansible.builtin.import_tasks: unrecorded_failure.yml
 
 - name: Resume the node if it was set aside
   ansible.builtin.include_tasks: rounds.yml
