@@ -9,7 +9,8 @@ from __future__ import annotations
 import uuid
 
 from ..module_utils._host.progress import Deadline
-from ..plugin_utils._ansible.follower import RECONNECT_TIMEOUT, FollowingAction, crashed
+from ..plugin_utils._ansible.follower import FollowingAction, crashed
+from ..plugin_utils._ansible.keepalive import RECONNECT_TIMEOUT
 from ..plugin_utils._records import Result
 
 STALL_TIMEOUT = 3600

@@ -105,7 +105,6 @@ def names(root):
                 found.add(f"role {role} entry point {entry_point}")
             found.update(_options(f"role {role} variable ", spec.get("options")))
     for file in root.glob("roles/*/defaults/main.yml"):
-        found.update(
-            f"role {file.parts[-3]} variable {name}" for name in load_yaml(file.read_bytes()) if name[0] != "_"
-        )
+        names = [name for name in load_yaml(file.read_bytes()) if not name.startswith(("_", "ansible_"))]
+        found.update(f"role {file.parts[-3]} variable {name}" for name in names)
     return found

@@ -19,6 +19,8 @@ from ansible.utils.display import Display
 
 from ...module_utils._errors import FleetError, without_aliases
 from .._records import Result
+from .keepalive import SshSettings
+from .silence import limit_waits
 
 READ_FILE = "LC_ALL=C base64 -- {path} >/dev/null && printf '<content>' && base64 -- {path} && printf '</content>'"
 """Prints an error, or a file between marks: a terminal mixes in what the login shell and sudo print."""
@@ -59,6 +61,11 @@ def option_variables(plugin: Any) -> list[str]:
 
 class Base(ActionBase):
     """Gives the actions what Ansible has only under private names."""
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
+        limit_waits(self._connection, SshSettings(task_vars or {}, self._templar.template))
+        result: Result = super().run(tmp, task_vars)
+        return result
 
     @property
     def task(self) -> Any:

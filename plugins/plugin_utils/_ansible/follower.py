@@ -22,9 +22,9 @@ from .._records import Result
 from . import console
 from .action import Action
 from .heartbeat import WORKER
+from .keepalive import RECONNECT_TIMEOUT
 from .processes import playbook_alive
-
-RECONNECT_TIMEOUT = 300
+from .silence import SilentHostError
 
 PAUSES = (1.0, 2.0, 4.0, 8.0, 15.0)
 """Seconds between reconnection attempts; the last value repeats."""
@@ -97,6 +97,8 @@ class FollowingAction(Action):
                 with self._heartbeat():
                     is_reconnecting = lost_at is not None
                     result = self._poll(is_reconnecting)
+            except SilentHostError:  # this also counts the time until the loss was noticed
+                raise
             except AnsibleConnectionFailure:
                 if lost_at is None:
                     lost_at = self.clock()

@@ -45,3 +45,9 @@ fleet_hook_after_node: ""
 fleet_hook_on_failure: ""
 fleet_hook_always: ""
 fleet_report_sources: []
+
+# Ansible's configured values, with keepalives; see plugins/plugin_utils/_ansible/keepalive.py.
+ansible_ssh_args: "{{ lookup('dbfleet.upgrade.fleet_ssh_option', 'ssh_args') }}"
+ansible_ssh_common_args: "{{ lookup('dbfleet.upgrade.fleet_ssh_option', 'ssh_common_args') }}"
+ansible_ssh_extra_args: "{{ lookup('dbfleet.upgrade.fleet_ssh_option', 'ssh_extra_args') }}"
+ansible_control_path: "{{ lookup('dbfleet.upgrade.fleet_ssh_option', 'control_path') }}"

@@ -188,7 +188,9 @@ argument_specs:
         default: 3
         version_added: 0.4.0
       fleet_reconnect_timeout:
-        description: Seconds to retry a lost connection while a node is being changed.
+        description:
+          - Seconds to wait for a silent host in total, and to retry a lost connection while a node is being changed.
+          - An SSH connection counts as lost after a silence of a fifth of this time, and at least 20 seconds.
         type: int
         default: 300
       fleet_hold:

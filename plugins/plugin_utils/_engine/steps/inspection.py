@@ -241,6 +241,10 @@ def record_inspection_failure(fleet: Fleet) -> None:
     result = fleet.variables["ansible_failed_result"]
     if fleet.direction == "status":
         fleet.failure = {"reason": reason(result)}
+        try:
+            fleet.host.shell("true")  # in this playbook, a lost connection fails a step like any other error
+        except AnsibleConnectionFailure as error:
+            fleet.state_info = {**fleet.state_info, "unreachable": True, "msg": str(error)}
     else:
         fleet.findings += [inspection_finding(result, fleet.host.failed_task["name"])]
 

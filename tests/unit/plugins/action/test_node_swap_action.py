@@ -20,6 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.rollback import SERVING_ORDER as BACK_ORDER
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import follower
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.follower import playbook_alive
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.silence import SilentHostError
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action.scripted import run_action
 
 LOST = AnsibleConnectionFailure("lost")
@@ -108,6 +109,11 @@ def test_a_node_that_stays_down_is_unreachable() -> None:
     with pytest.raises(AnsibleConnectionFailure):
         node.follow(reconnect_timeout=60)
     assert 80 <= node.time <= 81
+
+
+def test_a_node_that_was_silent_for_the_whole_timeout_is_not_retried() -> None:
+    with pytest.raises(SilentHostError):
+        Node([RUNNING, LOST, SilentHostError("silent"), DONE]).follow()
 
 
 def test_a_failed_connection_reset_is_ignored() -> None:
