@@ -34,10 +34,10 @@ def frozen(one: Fleet, node: str) -> Iterator[None]:
 def test_a_host_that_freezes_in_preflight_is_left_out(fleet: Callable[..., Fleet]) -> None:
     pair = fleet("--nodes", "2")
     run = pair.start(fleet_skip_refused=1, fleet_reconnect_timeout=60)
-    wait_for(run, step("influxdb.detect", "influx1"))
+    wait_for(run, step("fleet.finish_preflight", "influx1"))
     with frozen(pair, "influx1"):
         run.wait()
-    assert run.statuses()["influx2"] == "done", run.text
+    assert [run.nodes[name]["status"] for name in pair.hosts] == ["refused", "done"], run.text
     assert (pair.version("influx1"), pair.version("influx2")) == ("1.3.9", "1.4.3")
 
 

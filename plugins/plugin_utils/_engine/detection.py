@@ -52,6 +52,15 @@ def plan_nodes(hosts: Sequence[str], hostvars: HostVars, direction: str = "upgra
     return [_plan_node(host, hostvars[host], direction) for host in hosts]
 
 
+def _was_lost_in_preflight(facts: Facts, findings: Sequence[Finding]) -> bool:
+    """Return whether the checks have not ended, and no error says so. Ansible runs no rescue for a lost connection."""
+    timeline = facts.get("fleet_timeline") or ()
+    statuses = [phase["status"] for phase in timeline if phase["phase"] == "preflight"]
+    if not statuses or statuses[-1] != "started":
+        return False
+    return not any(finding["severity"] == "error" for finding in findings)
+
+
 def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
     node: NodeSummary = facts.get("fleet_node") or {}
     recovery: Recovery = facts.get("fleet_kept") or {}
@@ -66,7 +75,7 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
     machine_id = ""
     if facts.get("fleet_machine"):
         machine_id = facts["fleet_machine"] + node.get("instance", "")
-    is_reachable = bool(node or findings)
+    is_reachable = bool(node or findings) and not _was_lost_in_preflight(facts, findings)
     unreachable_reason = ""
     if not is_reachable:
         unreachable_reason = str(facts.get("fleet_unreachable") or LOST)

@@ -32,6 +32,7 @@ from .rollout import State, not_started
 from .waves import is_verified, nothing_to_do, state_of
 
 UNREACHABLE = "The connection was lost during the change. A step that had started on the node continues there."
+LOST_IN_STAGE = "The connection was lost while the node was prepared. What to do: restore it, and run again."
 UNFINISHED = (
     "The run has not reported a result. It is still running, was interrupted, or lost the connection to every host."
 )
@@ -75,6 +76,14 @@ def report_nodes(hosts: Sequence[str], hostvars: HostVars, plan: PlanRecord) -> 
         if stops(finding) and finding["node"] in in_plan:  # even if it has its version, and responds
             in_plan[finding["node"]] = {**in_plan[finding["node"]], "state": "refused"}
     return [_report_node(host, hostvars[host], in_plan.get(host, {})) for host in hosts]
+
+
+def refuse_lost_in_stage(nodes: Sequence[NodeResults], planned: Sequence[str], hostvars: HostVars) -> None:
+    """Give an outcome to the planned nodes whose staging has neither succeeded nor failed."""
+    for node in nodes:
+        name = node["name"]
+        if "outcome" not in node and name in planned and state_of(hostvars[name]) == State.NOT_READY:
+            node["outcome"] = {"status": "refused", "phase": "stage", "reason": LOST_IN_STAGE}
 
 
 def unfinished_nodes(hosts: Sequence[str]) -> list[NodeResults]:

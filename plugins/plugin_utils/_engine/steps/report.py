@@ -22,7 +22,7 @@ from ..._report import earlier, files, out_of_service
 from ..._report.model import build
 from ..._status.node import node_status, objections
 from ..._steps.scope import flag
-from ..results import blamed, progress_nodes, report_nodes, unfinished_nodes
+from ..results import blamed, progress_nodes, refuse_lost_in_stage, report_nodes, unfinished_nodes
 from ..start import refusal
 from . import absent_nodes
 from .review import given_entries
@@ -105,6 +105,7 @@ def _report(fleet: Fleet, plan: PlanRecord) -> Facts:
     if plan:
         hosts = [node["name"] for node in plan["nodes"]] or run.selected_hosts
         nodes = report_nodes(hosts, fleet.host.hostvars, plan)
+        refuse_lost_in_stage(nodes, run.planned, fleet.host.hostvars)
     else:
         nodes = unfinished_nodes(run.selected_hosts)
     accepted = []

@@ -171,7 +171,7 @@ def test_peers_are_checked_except_in_the_preflight_of_a_node_at_its_target(direc
 )
 def test_a_failed_inspection_is_an_error_finding_except_in_a_status(direction, findings, failure):
     failed = {"ansible_failed_result": {"msg": "Broken"}, "ansible_failed_task": {"name": "Detect"}}
-    fleet, _modules = node(direction=direction, **failed)
+    fleet, _modules = node({"shell": {"stdout": ""}}, direction=direction, **failed)
     inspection.record_inspection_failure(fleet)
     assert ([one["severity"] for one in fleet.findings], fleet.failure.get("reason")) == (findings, failure)
 
