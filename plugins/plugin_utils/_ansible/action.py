@@ -19,7 +19,7 @@ from ansible.utils.display import Display
 
 from ...module_utils._errors import FleetError, without_aliases
 from .._records import Result
-from .keepalive import SshSettings
+from .keepalive import SshSettings, has_our_defaults
 from .silence import limit_waits
 
 READ_FILE = "LC_ALL=C base64 -- {path} >/dev/null && printf '<content>' && base64 -- {path} && printf '</content>'"
@@ -63,7 +63,8 @@ class Base(ActionBase):
     """Gives the actions what Ansible has only under private names."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
-        limit_waits(self._connection, SshSettings(task_vars or {}, self._templar.template))
+        if task_vars and has_our_defaults(task_vars):
+            limit_waits(self._connection, SshSettings(task_vars, self._templar))
         result: Result = super().run(tmp, task_vars)
         return result
 

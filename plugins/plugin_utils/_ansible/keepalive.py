@@ -19,7 +19,7 @@ import json
 import os
 import shlex
 import subprocess
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from contextlib import suppress
 from contextvars import ContextVar
 from pathlib import Path
@@ -45,22 +45,27 @@ USER_LENGTH = 12
 _is_rendering = ContextVar("is_rendering", default=False)
 
 
+def has_our_defaults(variables: Mapping[str, Any]) -> bool:
+    """Return whether these are the variables of a task in our roles."""
+    return any(_is_ours(variables, f"ansible_{option}") for option in (*ARGUMENT_OPTIONS, "control_path"))
+
+
+def _is_ours(variables: Mapping[str, Any], name: str) -> bool:
+    template = variables.get(name)
+    return isinstance(template, str) and LOOKUP in template
+
+
 class SshSettings:
     """The SSH settings of the host that a task connects to."""
 
-    def __init__(self, variables: Mapping[str, Any], render: Callable[[Any], Any]) -> None:
+    def __init__(self, variables: Mapping[str, Any], templar: Any) -> None:
         self._variables = variables
-        self._render = render
-
-    @property
-    def is_in_role(self) -> bool:
-        """Whether the task has our defaults."""
-        return any(self._is_ours(f"ansible_{option}") for option in (*ARGUMENT_OPTIONS, "control_path"))
+        self._templar = templar
 
     @property
     def reconnect_timeout(self) -> int:
         try:
-            return int(self._render(self._variables["fleet_reconnect_timeout"]))
+            return int(self._templar.template(self._variables["fleet_reconnect_timeout"]))
         except (KeyError, TypeError, ValueError):  # the task that reports this needs its connection options too
             return RECONNECT_TIMEOUT
 
@@ -78,12 +83,8 @@ class SshSettings:
             return f"{configured} -o ServerAliveInterval={self.silence // INTERVALS}"
         return configured
 
-    def _is_ours(self, variable: str) -> bool:
-        template = self._variables.get(variable)
-        return isinstance(template, str) and LOOKUP in template
-
     def _option_for_keepalives(self) -> str | None:
-        return next((option for option in ARGUMENT_OPTIONS if self._is_ours(f"ansible_{option}")), None)
+        return next((option for option in ARGUMENT_OPTIONS if _is_ours(self._variables, f"ansible_{option}")), None)
 
     def _users(self, option: str) -> str:
         """Return the value that an option has without our defaults."""
@@ -91,8 +92,8 @@ class SshSettings:
         rendered = {}
         for variable in definition["vars"]:
             name = variable["name"]
-            if name in self._variables and not self._is_ours(name):
-                rendered[name] = self._render(self._variables[name])
+            if name in self._variables and not _is_ours(self._variables, name):
+                rendered[name] = self._templar.template(self._variables[name])
         return _option(option, rendered)
 
     def _needs_keepalives(self) -> bool:
@@ -135,7 +136,7 @@ class OptionLookup(LookupBase):
             return [_option(option, {})]
         token = _is_rendering.set(True)
         try:
-            return [SshSettings(variables, self._templar.template).default(option)]
+            return [SshSettings(variables, self._templar).default(option)]
         finally:
             _is_rendering.reset(token)
 

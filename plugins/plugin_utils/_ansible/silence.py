@@ -42,8 +42,8 @@ class Waits(NamedTuple):
 
 
 def limit_waits(connection: Any, settings: SshSettings) -> None:
-    """Send the commands and transfers of an SSH connection through a WaitLimit, within the collection's playbooks."""
-    if not settings.is_in_role or connection.transport != "ssh":
+    """Send the commands and transfers of an SSH connection through a WaitLimit."""
+    if connection.transport != "ssh":
         return
     if isinstance(connection.exec_command, partial):  # a step shares its connection with the actions that it calls
         return

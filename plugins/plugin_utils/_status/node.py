@@ -83,7 +83,9 @@ class _Rollback(NamedTuple):
 
 def node_status(facts: Facts, state: StateInfo, failure: Facts) -> Status:
     """Return the status. state is the result of node_state_info; failure that of a failed detection task, or {}."""
-    summary: NodeSummary = {} if state.get("unreachable") else facts["fleet_node"]
+    summary: NodeSummary = facts["fleet_node"]
+    if state.get("unreachable"):  # even if it was detected before
+        summary = {}
     recovery: Recovery = facts["fleet_kept"]
     role = facts["fleet_role"]
     container: Container = facts.get("fleet_runtime") or {}

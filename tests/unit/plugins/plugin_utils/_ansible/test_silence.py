@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
+from types import SimpleNamespace
 
 import pytest
 from ansible.errors import AnsibleConnectionFailure
@@ -30,14 +31,14 @@ class Connection:
     transport = "ssh"
     become = True
 
-    def __init__(self, host, default=keepalive.LOOKUP, reconnect_timeout=300, **options):
+    def __init__(self, host, reconnect_timeout=300, **options):
         self.host = host
         self.options = {"host": "db1", "timeout": 10, "ssh_args": "-C", **options}
         self.get_option = self.options.get
         self.set_option = self.options.__setitem__
-        variables = {"ansible_ssh_args": default, "fleet_reconnect_timeout": reconnect_timeout}
+        variables = {"fleet_reconnect_timeout": reconnect_timeout}
         for _action in range(2):
-            silence.limit_waits(self, keepalive.SshSettings(variables, lambda value: value))
+            silence.limit_waits(self, keepalive.SshSettings(variables, SimpleNamespace(template=str)))
 
     def exec_command(self, command="", sudoable=True):
         self.host.call()
@@ -105,8 +106,8 @@ def test_a_host_that_refuses_connections_after_a_long_call_is_not_silent(host):
     assert not gives_up(host, pause=1, reconnect_timeout=5)
 
 
-def test_the_users_own_plays_have_no_limit(host):
-    assert not gives_up(host, default="-C")
+def test_the_users_own_plays_have_no_limit():
+    assert not keepalive.has_our_defaults({"ansible_ssh_args": "-C", "fleet_reconnect_timeout": 60})
 
 
 def test_become_outwaits_the_keepalives_unless_the_user_has_set_a_timeout(host):
