@@ -43,7 +43,8 @@ def test_every_filter_function_that_is_called_exists():
         for names in import_module(f"ansible_collections.dbfleet.upgrade.plugins.filter.{file.stem}").FUNCTIONS.values()
         for function in names
     }
-    assert calls - listed == set()
+    lookups = {file.stem for file in ROOT.glob("plugins/lookup/*.py")}
+    assert [(plugin, function) for plugin, function in calls - listed if plugin not in lookups] == []
 
 
 def test_the_tasks_name_exactly_the_steps_that_exist():
