@@ -78,6 +78,7 @@ argument_specs:
       fleet_accept:
         description:
           - The blockers to accept, each as C(ID@HOST) for one host of the inventory, or as C(ID) for every host. The report lists them.
+          - C(node-relapsed:20260131T020000Z@HOST) accepts only the crashes until that time.
           - With O(fleet_plan), a blocker of the preflight is accepted only if that plan showed it.
         type: list
         elements: str
