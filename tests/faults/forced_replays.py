@@ -10,15 +10,13 @@ from pathlib import Path
 
 SET_ASIDE = """
 
-def _await_end(node, pid, as_released=_await_end):
-    finished_tasks = len(list(node.directory.glob("read/*")))
-    return (finished_tasks + 1) % {interval} != 0 and as_released(node, pid)
+Cluster.holds_up_another = lambda self, *times: (len(list(self.nodes[0].directory.glob("read/*"))) + 1) % {interval} == 0
 """
 
 
 def force(folder: Path, interval: int) -> None:
     source = next(folder.glob("**/dbfleet/upgrade/plugins/plugin_utils"))
-    with (source / "_batches/resumable.py").open("a") as file:
+    with (source / "_batches/batch.py").open("a") as file:
         file.write(SET_ASIDE.format(interval=interval))
     rounds = source / "_engine/steps/rounds.py"
     before, after = rounds.read_text().split("members}) > 1:")

@@ -35,6 +35,8 @@ SHARE_PER_TASK = 1 / 3
 """Of what remains of a budget."""
 SHORTEST_TASK = 0.2
 """Seconds for which a task runs in any case. Many only set a fact."""
+LONGEST_START = 15.0
+"""Seconds after which a member that has not started a task is taken to have another one."""
 
 
 def split(nodes: Sequence[str], cluster_of: Mapping[str, str], forks: int) -> list[list[str]]:
@@ -98,6 +100,14 @@ class Node:
                 return True
         return False
 
+    def record_start(self, task: str) -> None:
+        (self.directory / "task").write_bytes(task.encode())
+
+    def has_started(self, task: str) -> bool:
+        """Return whether this is the node's latest task."""
+        file = self.directory / "task"
+        return file.exists() and file.read_bytes() == task.encode()
+
     def read_wait(self) -> Wait:
         try:
             return Wait(**json.loads((self.directory / "wait").read_bytes()))
@@ -136,6 +146,10 @@ class Cluster:
         for node in self.nodes:
             node.replay.rewind()
         self._marker.unlink()
+
+    def is_starting(self, task: str, seconds: float) -> bool:
+        """Return whether a member may yet start a task. It must not skip it, because the others may wait for it there."""
+        return seconds < LONGEST_START and not all(node.has_started(task) for node in self.nodes)
 
     def wait_at_risk(self) -> Wait | None:
         """Return the wait of the last node at risk to finish a task, unless the cluster still waits for itself."""

@@ -46,7 +46,8 @@ def run(task: str, variables: Facts, work: Callable[[], TaskResult]) -> TaskResu
     if not node.replay.has_unread:
         if variables.get("__fleet_replay_starts_here"):
             node.replay.clear()
-        if not _await_end(node, _start(node, task, work)):
+        pid = _start(node, task, work)
+        if not _await_end(node, task, pid):
             node.cluster.set_aside()
             return TaskResult({"changed": False, SET_ASIDE: True, "msg": "This task continues in the background."})
     recorded = node.replay.read(task)
@@ -62,6 +63,7 @@ def applies(variables: Facts) -> bool:
 
 def _start(node: Node, task: str, work: Callable[[], TaskResult]) -> int:
     """Start the work in the background, and return its PID."""
+    node.record_start(task)
     wait = node.read_wait()
     seconds_waited = wait.total(time.monotonic())
     # The node's state would be as unknown as after a lost connection.
@@ -90,14 +92,21 @@ def _result_of(work: Callable[[], TaskResult]) -> TaskResult:
         return TaskResult({"msg": str(error), "exception": traceback.format_exc(), "failed": True})
 
 
-def _await_end(node: Node, pid: int) -> bool:
+def _await_end(node: Node, task: str, pid: int) -> bool:
     """Wait for the work. Return False if it has to continue without its task."""
     started = time.monotonic()
-    cluster = node.cluster
-    while not cluster.is_set_aside and not cluster.holds_up_another(started, time.monotonic()):
+    while not _must_give_way(node, task, started):
         for _poll in range(POLLS_PER_CHECK):
             has_ended, _status = os.waitpid(pid, os.WNOHANG)
             if has_ended:
                 return True
             time.sleep(POLL_SECONDS)
     return False
+
+
+def _must_give_way(node: Node, task: str, started: float) -> bool:
+    cluster = node.cluster
+    if cluster.is_set_aside:  # by another member
+        return True
+    now = time.monotonic()
+    return not cluster.is_starting(task, now - started) and cluster.holds_up_another(started, now)

@@ -42,6 +42,8 @@ def is_at_risk(fleet: Fleet) -> bool:
     """Return whether the node may be drained, stopped or unverified."""
     if "before_node" in fleet.hook_files:  # it may drain the node until the last hook
         return True
+    if "after_node" in fleet.hooks_failed and not fleet.failure:  # its outcome stands only until the rollback begins
+        return True
     return fleet.phase_entered != "backup" and not fleet.outcome
 
 

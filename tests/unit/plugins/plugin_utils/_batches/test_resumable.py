@@ -109,3 +109,22 @@ def test_background_work_ends_with_the_playbook(node, tmp_path, monkeypatch):
     pid = processes.fork_background(lambda: time.sleep(60))
     (tmp_path / "killed").touch()
     assert os.WIFSIGNALED(os.waitpid(pid, 0)[1])
+
+
+def test_a_cluster_is_not_set_aside_before_all_members_have_started_the_task(node, tmp_path):
+    peer = Batch(tmp_path / "batch").add("a", "a2")
+    other = Batch(tmp_path / "batch").add("b", "b1")
+    other.write_wait(Wait(0, True, 60))
+    other.cluster.set_aside()
+
+    def swap():
+        time.sleep(1)
+        was_set_aside = node.cluster.is_set_aside
+        peer.record_start("swap")
+        while not node.cluster.is_set_aside:
+            time.sleep(0.01)
+        return TaskResult({"skipped_by_peer": was_set_aside})
+
+    assert run(node, "swap", swap).result["set_aside"]
+    resume(node)
+    assert run(node, "swap").result == {"skipped_by_peer": False}
