@@ -43,6 +43,8 @@ options:
       - V(swapped) upgrades the node.
       - V(restored) rolls it back from the backup.
       - V(prepared) only copies the unchanging files of O(keep), so that a later swap with O(stop_first) need not.
+        With O(package), or with only O(rollback_package) for a rollback, it instead waits for the package manager, runs that swap's
+        checks and uncompresses its package.
     type: str
     choices: [swapped, restored, prepared]
     default: swapped
@@ -755,16 +757,21 @@ def _hooks(parameters, store, node):
 
 def swap(parameters, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    """Prepare the backup, or start or follow a swap or its rollback. Check mode only predicts the result.
+    """Prepare, start or follow a swap or its rollback. Check mode only predicts the result.
 
     The action plugin handles timeout, stall_timeout and reconnect_timeout.
     """
     parameters = dict(parameters, run=parameters["run"] or uuid.uuid4().hex)
     store = Store(parameters["state_dir"], parameters["id"])
-    if parameters["state"] == "prepared":
-        if not check_mode:
+    only_prepares = parameters["state"] == "prepared"
+    prepared = {"changed": True, "finished": True}
+    if only_prepares:
+        if check_mode:
+            return prepared
+        if not parameters["package"] and not parameters["rollback_package"]:
             Backup(store.backup_dir).prepare(parameters["keep"], time.time())
-        return {"changed": True, "finished": True}
+            return prepared
+        parameters["state"] = "swapped" if parameters["package"] else "restored"
 
     container_parts = None
     if runtime().selection:
@@ -778,6 +785,9 @@ def swap(parameters, check_mode):
     snapshot_changes, snapshots = _snapshots(parameters, store, node)
     hooks = _hooks(parameters, store, node)
     call = Call(request_from(parameters), node, store, detach, snapshot_changes + data_changes, snapshots, hooks)
+    if only_prepares:
+        call.prepare()
+        return prepared
     result = call.predict() if check_mode else call.perform(parameters["wait"])
 
     is_swapped_with_error = result["outcome"] == "swapped" and bool(result["error"])

@@ -83,10 +83,10 @@ class PackageLock(object):
         self._wait_until(self._try_acquire, sleep)
         return holder
 
-    def wait(self):
-        # type: () -> None
+    def wait(self, sleep=time.sleep):
+        # type: (Callable[[float], Any]) -> None
         """Wait like acquire(), but take nothing."""
-        self._wait_until(lambda: not self.holder(), time.sleep)
+        self._wait_until(lambda: not self.holder(), sleep)
 
     def _wait_until(self, condition, sleep):
         # type: (Callable[[], bool], Callable[[float], Any]) -> None

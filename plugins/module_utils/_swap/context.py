@@ -23,6 +23,7 @@ from .._errors import FleetError
 from .._host import files
 from .._host.clean_stop import CleanStop
 from .._host.paths import move_matches_aside, os_path
+from .._packages.deb import uncompressed
 from .._packages.package_manager import Installed
 from .conffiles import ConffileGuard
 from .data import NO_SNAPSHOTS
@@ -65,6 +66,7 @@ class Context(object):
         self._has_snapshot = False  # of the last stop
         # By a package's path, the copy that is installed in its place.
         self.uncompressed_packages = {}  # type: Dict[str, str]
+        self._uncompressed_dir = backup.directory + ".package"
 
     def observe(self):
         # type: () -> Observation
@@ -160,6 +162,19 @@ class Context(object):
         if self.request.state == RESTORED:
             return not self.has_old_package(observed) or bool(self.missing_packages())
         return not self.has_new_package(observed) or bool(observed.service.running)
+
+    def uncompress_package(self, observed):
+        # type: (Observation) -> None
+        """Provide an uncompressed copy of the package, if its installation would otherwise take more downtime."""
+        request = self.request
+        package = request.rollback_package if request.state == RESTORED else request.package
+        is_installed_in_downtime = request.stop_first and request.serving and observed.service.running
+        if package and is_installed_in_downtime:
+            self.uncompressed_packages = {package.path: uncompressed.prepare(package.path, self._uncompressed_dir)}
+
+    def discard_uncompressed(self):
+        # type: () -> None
+        uncompressed.discard(self._uncompressed_dir)
 
     def install(self, paths):
         # type: (List[str]) -> bool

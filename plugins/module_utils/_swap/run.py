@@ -85,6 +85,25 @@ class Call(object):
             return self._result_without_steps(UNCHANGED)
         return dict(self._result_without_steps(self.request.state), changed=True)
 
+    def prepare(self):
+        # type: () -> None
+        """Do what can precede a drain: wait for the package manager, validate the request, and uncompress the package.
+
+        This keeps no lock and writes no record, so the swap need not follow. If it does, it validates again.
+        """
+        former = self.store.read()
+        check.refuse_other_swap(former, self.request)
+        if self.context.is_resumed:  # its process may still be running
+            return
+        observed = self.context.observe()
+        if self._is_complete(observed, former):
+            return
+        if self.context.needs_package_manager(observed) and self.node.packages.lock.holder():
+            self.node.packages.lock.wait(self.node.sleep)
+            observed = self.context.observe()
+        check.validate(self.context, observed, is_resumed=False, is_staged=True)
+        self.context.uncompress_package(observed)
+
     def perform(self, wait):
         # type: (float) -> Dict[str, Any]
         """Run the swap and wait at most so many seconds; the result says whether it finished."""

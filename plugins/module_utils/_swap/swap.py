@@ -27,7 +27,6 @@ from .._host import clean_stop
 from .._host.error_output import error_line
 from .._host.paths import list_dir
 from .._host.urls import mask_urls
-from .._packages.deb.uncompressed import uncompressed
 from .._packages.package_manager import Fields
 from . import check, steps
 from .forward import Forward
@@ -58,15 +57,11 @@ class Swap(object):
     def run(self):
         # type: () -> None
         """Change the version, and record the outcome in the journal."""
-        request = self.context.request
-        package = request.rollback_package if request.state == RESTORED else request.package
-        is_installed_in_downtime = request.stop_first and request.serving and self.observed.service.running
-        if package and is_installed_in_downtime:
-            with uncompressed(package.path, self.context.backup.directory + ".package") as copy:
-                self.context.uncompressed_packages = {package.path: copy}
-                self._change_version()
-        else:
+        try:
+            self.context.uncompress_package(self.observed)
             self._change_version()
+        finally:
+            self.context.discard_uncompressed()
 
     def _change_version(self):
         # type: () -> None

@@ -2,7 +2,7 @@
 # Also used by recover, which finishes a change of Cloudant Local instead of undoing it.
 - name: Roll back the node
   block:
-    - name: Load the state from before the upgrade, and check whether there is anything to undo or to compare
+    - name: Load the state from before the upgrade, check whether there is anything to undo, and prepare a member's swap
       dbfleet.upgrade.fleet_step: {step: cloudant_db.prepare_rollback}
       no_log: true  # the configuration holds credentials
 

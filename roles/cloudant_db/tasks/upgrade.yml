@@ -1,5 +1,5 @@
 ---
-- name: Load the state from before the upgrade
+- name: Load the state from before the upgrade, and prepare a member's swap
   dbfleet.upgrade.fleet_step: {step: cloudant_db.prepare_upgrade}
   no_log: true  # the configuration holds credentials
 
@@ -11,11 +11,6 @@
 
     - name: Install the version
       dbfleet.upgrade.fleet_step: {step: cloudant_db.install}
-
-    - name: Require that the new version started
-      ansible.builtin.fail:
-        msg: "{{ fleet_swap.error }}"
-      when: fleet_swap.outcome not in ['swapped', 'unchanged']
 
     - name: Return the node to service
       ansible.builtin.include_tasks: rejoin.yml

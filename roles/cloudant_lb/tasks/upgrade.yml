@@ -1,6 +1,6 @@
 ---
-- name: Start monitoring the virtual address
-  dbfleet.upgrade.fleet_step: {step: cloudant_lb.start_watch}
+- name: Prepare the swap, and start monitoring the virtual address
+  dbfleet.upgrade.fleet_step: {step: cloudant_lb.prepare_change}
 
 - name: Upgrade while a peer serves
   block:

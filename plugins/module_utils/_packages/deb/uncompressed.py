@@ -8,15 +8,15 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import contextlib
 import os
 import shutil
 
 from ..._host.command import run_command
+from ..._host.files import sync_path
 from ..._host.store import make_dir
 
 try:
-    from typing import IO, Iterator  # noqa: F401 (read by type comments)
+    from typing import IO  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -34,24 +34,35 @@ FREE_FACTOR = 20
 """Free space as a multiple of the package's size: the copy must not take what the installation needs."""
 
 
-@contextlib.contextmanager
-def uncompressed(path, directory):
-    # type: (str, str) -> Iterator[str]
-    """Yield the path of a copy in directory, which is removed afterwards.
+def prepare(path, directory):
+    # type: (str, str) -> str
+    """Return the path of a copy below directory, and write it unless an earlier call has.
 
-    Yield the package's own path if a copy is of no use, has no space, or fails.
+    Return the package's own path if a copy is of no use, has no space, or fails.
     """
-    copy = os.path.join(directory, os.path.basename(path))
     try:
-        is_written = os.path.getsize(path) >= MIN_BYTES and _write_copy(path, copy)
+        info = os.stat(path)
+        # A package that is staged again, or edited, gets another copy.
+        identity = "{0}-{1}-{2!r}".format(info.st_ino, info.st_size, info.st_ctime)
+        copy = os.path.join(directory, identity, os.path.basename(path))
+        if os.path.exists(copy):
+            return copy
+        discard(directory)
+        partial = copy + ".partial"
+        if info.st_size >= MIN_BYTES and _write_copy(path, partial):
+            sync_path(partial)  # a swap after a power failure would use it too
+            os.rename(partial, copy)
+            return copy
     except (EnvironmentError, ValueError):
-        is_written = False
-    if not is_written:
-        shutil.rmtree(directory, ignore_errors=True)
-    try:
-        yield copy if is_written else path
-    finally:
-        shutil.rmtree(directory, ignore_errors=True)
+        pass  # the package itself is installed
+    discard(directory)
+    return path
+
+
+def discard(directory):
+    # type: (str) -> None
+    """Remove the copies."""
+    shutil.rmtree(directory, ignore_errors=True)
 
 
 def _write_copy(path, copy):

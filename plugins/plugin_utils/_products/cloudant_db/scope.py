@@ -92,6 +92,7 @@ class CloudantDb(ProductScope):
     round_start = Fact(0.0)  # the seconds from polling_since to its first poll
     round_seconds = Fact[float | None](None)  # the duration of the previous round
     missed_security = Fact[Result]({})  # the result of cloudant_security_sync in maintenance mode
+    is_undo_prepared = Fact(False)  # the rollback has checked the disk formats, and located its package
     restored = Fact(False)  # the rollback has the old version running
     rollback_error = Fact("")
     rolled_forward = Fact(False)  # the rollback failed, and its swap went back to the new version

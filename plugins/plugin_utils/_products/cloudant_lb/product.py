@@ -46,7 +46,7 @@ PRODUCT = Product(
         inspection.detect,
         inspection.find_peers,
         inspection.preflight,
-        failover.start_watch,
+        change.prepare_change,
         failover.stop_watch,
         failover.mark_out_of_service,
         failover.stop_keepalived,

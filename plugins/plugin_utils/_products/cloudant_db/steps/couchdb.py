@@ -22,7 +22,7 @@ from .....module_utils._clients.usage import new_use
 from .....module_utils._errors import FleetError
 from .....module_utils._evidence import not_checked
 from .....module_utils._verdict import ACCEPT_PARTIAL
-from ...._node import packages
+from ...._node import before_drain, packages
 from ...._node.changes import read_note
 from ...._node.checks import blocker_messages, finding, rollback_package_findings
 from ...._records import Finding, Result
@@ -174,6 +174,17 @@ def stage(db: CloudantDb) -> None:
         packages.call_swap(db.fleet, dry_run=True, **_swap_options(db), **packages.upgrade_options(db.fleet))
 
 
+def prepare_swap(db: CloudantDb) -> None:
+    """Do the part of install or undo that can precede a member's drain."""
+    if db.is_single:  # it serves during the swap's own preparations
+        return
+    if db.node["resume"] or not before_drain.can_prepare(db.fleet):
+        return
+    if not db.upgrading:
+        _prepare_undo(db)
+    before_drain.prepare_swap(db.fleet, **_swap_options(db))
+
+
 def install(db: CloudantDb) -> None:
     """Swap to the new version, and set fleet_safe_state where a failure is not to be rolled back."""
     fleet = db.fleet
@@ -212,10 +223,16 @@ def undo(db: CloudantDb) -> None:
     """Swap back to the old version, if the upgrade's swap has begun. Fails if that version cannot read the data."""
     if not db.swap_begun:
         return
-    _require_readable_data(db)
-    packages.locate_rollback_package(db.fleet, db.package)
+    if not db.is_undo_prepared:
+        _prepare_undo(db)
     prepare_config(db)  # again, for the administrators' passwords that were set while the node was drained
     _swap(db, packages.swap_to_old)
+
+
+def _prepare_undo(db: CloudantDb) -> None:
+    _require_readable_data(db)
+    packages.locate_rollback_package(db.fleet, db.package)
+    db.is_undo_prepared = True
 
 
 def _require_readable_data(db: CloudantDb) -> None:

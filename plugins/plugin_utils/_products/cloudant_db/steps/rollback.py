@@ -20,6 +20,7 @@ from ...._steps.errors import reason
 from ..health import not_serving
 from ..lockout import is_lockout
 from ..scope import CloudantDb
+from .couchdb import prepare_swap
 from .flavours import FLAVOURS
 from .maintenance import (
     DOWN,
@@ -47,6 +48,8 @@ def prepare_rollback(db: CloudantDb) -> None:
     else:
         serving_error = not_serving(response, fleet.serving)
         fleet.untouched = not serving_error
+    if db.swap_begun:
+        prepare_swap(db)
 
 
 def undo(db: CloudantDb) -> None:

@@ -9,14 +9,14 @@ from __future__ import annotations
 from .....module_utils._errors import FleetError
 from .....module_utils._runtime.layout import is_below
 from ...._node import live_process, outage
-from ...._node.gates import fail_on, require_no_blockers
+from ...._node.gates import fail_on, require_no_blockers, require_swapped
 from ...._steps.errors import reason
 from ...cloudant.local import traffic_findings
 from ..formats import record
 from ..health import not_serving, of_cluster, own_name
 from ..scope import CloudantDb
 from ..verification import verified_summary
-from .couchdb import is_unusable
+from .couchdb import is_unusable, prepare_swap
 from .flavours import FLAVOURS
 from .maintenance import record_outage
 
@@ -68,12 +68,14 @@ def prepare_upgrade(db: CloudantDb) -> None:
     db.next_version = db.fleet.plan_node["to"]
     load_state(db)
     if db.is_couchdb:
+        prepare_swap(db)
         db.fleet.swap = {"outcome": "begun"}  # enables the automatic rollback
 
 
 def install(db: CloudantDb) -> None:
     live_process.expect_restart(db.fleet)
     FLAVOURS[db.flavour].install(db)
+    require_swapped(db.fleet.swap)
 
 
 def fail_upgrade(db: CloudantDb) -> None:

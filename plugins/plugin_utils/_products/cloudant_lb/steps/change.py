@@ -12,7 +12,7 @@ from ...._steps.errors import reason
 from ..peers import holder_names
 from ..records import noted
 from ..scope import Balancer
-from .failover import start_service, verify_backends
+from .failover import start_service, start_watch, verify_backends
 from .flavours import HAProxy, flavour
 
 OUT_OF_SERVICE = (
@@ -41,6 +41,11 @@ def back_up(lb: Balancer) -> None:
     fleet.back_up_files(distinct_paths, attempt=None if was_interrupted else fleet.run.id)
     fleet.record_backup("files")
     fleet.phase_detail = f"files copied: {fleet.backup['files']}"
+
+
+def prepare_change(lb: Balancer) -> None:
+    flavour(lb).prepare_swap()
+    start_watch(lb)
 
 
 def install(lb: Balancer) -> None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import posixpath
 
 from .....module_utils._errors import FleetError
-from ...._node import outage, packages
+from ...._node import before_drain, outage, packages
 from ...._node.changes import downtime
 from ...._node.gates import require_swapped
 from ...._records import Facts, Finding, Result
@@ -92,6 +92,15 @@ class HAProxy(Flavour):
                 remedy="correct it so that both versions accept it",
             )
 
+    def prepare_swap(self) -> None:
+        """Do the part of install or roll_back that can precede the failover."""
+        was_interrupted = self.lb.node["resume"] or self.lb.mark
+        if was_interrupted or not before_drain.can_prepare(self.fleet):
+            return
+        if self.fleet.direction == "rollback" and not self.fleet.old_package:
+            packages.locate_rollback_package(self.fleet, self.lb.package)
+        before_drain.prepare_swap(self.fleet, **self._swap_options())
+
     def install(self) -> None:
         fleet = self.fleet
         result = packages.swap_to_new(fleet, **self._swap_options())
@@ -101,7 +110,8 @@ class HAProxy(Flavour):
     def roll_back(self) -> None:
         """Restore the old package."""
         fleet = self.fleet
-        packages.locate_rollback_package(fleet, self.lb.package)
+        if fleet.failure or not fleet.old_package:
+            packages.locate_rollback_package(fleet, self.lb.package)
         # The upgrade's comparison may have passed. It must not stand for this one if the run is interrupted.
         names = {"service": self.lb.service, "program": self.lb.program}
         self.host.attempt(NODE_SERVICE, state="reopened", backup_dir=fleet.backup_dir, **names)
@@ -141,6 +151,9 @@ class CloudantLocal(Flavour):
 
     def stage(self) -> None:
         installer.stage(self.fleet, "lb")
+
+    def prepare_swap(self) -> None:
+        """Do nothing: staging has checked the installer."""
 
     def install(self) -> None:
         """Replace the installation, or resume an interrupted replacement."""

@@ -21,7 +21,7 @@ from .....module_utils._evidence import not_checked
 from .....module_utils._text import plural
 from .....module_utils._verdict import ACCEPT_PARTIAL
 from ...._ansible import console
-from ...._node import outage
+from ...._node import before_drain, outage
 from ...._node.changes import open_entry
 from ...._node.gates import require_no_blockers
 from ...._records import Facts, Result
@@ -31,6 +31,7 @@ from ...._steps.host import Host
 from ..balancers import balancer_findings, balancer_name, balancer_names, drained_in, with_drain_list
 from ..scope import ClusterNode
 from .service import preview_comparison
+from .upgrade import swap_options
 
 
 def _request_state(db: ClusterNode, client: Host, balancers: Sequence[Facts], state: str) -> list[Result]:
@@ -86,6 +87,8 @@ def drain(db: ClusterNode) -> None:
         outage.begin(db.fleet, is_exact=False)
     if not _should_drain(db):
         return
+    if not db.node["out"] and not db.node["resume"] and before_drain.can_prepare(db.fleet):
+        before_drain.prepare_swap(db.fleet, **swap_options(db))
     try:
         _mark_and_drain(db)
     except FleetError:

@@ -53,6 +53,25 @@ def test_a_timeout_changes_nothing_and_a_later_run_succeeds(host, name, state):
     assert swaps.swap(host, state=state, stop_first=True)["outcome"] == state
 
 
+@pytest.mark.parametrize("state", ["swapped", "restored"])
+def test_a_preparation_waits_and_validates_but_changes_nothing(host, state):
+    with_locks(host)
+    if state == "restored":
+        swaps.swap(host)
+    request = swaps.request_for(host, state=state, stop_first=True)
+    call = swaps.call_for(host, request)
+    other = contend(host.path("lock"))
+    host.calls = []
+    with pytest.raises(FleetError, match="still locked"):
+        call.prepare()
+    other.communicate()
+    call.prepare()
+    os.remove(request.rollback_package.path)
+    with pytest.raises(FleetError, match="does not exist"):
+        call.prepare()
+    assert host.calls == [] and host.running
+
+
 def test_what_the_holder_installed_is_seen(host):
     with_locks(host)
     other = contend(host.path("lock"))

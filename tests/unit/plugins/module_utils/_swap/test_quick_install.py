@@ -27,10 +27,16 @@ def test_an_uncompressed_copy_has_the_same_content(tmpdir, monkeypatch, obstacle
     package = tmpdir.join("a.deb")
     subprocess.check_call(["dpkg-deb", "--nocheck", "--build", str(tmpdir.join("tree")), str(package)])
     package.write(b"_gpgorigin" if obstacle == "signature" else b"", "ab")
-    with uncompressed.uncompressed(str(package), str(tmpdir.join("copy"))) as copy:
-        assert (copy == str(package)) is bool(obstacle)
-        for option in ("--fsys-tarfile", "--field"):
-            assert len({subprocess.check_output(["dpkg-deb", option, path]) for path in (copy, str(package))}) == 1
+    directory = str(tmpdir.join("copy"))
+    copy = uncompressed.prepare(str(package), directory)
+    assert (copy == str(package)) is bool(obstacle)
+    for option in ("--fsys-tarfile", "--field"):
+        assert len({subprocess.check_output(["dpkg-deb", option, path]) for path in (copy, str(package))}) == 1
+
+    monkeypatch.setattr(uncompressed, "FREE_FACTOR", 1e30)  # no further copy can be written
+    assert uncompressed.prepare(str(package), directory) == copy
+    package.write(b"edited", "ab")
+    assert uncompressed.prepare(str(package), directory) == str(package)
     assert not tmpdir.join("copy").exists()
 
 

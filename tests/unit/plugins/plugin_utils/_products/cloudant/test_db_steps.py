@@ -107,8 +107,9 @@ def test_recovery_is_not_blocked_by_the_state_of_other_nodes():
 )
 def test_a_member_that_started_the_new_version_is_not_rolled_back(outcome, nodes, before, after):
     variables = {"cloudant_db_node": {**NODE, "nodes": nodes}, "fleet_new_package": PACKAGE, "fleet_standing": before}
-    db, _modules = node({"node_swap": {"outcome": outcome}}, **variables)
-    upgrade.install(db)
+    db, _modules = node({"node_swap": {"outcome": outcome, "error": "no start"}}, **variables)
+    with pytest.raises(FleetError, match="no start") if outcome == "failed" else nullcontext():
+        upgrade.install(db)
     assert (db.fleet.swap["outcome"], db.fleet.safe_state) == (outcome, after)
 
 
@@ -124,6 +125,7 @@ def test_only_an_unchanged_node_in_service_has_nothing_to_undo(begun, unverified
         "cloudant_node_info": server(status),
     }
     db, _modules = node(results, fleet_serving="3.2.2", cloudant_db_unverified=unverified)
+    db.fleet.failure = FAILURE
     rollback.prepare_rollback(db)
     assert db.fleet.untouched is untouched
     assert "secret" not in str(db.host.facts)
@@ -761,3 +763,24 @@ def test_only_a_dry_run_reads_security_in_preflight(monkeypatch, check, plan_onl
     db.node = {**NODE, "hosts": [], "resume": RESUME}
     preflight.preflight(db)
     assert modules.arguments("cloudant_cluster_info")[0]["security"] == (check or plan_only)
+
+
+@pytest.mark.parametrize(
+    ("step", "variables", "calls"),
+    [
+        (upgrade.prepare_upgrade, {}, ["node_swap"]),
+        (upgrade.prepare_upgrade, {"cloudant_db_node": SINGLE}, []),
+        (upgrade.prepare_upgrade, {"cloudant_db_node": {**NODE, "resume": RESUME}}, []),
+        (rollback.prepare_rollback, {"direction": "rollback"}, ["cloudant_copies_info", "node_package", "node_swap"]),
+        (rollback.prepare_rollback, {"fleet_failure": FAILURE}, []),
+    ],
+)
+def test_a_planned_swap_of_a_member_is_prepared_before_its_drain(monkeypatch, step, variables, calls):
+    monkeypatch.setattr(upgrade, "load_state", Mock())
+    monkeypatch.setattr(rollback, "load_state", Mock())
+    results = {"cloudant_copies_info": NO_RESPONSE, "node_package": PACKAGE, "node_swap": {}}
+    db, modules = node({**results, "cloudant_node_info": server("ok")}, fleet_new_package=PACKAGE, **variables)
+    db.swap_begun = True
+    step(db)
+    assert [name for name in modules.names if name in results] == calls
+    assert all(call["state"] == "prepared" for call in modules.arguments("node_swap"))

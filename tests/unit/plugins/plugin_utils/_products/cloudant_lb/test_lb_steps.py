@@ -433,3 +433,15 @@ def test_detection_leaves_the_readiness_probe_for_the_engine(variables, url):
     with pytest.raises(FleetError, match="enough"):
         inspection.detect(lb)
     assert lb.ready_probe.get("url") == url
+
+
+@pytest.mark.parametrize(
+    ("variables", "packages"),
+    [({}, ["package"]), ({"direction": "rollback"}, ["rollback_package"]), ({"fleet_failure": FAILURE}, [])],
+)
+def test_a_planned_swap_is_prepared_before_the_failover(monkeypatch, variables, packages):
+    monkeypatch.setattr(change, "start_watch", lambda _lb: None)
+    results = {"node_swap": {}, "node_package": PACKAGE}
+    lb, modules = balancer(results, cloudant_lb_mark={}, fleet_new_package=PACKAGE, **variables)
+    change.prepare_change(lb)
+    assert [key for call in modules.arguments("node_swap") for key in call if key.endswith("package")] == packages

@@ -101,10 +101,13 @@ def test_recovery_does_not_depend_on_the_cluster():
     assert modules.calls == []
 
 
-def test_the_marker_precedes_the_drain():
-    db, modules = node({"haproxy_server": ENABLED, "node_record": {}}, influxdb_enterprise_balancers=BALANCERS[:1])
+def test_the_preparation_and_the_marker_precede_the_drain():
+    db, modules = node(
+        {"node_swap": {}, "haproxy_server": ENABLED, "node_record": {}}, influxdb_enterprise_balancers=BALANCERS[:1]
+    )
     traffic.drain(db)
     assert [(name, one["dry_run"]) for name, one in modules.calls] == [
+        ("node_swap", False),
         ("haproxy_server", True),
         ("node_record", False),
         ("haproxy_server", False),
