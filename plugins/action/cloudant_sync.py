@@ -93,7 +93,10 @@ class ActionModule(FollowingAction):
         self._deadline.reset_counters()
         if not misses_writes or not took_several_calls:
             return False
-        return needs_another_round(self._lag, previous_lag, self._arguments["wait"])
+        if not needs_another_round(self._lag, previous_lag, self._arguments["wait"]):
+            return False
+        self._show(f"waiting for the writes of the last {duration(self._lag)}")
+        return True
 
     def _exit_message(self) -> str:
         return "ansible-playbook was ended. Nothing was changed"
