@@ -229,7 +229,7 @@ def test_a_night_is_undone_only_with_its_id(project):
 
 def test_a_soak_is_not_silent_and_can_be_cut_short(tmp_path):
     nodes = Simulation(tmp_path, a1={}, b1={}, c1={})
-    settings = {**TARGET, "fleet_wave_limit": 1, "fleet_soak_time": "9h"}
+    settings = {**TARGET, "fleet_canary": 0, "fleet_wave_limit": 1, "fleet_soak_time": "9h"}
     program, *arguments = installation().command("influxdb", nodes.inventory, settings)
     environment = {**os.environ, **installation().settings, "ANSIBLE_STDOUT_CALLBACK": "dbfleet.upgrade.fleet"}
     with pexpect.spawn(program, arguments, cwd=tmp_path, env=environment, timeout=PATIENCE) as terminal:

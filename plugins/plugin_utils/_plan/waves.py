@@ -110,8 +110,10 @@ class _Waiting:
     def __init__(self, queues: Sequence[Sequence[Turn]], progress: Progress | None) -> None:
         self._queues = [deque(queue) for queue in queues]
         self._spans_runs = progress is not None
-        self._begun = set(progress.begun if progress else ())
-        self._deferred = set(progress.deferred if progress else ())
+        if progress is None:
+            progress = Progress(begun=(), deferred=())
+        self._begun = set(progress.begun)
+        self._deferred = set(progress.deferred)
         self._turns_left = Counter(turn.release for turn in chain(*queues))
         self._interrupted_left = sum(turn.is_interrupted for turn in chain(*queues))
         self.heap = self._candidates()
