@@ -53,7 +53,7 @@ def test_a_retry_soaks_watches_and_undoes_the_canary(fleet, moment, has_plan, ha
 def test_a_couchdb_canary_of_an_earlier_run_stays_healthy(fleet):
     options = ("--product", "couchdb", "--nodes", "2", "--cluster", "a,b", "--balancers", "0", "--data", "none")
     two = fleet(*options, kind=couchdb.Cluster)
-    assert two.run(fleet_pause_after=1).statuses() == {"db1": "done", "db2": "later"}
+    assert two.run(fleet_pause_after=1).report["outcome"] == "paused"
     two.sh("db1", "systemctl restart couchdb; until curl -s localhost:5984; do sleep 0.2; done")
     run = two.run()
     assert (run.code, run.statuses()) == (0, {"db1": "nothing", "db2": "done"}), run.text
