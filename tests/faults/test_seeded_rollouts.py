@@ -19,7 +19,7 @@ from test_engine import Simulation
 
 SEEDS = os.environ.get("DBFLEET_SEEDS", "0 1 2 3 4 5").split()
 HOSTS = ("a1", "a2", "b1", "c1")
-CALLS = 20
+CALLS = 15
 """A node's upgrade takes at least so many."""
 SETTINGS = {
     "fleet_hook_before_node": "drain.yml",
@@ -44,7 +44,7 @@ def hosts_with(directory, name):
     return {file.parent.name for file in directory.glob(f"*/{name}")}
 
 
-@pytest.mark.parametrize("seed", map(int, SEEDS))
+@pytest.mark.parametrize("seed", [int(seed) for seed in SEEDS])
 def test_every_run_ends_and_names_the_drained_nodes_and_retries_finish(tmp_path, seed):
     generator = random.Random(seed)
     fleet = simulation(tmp_path)
