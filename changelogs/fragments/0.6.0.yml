@@ -1,5 +1,5 @@
 ---
-release_summary: Checks no longer run users' queries on a live server, and their own requests are bounded. Read the porting guide.
+release_summary: Checks no longer run users' queries on a live server. A rollout survives slow hosts, frozen hosts and canceled jobs. Read the porting guide.
 minor_changes:
   - If a server stops or restarts while a run only inspects it, the result says so first (``server-interrupted``).
   - The plan of a conversion to InfluxDB 2 names the replacement of ``influxd backup``.
@@ -7,6 +7,16 @@ minor_changes:
   - A client that wrote only once before the change is listed only in the report. Under "Not checked", equal clients are counted.
   - A run prints its id first, and keeps the last 30 reports in ``earlier`` below the report directory.
   - The pipelines for GitLab and GitHub are files in ``docs/examples/pipelines``. Copy them again.
+  - A slow or frozen node no longer delays the rollback or the return to service of other clusters' nodes.
+  - A wave changes at most ``forks`` nodes at a time, and at most ten, so that a node's time at risk does not grow with its wave.
+  - The console, the report and ``status`` name the nodes that an interrupted run may leave out of service, with the command that returns them.
+  - On another controller, ``recover`` takes over the nodes that a dead run was changing after one minute, without ``fleet_break_lock``.
+    It postpones nodes that another run has only locked.
+  - The example pipelines have a job that recovers after a cancel.
+  - Pending hooks count as unfinished in ``status``.
+  - "``node-relapsed:TIME@HOST`` in ``fleet_accept`` accepts only the crashes until that time. The verdict names a crash that has not stopped the run."
+  - If an upgraded node keeps rejecting clients that the plan did not name, no further wave or run starts (``clients-rejected``).
+  - A host that is ahead of the target keeps its version with a warning, and no longer refuses the other hosts.
 security_fixes:
   - Wider access fails the node even if it looks like an edit during the run. A package's start script could turn off authentication.
 bugfixes:
@@ -36,3 +46,17 @@ bugfixes:
   - With certificate validation off, Ansible no longer warns of data on stderr.
   - The soak time prints a line each minute, so that a job's idle timeout does not end it.
   - A null ``fleet_wave_limit``, or a blank ``fleet_waves``, no longer lifts the limit of ten nodes in a wave.
+  - A host that freezes counts as unreachable within ``fleet_reconnect_timeout``, instead of holding the run forever.
+    The playbooks now use SSH keepalives, unless you set ``ServerAliveInterval``.
+  - The InfluxDB trial of a canceled run can no longer prevent or remove the trial of a prompt retry.
+  - A run warns if it cannot keep the previous report.
+  - A host that was set up with the target version no longer counts as a finished canary.
+  - Interrupted nodes are resumed before others start.
+  - A retry or a later run continues the soak time, and watches the canaries of earlier runs.
+  - "``fleet_rollback_run`` also undoes an interrupted upgrade that the named run has verified and reported as done."
+  - A query that has failed in the trial is still reported if a later one ends the trial.
+breaking_changes:
+  - By default, one node of each product goes first, and its failure stops the upgrade. So does a failure in the first of growing
+    ``fleet_waves``. Set ``fleet_canary=0`` for the former behavior. Saved plans keep their waves.
+  - Each product and target version has its own ``fleet_canary`` nodes, and its own progress in ``fleet_waves``.
+  - Without ``fleet_max_failures``, a run stops once at least two nodes, and the majority, have failed in its latest wave or waves.

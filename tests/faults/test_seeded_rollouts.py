@@ -19,7 +19,7 @@ from test_engine import Simulation
 
 SEEDS = os.environ.get("DBFLEET_SEEDS", "0 1 2 3 4 5").split()
 HOSTS = ("a1", "a2", "b1", "c1")
-CALLS = 15
+CALLS = 20
 """A node's upgrade takes at least so many."""
 SETTINGS = {
     "fleet_hook_before_node": "drain.yml",

@@ -3,7 +3,7 @@
   ansible.builtin.set_fact:
     fleet_swap: {outcome: swapped}
     fleet_health_options: "{{ {'ready': {'url': ping_url ~ inventory_hostname, 'version': fleet_plan_node.to}} if ping_url is defined else {} }}"
-    ansible_connection: "{{ 'ssh' if lost | default(false) else 'local' }}"
+    ansible_connection: "{{ 'ssh' if lost | default(false) else ansible_connection }}"
     ansible_ssh_common_args: -o ProxyCommand=false
 
 - name: Write the new version
