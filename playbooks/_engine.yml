@@ -63,7 +63,7 @@
       vars:
         __fleet_fails_later: true
 
-# Everything that can fail without affecting a service. With a deadline, staging waits for the cluster's first wave.
+# Everything that can fail without affecting a service. With a deadline or interrupted nodes, staging waits for the cluster's first wave.
 - name: Lock and stage
   hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_selected_hosts if hostvars['localhost'].fleet_planned | default([]) else []) }}"
   strategy: ansible.builtin.linear

@@ -35,6 +35,13 @@ def _is_settled(facts: Facts) -> bool:
     return is_left_alone or is_verified(facts)
 
 
+def resumes_first(plan: PlanRecord, hostvars: HostVars) -> bool:
+    """Return whether an interrupted node, which may be out of service, would wait while other clusters are staged."""
+    changing = [node for node in plan["nodes"] if node["state"] == "upgrade"]
+    interrupted = {node["cluster"] for node in changing if hostvars[node["name"]].get("fleet_is_interrupted")}
+    return bool(interrupted) and any(node["cluster"] not in interrupted for node in changing)
+
+
 def is_verified(facts: Facts) -> bool:
     """Return whether detection showed that the node serves, and no lock, hook or hold is outstanding."""
     node: NodeSummary = facts.get("fleet_node") or {}

@@ -67,6 +67,7 @@ class Run(Scope):
     input_error = Fact[str]()
     planning = LargeFact[Planning]()
     planned = LargeFact[list[str]]()  # the nodes to change, to verify or to unlock
+    resumes_first = Fact(False)  # interrupted nodes go before the staging of other clusters
     queue = Fact[list[str]]()
     batch_sizes = Fact[list[int]]()
     locked = Fact[list[str]]()

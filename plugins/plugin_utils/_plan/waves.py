@@ -69,6 +69,8 @@ def cut_waves(
         proven_rooms = {release: rooms[release] for release in rooms if release not in due}
         canary_rooms = {release: _tightest(due[release], rooms[release]) for release in rooms if release in due}
         turns = waiting.take_interrupted(limit, proven_rooms)
+        if not turns and any(pace.finished.values()):  # the other canaries must wait for the soak time of those
+            turns = waiting.take_interrupted(limit, canary_rooms)
         turns = turns or waiting.take_canaries(limit, canary_rooms)
         turns = turns or waiting.take(limit, proven_rooms)
 

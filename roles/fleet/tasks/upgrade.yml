@@ -12,7 +12,7 @@
   delegate_to: localhost
   when: hostvars['localhost'].fleet_wave_timing.soak > 0
 
-- name: Stage the nodes that the deadline has put off
+- name: Stage the nodes that a deadline or a retry has put off
   ansible.builtin.include_tasks: stage.yml
   when: fleet_staging_wave > 0 and inventory_hostname in hostvars['localhost'].fleet_staging
 

@@ -79,7 +79,7 @@ def open_wave(fleet: Fleet) -> None:
     settings = run.settings
     run.wave_timing = {"soak": 0, "late": False, "soaking": False}
     run.staging = []
-    if not settings["soak_time"] and not settings["deadline"]:
+    if not settings["soak_time"] and not settings["deadline"] and not run.resumes_first:
         return
 
     rollout = Rollout.of(run.plan)

@@ -81,7 +81,9 @@ def _staging_wave(fleet: Fleet) -> int:
     """Return the wave until which staging is put off, or 0. A deadline may leave most nodes to another run."""
     run = fleet.run
     # A playbook that runs its waves with the serial keyword cannot stage between them.
-    if not fleet.variables.get("__fleet_stages_in_waves") or not run.settings["deadline"]:
+    if not fleet.variables.get("__fleet_stages_in_waves"):
+        return 0
+    if not run.settings["deadline"] and not run.resumes_first:
         return 0
     return Rollout.of(run.plan).staging_waves()[fleet.host.name]
 

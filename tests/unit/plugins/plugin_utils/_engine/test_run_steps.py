@@ -16,6 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps impo
     pacing,
     stage,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.waves import resumes_first
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records.run import RunSettings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
@@ -224,3 +225,16 @@ def test_staging_prints_its_warnings_but_not_those_of_the_plan(capsys):
     fleet.findings += findings
     stage.finish_stage(fleet)
     assert capsys.readouterr().out == "late-unchecked (a): It differs. What to do: look\n"
+
+
+@pytest.mark.parametrize(("is_interrupted", "staging_wave"), [(False, 0), (True, 2)])
+def test_an_interrupted_node_does_not_wait_for_the_staging_of_other_clusters(is_interrupted, staging_wave):
+    others = {"b": {"fleet_is_interrupted": is_interrupted, "fleet_ready": True, **DONE}}
+    run = {
+        "fleet_settings": {"deadline": 0, "soak_time": 0},
+        "fleet_planning": {"plan": TWO_WAVES},
+        "fleet_resumes_first": resumes_first(TWO_WAVES, {"a": {}, **others}),
+    }
+    fleet, _modules = node(run=run, others=others, __fleet_stages_in_waves=True)
+    stage.lock(fleet)
+    assert fleet.staging_wave == staging_wave

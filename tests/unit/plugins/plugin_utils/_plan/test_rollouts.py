@@ -167,3 +167,8 @@ def test_a_plan_of_an_earlier_release_keeps_its_waves(options, expected):
     saved = read_plan(document)
     made = plan(*nodes, **bind_options({"canary": None, **options}, saved))
     assert (order(made), plan_differences(saved, made)) == (expected, [])
+
+
+def test_interrupted_canaries_take_no_other_node_past_the_soak_time():
+    nodes = [node("a", **DONE), node("b"), node("x", **COUCH, interrupted=True)]
+    assert order(plan(*nodes, canary=2)) == "x b"
