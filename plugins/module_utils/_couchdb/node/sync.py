@@ -153,7 +153,9 @@ class Observer(object):
         self._all_pairs = all_pairs or subject is None
         self._databases = databases
         # The sequences to reach, by database identity and replica. Names are keys, because values can be masked.
-        self.goals = {} if goals is None else goals  # type: Goals
+        self.goals = {}  # type: Goals
+        if goals is not None:
+            self.goals = goals
         self.is_subject_in_maintenance = False
         self._lowered_goals = {}  # type: Dict[Goal, int]
         self._triggered_databases = set()  # type: Set[str]
