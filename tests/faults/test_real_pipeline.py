@@ -225,7 +225,7 @@ def test_a_retry_returns_the_members_and_watches_the_canaries(canceled, retried)
 
 
 def test_a_frozen_host_is_left_out(site, troubled):
-    assert troubled.run.nodes[FROZEN]["status"] == "unreachable", troubled.run.text
+    assert troubled.run.nodes[FROZEN]["status"] == "refused", troubled.run.text
     assert site.influx.version(FROZEN) == OLD
 
 
