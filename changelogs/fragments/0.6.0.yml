@@ -55,6 +55,11 @@ bugfixes:
   - A retry or a later run continues the soak time, and watches the canaries of earlier runs.
   - "``fleet_rollback_run`` also undoes an interrupted upgrade that the named run has verified and reported as done."
   - A query that has failed in the trial is still reported if a later one ends the trial.
+  - cloudant_sync, cloudant_db - the catch-up ends under steady writes on a slow cluster. Pending replication jobs no longer delay it.
+  - cloudant_db - a CouchDB member also receives the writes that it missed during its catch-up before it returns to the load balancers.
+  - influxdb_hinted_handoff_info - with ``node_id``, writes that are queued for another data node no longer prolong the wait.
+  - CouchDB members, InfluxDB data nodes and HAProxy balancers stay in rotation while the run waits for the package manager, and while it checks and
+    uncompresses the package.
 breaking_changes:
   - By default, one node of each product goes first, and its failure stops the upgrade. So does a failure in the first of growing
     ``fleet_waves``. Set ``fleet_canary=0`` for the former behavior. Saved plans keep their waves.
