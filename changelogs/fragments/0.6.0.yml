@@ -20,6 +20,7 @@ minor_changes:
 security_fixes:
   - Wider access fails the node even if it looks like an edit during the run. A package's start script could turn off authentication.
 bugfixes:
+  - "``fleet_direction`` is defined in every hook of an upgrade."
   - InfluxDB - the trial could crash a live 1.8. Continuous queries and ``influxdb_trial_queries`` run only on clones, and a slow one refuses no node.
   - InfluxDB - the trial's counts and the backfill could crash 1.8 too. They now read one measurement at a time.
   - InfluxDB - checks, verification and migration read a wide measurement in parts. One query could take gigabytes of the live server's memory.

@@ -45,7 +45,10 @@ class Simulation:
     def hooks(self):
         """Write hooks that log their name, and fail on the hosts whose variable `failing` names them."""
         tasks = [
-            {"raw": "echo {{ fleet_hook }} {{ inventory_hostname }} >> {{ inventory_dir }}/events"},
+            {
+                "raw": "echo {{ fleet_hook }} {{ inventory_hostname }} >> {{ inventory_dir }}/events",
+                "when": "fleet_direction is defined",
+            },
             {"name": "Smoke", "fail": {"msg": "s3cr3t"}, "when": "fleet_hook == failing | default('')", "no_log": True},
         ]
         (self.directory / "hook.yml").write_text(json.dumps(tasks))

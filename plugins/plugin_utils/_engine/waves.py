@@ -38,7 +38,12 @@ def _is_settled(facts: Facts) -> bool:
 def resumes_first(plan: PlanRecord, hostvars: HostVars) -> bool:
     """Return whether an interrupted node, which may be out of service, would wait while other clusters are staged."""
     changing = [node for node in plan["nodes"] if node["state"] == "upgrade"]
-    interrupted = {node["cluster"] for node in changing if hostvars[node["name"]].get("fleet_is_interrupted")}
+    interrupted = set()
+    for node in plan["nodes"]:
+        facts = hostvars[node["name"]]
+        # With the target version, only its return to service may be left to do.
+        if facts.get("fleet_is_interrupted") or facts.get("fleet_hooks_pending") or facts.get("fleet_found_out"):
+            interrupted.add(node["cluster"])
     return bool(interrupted) and any(node["cluster"] not in interrupted for node in changing)
 
 

@@ -36,9 +36,12 @@ def lead(entry: OutOfService, is_ahead: bool = False) -> str:
     """Return the text before an entry's command. is_ahead: the run is about to take the nodes out."""
     names = fmt.hosts(entry["nodes"], fmt.MANY)
     if is_ahead:
-        text = f"If this run is interrupted, {names} may stay out of service. Then run"
+        text = f"If this run is interrupted, {names} may stay out of service. Then retry, or run"
     else:
-        text = f"To return {names} to service, unless a run is still active, run"
+        text = (
+            f"Unless a run is still active, a retry returns {names} to service."
+            " To do only that, and roll back an unfinished upgrade where possible, run"
+        )
     if entry["omitted"]:
         text += f" this with your {', '.join(entry['omitted'])}"
     return f"{text}:"

@@ -106,6 +106,8 @@ def _verified_tile(report: Report) -> Tile:
     unverified = "rollback_unverified" if is_rollback(report["plan"]) else "unverified"
     changed = [node for node in report["nodes"] if node["status"] in ("done", unverified)]
     if not changed:
+        if any(node["status"] in ("unknown", "unreachable") for node in report["nodes"]):  # they may have changed
+            return Tile("Data fully verified", "–", "none recorded")
         return Tile("Data fully verified", "–", f"no node was {_action(report)}")
     verified = [node for node in changed if node["status"] == "done" and is_fully_verified(node)]
     weaker_results = Counter(comparisons.data(node) for node in changed if not is_fully_verified(node))

@@ -9,6 +9,7 @@
       ansible.builtin.include_tasks: "{{ fleet_hook_files[fleet_hook] }}"
       when: not __fleet_replays
       vars:
+        fleet_direction: "{{ __fleet_run.direction }}"
         __fleet_is_resumable: false
 
     # A replay leaves out the hook. With the same name, this task then repeats the result of either.

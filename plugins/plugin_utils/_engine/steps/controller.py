@@ -173,7 +173,8 @@ def plan(fleet: Fleet) -> None:
         run.planned = []
     else:
         run.planned = waves.planned(run.plan, fleet.host.hostvars)
-    run.resumes_first = bool(run.planned) and waves.resumes_first(run.plan, fleet.host.hostvars)
+    is_upgrading = bool(run.planned) and fleet.direction == "upgrade"
+    run.resumes_first = is_upgrading and waves.resumes_first(run.plan, fleet.host.hostvars)
 
 
 def _call_planner(fleet: Fleet) -> Planning:

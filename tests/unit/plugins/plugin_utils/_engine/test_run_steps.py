@@ -227,9 +227,12 @@ def test_staging_prints_its_warnings_but_not_those_of_the_plan(capsys):
     assert capsys.readouterr().out == "late-unchecked (a): It differs. What to do: look\n"
 
 
-@pytest.mark.parametrize(("is_interrupted", "staging_wave"), [(False, 0), (True, 2)])
-def test_an_interrupted_node_does_not_wait_for_the_staging_of_other_clusters(is_interrupted, staging_wave):
-    others = {"b": {"fleet_is_interrupted": is_interrupted, "fleet_ready": True, **DONE}}
+@pytest.mark.parametrize(
+    ("fact", "staging_wave"),
+    [("fleet_ready", 0), ("fleet_is_interrupted", 2), ("fleet_hooks_pending", 2), ("fleet_found_out", 2)],
+)
+def test_an_interrupted_node_does_not_wait_for_the_staging_of_other_clusters(fact, staging_wave):
+    others = {"b": {fact: True}}
     run = {
         "fleet_settings": {"deadline": 0, "soak_time": 0},
         "fleet_planning": {"plan": TWO_WAVES},

@@ -139,3 +139,9 @@ def test_accepted_loss_is_never_plainly_verified(finding_id):
     for text in (*texts.values(), summary(report, None)):
         assert f"compared (points), {finding_id} accepted" in text
         assert not re.search("(?<!fully )verified(?!, apart from)", text)
+
+
+def test_a_node_in_an_unknown_state_may_have_been_upgraded():
+    claim = "no node was upgraded"
+    assert claim not in rendered(report_of("unknown planned", {"unfinished": True}))["report.html"]
+    assert claim in rendered(report_of("rolled_back held"))["report.html"]
