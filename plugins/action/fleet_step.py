@@ -96,7 +96,9 @@ class ActionModule(Base):
             return TaskResult({"msg": misuse, "failed": True})
 
         result = {**self._run_with_heartbeat(name, host, executor), **executor.result}
-        own_facts = {} if self.task.delegate_facts else host.facts
+        own_facts = host.facts
+        if self.task.delegate_facts:
+            own_facts = {}
         if result.get("failed"):
             result[PENDING] = {**own_facts, FAILURE_ID: uuid.uuid4().hex}
         if not resumable.applies(task_vars):

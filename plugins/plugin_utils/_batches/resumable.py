@@ -15,6 +15,7 @@ from __future__ import annotations
 
 import fcntl
 import os
+import signal
 import time
 import traceback
 from collections.abc import Callable
@@ -47,7 +48,12 @@ def run(task: str, variables: Facts, work: Callable[[], TaskResult]) -> TaskResu
         if variables.get("__fleet_replay_starts_here"):
             node.replay.clear()
         pid = _start(node, task, work)
-        if not _await_end(node, task, pid):
+        try:
+            has_ended = _await_end(node, task, pid)
+        except BaseException as error:  # such as Ansible's task timeout
+            _abort(node, task, pid, str(error))
+            raise
+        if not has_ended:
             node.cluster.set_aside()
             return TaskResult({"changed": False, SET_ASIDE: True, "msg": "This task continues in the background."})
     recorded = node.replay.read(task)
@@ -79,6 +85,14 @@ def _start(node: Node, task: str, work: Callable[[], TaskResult]) -> int:
     with node.open_lock() as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         return processes.fork_background(work_and_record)
+
+
+def _abort(node: Node, task: str, pid: int, error: str) -> None:
+    """End the work with its task, and record the failure for a replay."""
+    os.kill(pid, signal.SIGKILL)
+    os.waitpid(pid, 0)
+    node.replay.write(task, TaskResult({"msg": error, "failed": True}))
+    node.replay.read(task)
 
 
 def _result_of(work: Callable[[], TaskResult]) -> TaskResult:

@@ -128,3 +128,12 @@ def test_a_cluster_is_not_set_aside_before_all_members_have_started_the_task(nod
     assert run(node, "swap", swap).result["set_aside"]
     resume(node)
     assert run(node, "swap").result == {"skipped_by_peer": False}
+
+
+def test_a_task_timeout_ends_the_work_and_lets_the_rescue_run(node, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setattr(resumable, "_must_give_way", lambda *_arguments: raising(TimeoutError())())
+        with pytest.raises(TimeoutError):
+            run(node, "task", lambda: time.sleep(60))
+    assert not node.is_working
+    assert run(node, "rescue", TaskResult) == TaskResult()
