@@ -73,7 +73,7 @@
       loop:
         - "Plan: upgrade to 1.4.3, package influxdb 1.4.3"
         - "influx1  -        1.3.9  1.4.3  influxdb  1     upgrade"
-        - "influx2  -        1.3.9  1.4.3  influxdb  1     upgrade"
+        - "influx2  -        1.3.9  1.4.3  influxdb  2     upgrade"
         - "influx3  -        1.3.9  1.4.3  influxdb  2     upgrade"
         - "Verdict: go. 3 nodes to be upgraded to 1.4.3"
         - "--- before: /etc/influxdb/influxdb.conf"
