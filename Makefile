@@ -6,6 +6,8 @@ PYTHON ?= python3
 CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/dbfleet-tools
 LAB := tests/lab/lab
 export PYTHONDONTWRITEBYTECODE := 1
+# An active .venv would otherwise pass its import mode to every suite; see tests/tools/dev.py.
+export PYTEST_ADDOPTS ?=
 
 # The phases of each tier, in order. "b:a" runs b only if a passed; "b+c,d" runs b in parallel with c and then d.
 # The integration tests mostly wait, so they never run alone.
