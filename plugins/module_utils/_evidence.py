@@ -30,7 +30,7 @@ RELAPSED = "node-relapsed"
 RELAPSED_UNTIL = RELAPSED + ":%Y%m%dT%H%M%SZ"
 """In fleet_accept, this accepts the crashes until a time in UTC."""
 REJECTED = "clients-rejected"
-AGAINST_THE_RELEASE = (RELAPSED, REJECTED)
+ROLLOUT_BLOCKERS = (RELAPSED, REJECTED)
 """The findings of an upgraded node that hold the other nodes."""
 NOT_CHECKED = "not-checked"
 _NOTE_START = "Could not check who is affected by a difference: "

@@ -5,7 +5,7 @@
 """Leaves refused nodes out of an upgrade, with their clusters, as far as fleet_skip_refused allows.
 
 A cluster counts once, because one member that is down gets the others refused too.
-A node that has relapsed or rejects clients is never left out: it speaks against the release, and not only its host.
+A node that has relapsed or rejects clients is never left out: the cause may be the release, and not only its host.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ...module_utils._evidence import AGAINST_THE_RELEASE
+from ...module_utils._evidence import ROLLOUT_BLOCKERS
 from .._report.status import LEFT_OUT
 from .._versions import same
 from .amounts import count_of
@@ -31,7 +31,7 @@ def weigh_relapses(planned: Sequence[PlannedNode], findings: Sequence[Finding]) 
     version_of = {node.name: node.to_version for node in planned}
     weighed = []
     for finding in findings:
-        is_relapse = finding.id in AGAINST_THE_RELEASE and finding.severity == "blocker"
+        is_relapse = finding.id in ROLLOUT_BLOCKERS and finding.severity == "blocker"
         if is_relapse and not any(same(version_of[finding.node], version) for version in pending):
             weighed.append(replace(finding, severity="warning", accepted=False, remedy="Look at the service's log"))
         else:
@@ -42,7 +42,7 @@ def weigh_relapses(planned: Sequence[PlannedNode], findings: Sequence[Finding]) 
 def can_skip(planned: Sequence[PlannedNode], findings: Sequence[Finding], options: Options) -> bool:
     """Return whether an upgrade may go on without the nodes that the findings stop."""
     stopping = [finding for finding in findings if finding.stops]
-    if any(finding.id in AGAINST_THE_RELEASE or not finding.node for finding in stopping):
+    if any(finding.id in ROLLOUT_BLOCKERS or not finding.node for finding in stopping):
         return False
     refused = {finding.node for finding in stopping}
     clusters = {node.cluster for node in planned if node.name in refused}

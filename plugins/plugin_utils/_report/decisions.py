@@ -9,7 +9,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator, Sequence
 
-from ...module_utils._evidence import AGAINST_THE_RELEASE, RELAPSED, relapsed_until
+from ...module_utils._evidence import RELAPSED, ROLLOUT_BLOCKERS, relapsed_until
 from . import formatting as fmt
 from . import interruptions
 from .records import NodeReport, Report
@@ -117,7 +117,7 @@ def _skippable_nodes(report: Report) -> int:
     plan = report["plan"]
     if not plan or plan["direction"] != "upgrade":
         return 0
-    if set(AGAINST_THE_RELEASE).intersection(_stopping_findings(report, "blocker")):  # never left out
+    if set(ROLLOUT_BLOCKERS).intersection(_stopping_findings(report, "blocker")):  # never left out
         return 0
     unchanged = {node["name"] for node in plan["nodes"] if node["state"] == "nothing"}
     refused = [node for node in report["nodes"] if _is_refused_itself(node)]

@@ -105,7 +105,7 @@ def verdict(run: RunDetails, plan: PlanReport | None, nodes: Nodes) -> str:
 
 
 def _tolerated_relapses(nodes: Nodes) -> list[str]:
-    """Return a sentence for each finding that speaks against the release, and has not stopped the run."""
+    """Return a sentence for each crash or rejection of clients that has not stopped the run."""
     sentences = []
     for finding_id, phrase in _RELAPSES.items():
         if affected := [node for node in nodes if _tolerates(node, finding_id)]:

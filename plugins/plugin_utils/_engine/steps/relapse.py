@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Asks an upgraded node for what speaks against its release: crashes, and rejected clients.
+"""Asks an upgraded node for the blockers of its rollout: crashes, and rejected clients.
 
 Preflight does so for the upgrades of earlier runs, and the health check before each wave.
 """
