@@ -93,7 +93,7 @@ def read_queues(client, node_id=None):
     """
     rows = client.query(QUERY)
     queues = {}  # type: Dict[str, int]
-    points_in_queues = 0
+    points_in_queues = []  # type: List[Any]
     has_other_queues = False
     for row in rows:
         if row["_name"] != "hh_processor":
@@ -104,7 +104,7 @@ def read_queues(client, node_id=None):
         if node_id is None or destination in (str(node_id), UNKNOWN_DESTINATION):
             size = row["queueBytes"] if "queueBytes" in row else row["queueDepth"]
             queues[destination] = queues.get(destination, 0) + size
-            points_in_queues += row.get("writeShardReqPoints", 0)
+            points_in_queues.append(row.get("writeShardReqPoints"))
         else:
             has_other_queues = True
 
@@ -116,8 +116,9 @@ def read_queues(client, node_id=None):
             "name the data nodes of the cluster in data_nodes",
             reason="server",
         )
-    if has_other_queues:  # pointReqHH covers all destinations
-        points = points_in_queues
+    # pointReqHH covers all destinations. It remains the only evidence if a queue has no counter of its own.
+    if has_other_queues and None not in points_in_queues:
+        points = sum(points_in_queues)
     return {"queues": queues, "points": points, "enabled": _first_value(rows, "config-hh", "enabled")}
 
 

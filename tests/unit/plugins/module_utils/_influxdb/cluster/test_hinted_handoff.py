@@ -90,7 +90,9 @@ def test_only_the_queue_for_the_node_in_question_counts():
 def test_steady_writes_for_another_slow_node_do_not_count(own_points):
     later = stats(9, n5s1=0)
     later[1]["writeShardReqPoints"] = own_points
-    sender = DataNode(stats(4, n5s1=0, n6s2=9), later + stats(9, n6s2=20)[1:])
+    first = stats(4, n5s1=0, n6s2=9)
+    first[1]["writeShardReqPoints"] = 0
+    sender = DataNode(first, later + stats(9, n6s2=20)[1:])
     assert read(sender, DataNode(stats(0)), node_id=5)[0]["drained"] == (own_points == 0)
 
 
@@ -115,3 +117,10 @@ def test_disabled_handoff_is_reported():
     off, other = ([{"_name": name, "_tags": None, "enabled": False}] for name in ("config-hh", "config-ae"))
     found = read(DataNode(stats(0) + off), DataNode(stats(0) + other))[0]
     assert [node["enabled"] for node in found["data_nodes"]] == [False, None]
+
+
+def test_a_queue_without_its_counter_is_not_drained_while_points_are_queued():
+    looks = [stats(4, n5s1=0, n6s2=9), stats(9, n5s1=0, n6s2=9)]
+    for row in looks[0] + looks[1]:
+        row.pop("writeShardReqPoints", None)
+    assert not read(DataNode(*looks), DataNode(stats(0)), node_id=5)[0]["drained"]
