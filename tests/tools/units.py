@@ -92,6 +92,7 @@ def run_tests(version: str, collection: Path, options: list[str]) -> None:
         "-m",
         "pytest",
         "-q",
+        "-rfE",  # Python 2.7's pytest does not name the failed tests by itself
         "--durations=10",
         "-p",
         "no:cacheprovider",
