@@ -64,18 +64,17 @@ def read_hinted_handoff(params, connect, sleep):
     """Return the result of influxdb_hinted_handoff_info. connect makes a client from the parameters of a data node."""
     targets = connection.targets(params, "data_nodes")
     clients = [connect(target) for target in targets]
-    earlier_counters = []  # type: List[int]
+    earlier_readings = []  # type: List[Result]
     for look in range(params["looks"]):
         if look > 0:
             sleep(params["interval"])
         readings = [read_queues(client, params["node_id"]) for client in clients]
         queued_bytes = sum(sum(reading["queues"].values()) for reading in readings)
-        counters = [reading["points"] for reading in readings]
-        has_new_points = any(now > before for now, before in zip(counters, earlier_counters))
+        has_new_points = any(_has_queued_between(before, now) for before, now in zip(earlier_readings, readings))
         is_drained = not queued_bytes and not has_new_points
         if not is_drained:
             break
-        earlier_counters = counters
+        earlier_readings = readings
 
     nodes = [
         {"queues": reading["queues"], "enabled": reading["enabled"], "host": target["host"], "port": target["port"]}
@@ -84,16 +83,28 @@ def read_hinted_handoff(params, connect, sleep):
     return {"drained": is_drained, "bytes": queued_bytes, "data_nodes": nodes}
 
 
+def _has_queued_between(before, now):
+    # type: (Result, Result) -> bool
+    """Return whether a data node may have added points to the queues in question between two readings."""
+    if now["points"] <= before["points"]:
+        return False
+    if not before["has_other_queues"] and not now["has_other_queues"]:
+        return True
+    if None in before["points_by_queue"] + now["points_by_queue"]:
+        return True
+    return bool(sum(now["points_by_queue"]) != sum(before["points_by_queue"]))
+
+
 def read_queues(client, node_id=None):
     # type: (Any, Optional[int]) -> Result
     """Return the state of one data node's queues. node_id leaves out those that are known to be for other nodes.
 
-    queues: the queued bytes by destination id. points: its counter of queued points. enabled: whether it queues at all,
-    or None if it does not say.
+    queues: the queued bytes by destination id. points: its counter of queued points, for all destinations.
+    points_by_queue: each queue's own counter, or None. enabled: whether it queues at all, or None if it does not say.
     """
     rows = client.query(QUERY)
     queues = {}  # type: Dict[str, int]
-    points_in_queues = []  # type: List[Any]
+    points_by_queue = []  # type: List[Any]
     has_other_queues = False
     for row in rows:
         if row["_name"] != "hh_processor":
@@ -104,7 +115,7 @@ def read_queues(client, node_id=None):
         if node_id is None or destination in (str(node_id), UNKNOWN_DESTINATION):
             size = row["queueBytes"] if "queueBytes" in row else row["queueDepth"]
             queues[destination] = queues.get(destination, 0) + size
-            points_in_queues.append(row.get("writeShardReqPoints"))
+            points_by_queue.append(row.get("writeShardReqPoints"))
         else:
             has_other_queues = True
 
@@ -116,10 +127,13 @@ def read_queues(client, node_id=None):
             "name the data nodes of the cluster in data_nodes",
             reason="server",
         )
-    # pointReqHH covers all destinations. It remains the only evidence if a queue has no counter of its own.
-    if has_other_queues and None not in points_in_queues:
-        points = sum(points_in_queues)
-    return {"queues": queues, "points": points, "enabled": _first_value(rows, "config-hh", "enabled")}
+    return {
+        "queues": queues,
+        "has_other_queues": has_other_queues,
+        "points": points,
+        "points_by_queue": points_by_queue,
+        "enabled": _first_value(rows, "config-hh", "enabled"),
+    }
 
 
 def _first_value(rows, table, column):

@@ -124,3 +124,13 @@ def test_a_queue_without_its_counter_is_not_drained_while_points_are_queued():
     for row in looks[0] + looks[1]:
         row.pop("writeShardReqPoints", None)
     assert not read(DataNode(*looks), DataNode(stats(0)), node_id=5)[0]["drained"]
+
+
+@pytest.mark.parametrize("own_points", [0, 1])
+@pytest.mark.parametrize("look_with_other_queue", [0, 1])
+def test_another_queue_may_appear_or_vanish_between_looks(look_with_other_queue, own_points):
+    looks = [stats(40, n5s1=0), stats(90, n5s1=0)]
+    looks[0][1]["writeShardReqPoints"] = 0
+    looks[1][1]["writeShardReqPoints"] = own_points
+    looks[look_with_other_queue] += stats(0, n6s2=9)[1:]
+    assert read(DataNode(*looks), DataNode(stats(0)), node_id=5)[0]["drained"] == (own_points == 0)
