@@ -17,6 +17,7 @@ __metaclass__ = type
 
 import time
 
+from .._errors import FleetError
 from .comparison import MAX_PAUSE, POLL, is_nameless_refusal, is_new, is_stream, matching, refused_name
 from .usage import client_name, identity, is_counter, served
 
@@ -62,7 +63,7 @@ class Rejections(object):
         self._reader = reader
         self._is_whole = is_whole
         self._clock = clock
-        self._rises = None  # type: Any
+        self._later_volumes = None  # type: Any
 
     def of(self, use, may_lose_login):
         # type: (Use, bool) -> List[str]
@@ -117,9 +118,10 @@ class Rejections(object):
     def _is_rising(self, counter):
         # type: (Use) -> bool
         """Return whether a counter still rises. It has no times, so all are read once more after a writer's pause."""
-        if self._rises is None:
-            volumes = {identity(use): use.get("volume", 0) for use in self._after["uses"]}
+        if self._later_volumes is None:
             self._clock.sleep(MAX_PAUSE + POLL)
-            later = self._reader.counters()
-            self._rises = {identity(use) for use in later if use["volume"] > volumes.get(identity(use), 0)}
-        return identity(counter) in self._rises
+            self._later_volumes = {identity(use): use["volume"] for use in self._reader.counters()}
+        rise = self._later_volumes.get(identity(counter), 0) - counter["volume"]
+        if rise < 0:
+            raise FleetError("the server's counters were reset while they were read")
+        return bool(rise)

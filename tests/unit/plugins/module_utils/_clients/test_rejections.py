@@ -9,6 +9,7 @@ __metaclass__ = type
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.rejections import Rejections, expected_uses
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._clients.test_comparison import (
     NIGHTLY,
     NOW,
@@ -66,6 +67,12 @@ def test_only_a_new_refusal_that_lasts_holds_a_rollout(case):
 def test_counters_are_read_twice(successes, refusals, expected):
     later = counted(successes) + refused(counted(refusals), 500)
     assert holds(counted(9), counted(5) + refused(counted(5), 500), later) == expected
+
+
+@pytest.mark.parametrize("later", [[], refused(counted(1), 500), refused(counted(9), 500)])
+def test_a_counter_that_is_reset_is_no_evidence(later):
+    with pytest.raises(FleetError, match="reset"):
+        holds(counted(9), counted(5) + refused(counted(5), 500), later)
 
 
 def test_a_nameless_refusal_is_not_held_against_a_client_that_is_not_due():
