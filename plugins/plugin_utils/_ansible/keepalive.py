@@ -22,12 +22,13 @@ import subprocess
 from collections.abc import Mapping
 from contextlib import suppress
 from contextvars import ContextVar
-from pathlib import Path
 from typing import Any
 
 from ansible import constants as C
 from ansible.plugins.loader import connection_loader
 from ansible.plugins.lookup import LookupBase
+
+from .processes import temporary_directory
 
 RECONNECT_TIMEOUT = 300
 LOOKUP = "dbfleet.upgrade.fleet_ssh_option"
@@ -152,7 +153,7 @@ def digest(value: object) -> str:
 
 def _has_interval(query: list[str]) -> bool:
     """Return whether ssh -G shows a ServerAliveInterval. It does not connect, and runs once per host and playbook."""
-    cache = Path(C.DEFAULT_LOCAL_TMP, f"dbfleet-keepalive-{digest(query)}")
+    cache = temporary_directory() / f"dbfleet-keepalive-{digest(query)}"
     with suppress(OSError, ValueError):  # it is missing, or another worker is writing it
         return int(cache.read_bytes()) > 0
     interval = 0

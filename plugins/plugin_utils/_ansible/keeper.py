@@ -26,12 +26,12 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
-from ansible import constants as C
 from ansible.utils.display import Display
 
 from ...module_utils._host.job import fork
 from .action import Base
 from .other_hosts import run_on
+from .processes import temporary_directory
 
 INTERVAL = 240
 """Seconds between the renewals of a lock, and before the first round. A lock outlasts two failures in a row."""
@@ -44,7 +44,7 @@ PREFIX = "dbfleet-locks-"
 
 def keep(action: Base, host: str, command: str, is_run_alive: Callable[[], bool]) -> None:
     """Have a command repeated on a host of the action's task, until forget() or the end of the run."""
-    directory = Path(C.DEFAULT_LOCAL_TMP, PREFIX + action._task._uuid)
+    directory = temporary_directory() / f"{PREFIX}{action._task._uuid}"
     is_first = _register(directory, host, command)
     if is_first:
         keeper = Keeper(directory, Renewals(partial(run_on, action)), is_run_alive)
@@ -54,7 +54,7 @@ def keep(action: Base, host: str, command: str, is_run_alive: Callable[[], bool]
 def forget(host: str, command: str) -> str:
     """Stop repeating a command on a host. Return its last error, or "" if it has succeeded since."""
     error = ""
-    for directory in Path(C.DEFAULT_LOCAL_TMP).glob(f"{PREFIX}*"):
+    for directory in temporary_directory().glob(f"{PREFIX}*"):
         entry = _entry(directory, host, command)
         with suppress(FileNotFoundError):
             entry.unlink()
@@ -77,11 +77,11 @@ def relax(host: str, command: str) -> None:
 
 def _hurried() -> Path:
     """Return the directory that has an empty namesake of each hurried entry."""
-    return Path(C.DEFAULT_LOCAL_TMP, "dbfleet-hurried")
+    return temporary_directory() / "dbfleet-hurried"
 
 
 def _error_file(entry: Path) -> Path:
-    return Path(C.DEFAULT_LOCAL_TMP, f"dbfleet-renewal-{entry.name}")
+    return temporary_directory() / f"dbfleet-renewal-{entry.name}"
 
 
 def _entry(directory: Path, host: str, command: str) -> Path:

@@ -19,10 +19,10 @@ from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ansible import constants as C
 from ansible.errors import AnsibleConnectionFailure
 
 from .keepalive import SshSettings, digest
+from .processes import temporary_directory
 
 LONGEST_PAUSE = 16
 """A gap of up to these seconds between two attempts is the pause of a retry, and counts as waiting."""
@@ -139,7 +139,7 @@ class WaitLimit:
 
     def _file(self) -> Path:
         route = [str(self._connection.get_option(name)) for name in ("host", "port", "ssh_common_args")]
-        return Path(C.DEFAULT_LOCAL_TMP, f"dbfleet-silence-{digest(route)}")
+        return temporary_directory() / f"dbfleet-silence-{digest(route)}"
 
     def _read(self) -> Waits:
         try:

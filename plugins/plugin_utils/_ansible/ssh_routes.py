@@ -40,6 +40,7 @@ from ...module_utils._http import relay, routing
 from ...module_utils._http.connection import HOST_ALIASES
 from .._records.container import Container
 from .action import option_variables
+from .processes import temporary_directory
 
 T = TypeVar("T")
 
@@ -159,7 +160,7 @@ class Routes:
 
     def __init__(self, action: ActionBase, task_vars: Mapping[str, Any]) -> None:
         # Ansible creates its local temporary directory for one run, private to the user, and removes it afterwards.
-        self.directory = os.path.join(C.DEFAULT_LOCAL_TMP, "dbfleet-routes")
+        self.directory = os.path.join(temporary_directory(), "dbfleet-routes")
         os.makedirs(self.directory, exist_ok=True)
         self._task_vars = task_vars
         self._hosts = list(hosts_in(action._task.args))

@@ -36,7 +36,7 @@ class Simulation:
 
 @pytest.fixture
 def directory(tmp_path, monkeypatch):
-    monkeypatch.setattr(keeper.C, "DEFAULT_LOCAL_TMP", str(tmp_path))
+    monkeypatch.setattr("ansible.constants.DEFAULT_LOCAL_TMP", str(tmp_path))
     return tmp_path / f"{keeper.PREFIX}task"
 
 

@@ -54,7 +54,7 @@ class Connection:
 @pytest.fixture(name="host")
 def silent_host(monkeypatch, tmp_path):
     host = Host()
-    monkeypatch.setattr(silence.C, "DEFAULT_LOCAL_TMP", str(tmp_path))
+    monkeypatch.setattr("ansible.constants.DEFAULT_LOCAL_TMP", str(tmp_path))
     monkeypatch.setattr(silence.WaitLimit, "clock", lambda _self: host.time)
     return host
 

@@ -84,7 +84,7 @@ CONTAINER = {**OWN, "fleet_runtime": {"address": "172.17.0.2"}}
 
 def routes(monkeypatch, tmp_path, inventory):
     """Return the routes of a task for the host "own". Nothing is resolved or connected."""
-    monkeypatch.setattr(ssh_routes.C, "DEFAULT_LOCAL_TMP", str(tmp_path))
+    monkeypatch.setattr("ansible.constants.DEFAULT_LOCAL_TMP", str(tmp_path))
     monkeypatch.setattr(ssh_routes, "is_loopback", lambda host: host.startswith("127."))
     monkeypatch.setattr(ssh_routes.Node, "relay_command", lambda _node: [])
     action = Mock()
