@@ -76,3 +76,15 @@ def test_status_with_sudo_outlasts_a_stall_and_reports_a_freeze(fleet: Callable[
     with frozen(one, "influx1"):
         run.wait()
     assert [node["health"] for node in run.status_nodes] == ["unreachable"], run.text
+
+
+@pytest.mark.parametrize("core", ["2.16", "2.19"])
+def test_a_hook_gets_a_new_login_by_resetting_the_connection(fleet: Callable[..., Fleet], core: str) -> None:
+    one = fleet("--nodes", "1", core=core)
+    note_login = {"ansible.builtin.raw": "echo $SSH_CONNECTION >> /run/logins", "become": False}
+    hook = one.folder / "hook.yml"
+    hook.write_text(json.dumps([note_login, {"ansible.builtin.meta": "reset_connection"}, note_login]))
+    run = one.run(fleet_hook_after_node=str(hook))
+    assert run.code == 0, run.text
+    before, after = one.sh("influx1", "cat /run/logins").splitlines()
+    assert before != after

@@ -22,12 +22,14 @@ import subprocess
 from collections.abc import Mapping
 from contextlib import suppress
 from contextvars import ContextVar
+from pathlib import Path
 from typing import Any
 
 from ansible import constants as C
 from ansible.plugins.loader import connection_loader
 from ansible.plugins.lookup import LookupBase
 
+from .compatibility import ANSIBLE_CORE
 from .processes import temporary_directory
 
 RECONNECT_TIMEOUT = 300
@@ -80,9 +82,25 @@ class SshSettings:
         configured = _option(option, {})
         if option == "control_path":
             return configured or self._control_path()
+        arguments = configured
         if option == self._option_for_keepalives() and self._needs_keepalives():
-            return f"{configured} -o ServerAliveInterval={self.silence // INTERVALS}"
-        return configured
+            arguments += f" -o ServerAliveInterval={self.silence // INTERVALS}"
+        if option == "ssh_extra_args" and self._needs_new_login():
+            arguments += " -S none"
+        return arguments
+
+    def _needs_new_login(self) -> bool:
+        """Return whether this is a task of a hook that must bypass the control master.
+
+        Older versions of Ansible do not render variables for "meta: reset_connection", which then misses our socket.
+        """
+        if ANSIBLE_CORE >= (2, 19) or "fleet_hook" not in self._variables:
+            return False
+        for file in self._variables.get("fleet_hook_files", {}).values():
+            with suppress(OSError):  # Ansible reports it
+                if b"reset_connection" in Path(str(file)).read_bytes():
+                    return True
+        return False
 
     def _option_for_keepalives(self) -> str | None:
         return next((option for option in ARGUMENT_OPTIONS if _is_ours(self._variables, f"ansible_{option}")), None)
