@@ -129,7 +129,11 @@ def test_each_hook_runs_in_order_and_its_failure_counts(tmp_path):
     assert "s3cr3t" not in json.dumps(run.report)
     assert any(re.search("always .*good, early, late, last.*hook.yml", note) for note in run.report["plan"]["notes"])
 
-    assert fleet.run("--limit", "good,last", **fleet.hooks()).code != 0
+    assert [entry["nodes"] for entry in run.report["run"]["out_of_service"]] == [["last"]]
+
+    retry = fleet.run("--limit", "good,last", **fleet.hooks())
+    assert retry.code != 0
+    assert len([note for note in retry.plan["notes"] if " on last" in note]) == 4  # three hooks, and why they run
     assert fleet.run("--limit", "good,last", failing="", **fleet.hooks()).code == 0
     assert fleet.events == ["after_node last", "always last"]
     assert (

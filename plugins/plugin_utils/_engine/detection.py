@@ -100,6 +100,7 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
         "failed_phase": facts.get("fleet_failed_phase") or "",
         "upgraded": bool(earlier.get("has_succeeded")),
         "interrupted": bool(facts.get("fleet_is_interrupted")),
+        "hooks_pending": bool(facts.get("fleet_hooks_pending")),
         "moved": bool(node.get("moved")),
         "name": host,
         "machine": machine_id,

@@ -184,6 +184,7 @@ class Node:
     failed_phase: str = ""  # of its last attempt with the same package
     upgraded: bool = False  # by an earlier run, to its target
     is_interrupted: bool = False
+    has_pending_hooks: bool = False
 
 
 def _read_hooks(node: Reader) -> tuple[Hook, ...]:
@@ -240,6 +241,7 @@ def read_node(entry: Any) -> Node:
         failed_phase=data.text("failed_phase"),
         upgraded=data.flag("upgraded", default=False),
         is_interrupted=data.flag("interrupted", default=False) or bool(data.part("unfinished")),
+        has_pending_hooks=data.flag("hooks_pending", default=False),
         reachable=data.flag("reachable"),
         reason=data.text("reason"),
     )

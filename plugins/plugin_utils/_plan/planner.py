@@ -132,7 +132,7 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
         waves=waves,
         verify_only=tuple(node.name for node in planned if node.state == NOTHING),
         findings=tuple(findings),
-        notes=_notes(planned, findings, settings, paths),
+        notes=_notes(planned, fleet, findings, settings, paths),
         verdict=decision.verdict,
         verdict_reason=decision.reason,
         wave_sizes=settings.wave_sizes,
@@ -257,14 +257,20 @@ def _revision_reason(node: Node, installed: str, available: str) -> str:
 
 
 def _notes(
-    planned: Sequence[PlannedNode], findings: Sequence[Finding], options: Options, paths: Sequence[Path]
+    planned: Sequence[PlannedNode],
+    nodes: Sequence[Node],
+    findings: Sequence[Finding],
+    options: Options,
+    paths: Sequence[Path],
 ) -> tuple[str, ...]:
     notes: list[str] = []
     if options.direction == FORWARD:
         notes += _path_notes(planned, paths)
+        if unfinished := [node.name for node in nodes if node.is_interrupted or node.has_pending_hooks]:
+            notes.append(f"An earlier run has left work to finish on {names(unfinished)}.")
     if options.direction != RECOVER:
         notes += unknowns(planned, findings, paths)
-    notes += _hook_notes(planned)
+    notes += _hook_notes(planned, {node.name for node in nodes if node.has_pending_hooks})
     if options.max_failures:
         notes.append(f"No further wave starts once more than {options.max_failures} of this run's nodes have failed.")
     if options.rollback_run:
@@ -293,12 +299,13 @@ def _path_notes(planned: Sequence[PlannedNode], paths: Sequence[Path]) -> list[s
     return list(dict.fromkeys(notes))
 
 
-def _hook_notes(planned: Sequence[PlannedNode]) -> Iterable[str]:
-    """Yield a note for each hook of the nodes that this run changes."""
+def _hook_notes(planned: Sequence[PlannedNode], with_pending_hooks: set[str]) -> Iterable[str]:
+    """Yield a note for each hook of the nodes that this run changes, and for each that it repeats."""
     hosts_by_hook: dict[Hook, list[str]] = {}
     for node in planned:
-        if node.state == UPGRADE:
-            for hook in node.hooks:
+        repeats_hooks = node.state == NOTHING and node.name in with_pending_hooks
+        for hook in node.hooks:
+            if node.state == UPGRADE or (repeats_hooks and hook.name != "before_node"):
                 hosts_by_hook.setdefault(hook, []).append(node.name)
     for hook, hosts in hosts_by_hook.items():
         yield f"Hook {hook.name} on {names(hosts)}: {hook.file}"

@@ -207,7 +207,16 @@ def record_hook_failure(fleet: Fleet) -> None:
 
 def finish_hooks(fleet: Fleet) -> None:
     """Remove the marker that makes the next run repeat the hooks, unless it has to."""
-    if hooks_finished(fleet.outcome, fleet.hooks_failed) and not fleet.lock_lost:
+    if fleet.lock_lost:
+        return
+    if hooks_finished(fleet.outcome, fleet.hooks_failed) or _has_returned_unchanged(fleet):
         fleet.host.remove(f"{fleet.state_dir}/hooks-pending")
         Found(fleet.host).hooks_finished = True
         pulse.relax(fleet)
+
+
+def _has_returned_unchanged(fleet: Fleet) -> bool:
+    """Return whether the node has failed before its change, and its always hook has succeeded."""
+    if "always" not in fleet.hook_files or "always" in fleet.hooks_failed:
+        return False
+    return fleet.outcome.get("phase") in ("before_node", "backup")
