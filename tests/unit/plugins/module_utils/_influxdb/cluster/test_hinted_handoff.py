@@ -34,7 +34,7 @@ class DataNode(object):
 def stats(points, **queues):
     """The rows of a data node that put so many points aside, with queues by node and shard: n5s1=160."""
     rows = [{"_name": "write", "_tags": None, "pointReqHH": points, "pointReq": 7}]
-    for name, size in queues.items():
+    for name, size in sorted(queues.items()):
         node, shard = name[1:].split("s")
         rows.append({"_name": "hh_processor", "_tags": {"node": node, "shardID": shard}, "queueBytes": size})
     return rows
