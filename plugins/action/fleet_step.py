@@ -43,6 +43,7 @@ from ..plugin_utils._steps.trace import TracingExecutor, origin
 # calls.
 for _file in Path(__file__).parent.glob("[a-z]*.py"):
     import_module(f"ansible_collections.dbfleet.upgrade.plugins.action.{_file.stem}")
+resumable.preload()
 # A worker's garbage collector would visit all of that, and so copy the memory that it shares with ansible-playbook.
 gc.freeze()
 

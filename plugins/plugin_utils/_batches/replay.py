@@ -53,7 +53,7 @@ class Replay:
         """Store the result of the current task, in place of any earlier one."""
         self._unread.mkdir(exist_ok=True)
         number = len(_files(self._read))
-        content = _cipher().encrypt(pickle.dumps((task, result)))
+        content = cipher().encrypt(pickle.dumps((task, result)))
         with replacing(str(self._unread / f"{number:06}{_NEW}"), durable=False) as stream:
             stream.write(content)
 
@@ -105,10 +105,10 @@ def _files(directory: Path) -> list[Path]:
 
 
 def _load(file: Path) -> tuple[str, TaskResult]:
-    return pickle.loads(_cipher().decrypt(file.read_bytes()))  # decrypt() has verified that this run wrote it
+    return pickle.loads(cipher().decrypt(file.read_bytes()))  # decrypt() has verified that this run wrote it
 
 
-def _cipher() -> Any:
+def cipher() -> Any:
     # ansible-core requires this library, but ansible-test imports plugins without it.
     from cryptography.fernet import Fernet
 

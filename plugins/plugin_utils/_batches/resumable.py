@@ -19,19 +19,28 @@ import signal
 import time
 import traceback
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
+from ansible.plugins.loader import test_loader
 
 from .._ansible import processes
 from .._ansible.results import SET_ASIDE
 from .._records import Facts, Result
 from .batch import Node, Wait
-from .replay import TaskResult
+from .replay import TaskResult, cipher
 
 POLL_SECONDS = 0.01
 POLLS_PER_CHECK = 20
 _KILLED = "The controller's process for this task has ended without a result. What to do: run again"
+
+
+def preload() -> None:
+    """Load what the worker of every replayed or skipped task would otherwise load for itself."""
+    with suppress(ImportError):  # ansible-test imports plugins without this library
+        cipher().encrypt(b"")
+        test_loader.get("exists")  # see roles/fleet/vars/main.yml
 
 
 def run_module(task: str, variables: Facts, work: Callable[[], Result]) -> Result:

@@ -1,7 +1,7 @@
 ---
 # Once a phase waits for the user (fleet_waiting), the remaining phases are left to the next run.
 - name: Run one phase
-  when: fleet_waiting | length == 0 and fleet_phase not in fleet_finished_phases
+  when: not fleet_waiting and fleet_phase not in fleet_finished_phases
   timeout: 0  # task_timeout would leave a running swap without its verification or rollback
   block:
     - name: Record the end of the previous phase and the start of this one

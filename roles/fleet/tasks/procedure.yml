@@ -7,20 +7,23 @@
     __fleet_is_resumable: true
   block:
     - name: Upgrade the node
-      when: &is_upgrading __fleet_upgrades and __fleet_started and 'before_node' not in fleet_hooks_failed and not fleet_failure
       block:
         - name: Run the phases
           ansible.builtin.include_tasks: phase.yml
           loop: "{{ fleet_phases }}"
           loop_control:
             loop_var: fleet_phase
+          # On the block, every task of the phases would evaluate it again.
+          when: &is_upgrading __fleet_upgrades and __fleet_started and 'before_node' not in fleet_hooks_failed and not fleet_failure
 
         - name: Require a complete comparison without differences
           dbfleet.upgrade.fleet_step: {step: fleet.finish_phases}
+          when: *is_upgrading
 
       rescue:
         - name: Record the failure
           dbfleet.upgrade.fleet_step: {step: fleet.record_failure}
+          when: *is_upgrading
 
     # A hook cannot be set aside, so a failed node goes before the others' hooks.
     - name: Roll back the node after a failed phase

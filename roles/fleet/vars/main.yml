@@ -7,8 +7,8 @@ __fleet_started: "{{ fleet_outcome.phase | default('') != 'gate' }}"
 __fleet_succeeded: "{{ fleet_outcome.status | default('') in ['done', 'nothing', 'waiting'] }}"
 
 # plugins/plugin_utils/_batches keeps these files on the controller.
-__fleet_is_set_aside: "{{ fleet_replay_dir | length > 0 and (fleet_replay_dir ~ '/../set-aside') is exists }}"
-__fleet_replays: "{{ fleet_replay_dir | length > 0 and (fleet_replay_dir ~ '/unread') is exists }}"
+__fleet_is_set_aside: "{{ fleet_replay_dir != '' and (fleet_replay_dir ~ '/../set-aside') is exists }}"
+__fleet_replays: "{{ fleet_replay_dir != '' and (fleet_replay_dir ~ '/unread') is exists }}"
 
 # Not a fact, which would override the target of a later run in the same playbook.
 __fleet_package_version: "{{ fleet_packages.new.version | default('') }}"
