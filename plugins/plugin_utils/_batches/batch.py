@@ -23,7 +23,7 @@ from typing import IO
 from ...module_utils._host.files import replacing
 from .replay import Replay
 
-MAX_NODES = 10
+MAX_NODES = 5
 """With more, the controller's own work for the others would keep a node waiting."""
 PATIENCE = 3.0
 """Seconds. While the clusters finish a task at shorter intervals, waiting costs them less than replays would."""

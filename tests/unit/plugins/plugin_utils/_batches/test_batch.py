@@ -15,7 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._batches.batch imp
         ("a b c", 5, ["a b c"]),
         ("a b c", 2, ["a b", "c"]),
         ("a b1 c b2 b3", 2, ["a", "b1 b2 b3", "c"]),
-        ("a b c d e f g h i j k", 50, ["a b c d e f g h i j", "k"]),
+        ("a b c d e f", 50, ["a b c d e", "f"]),
     ],
 )
 def test_a_batch_fits_the_forks_and_keeps_a_cluster_together(nodes, forks, batches):
