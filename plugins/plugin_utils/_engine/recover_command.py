@@ -19,6 +19,7 @@ from contextlib import suppress
 from typing import Any
 
 import yaml
+from ansible.parsing.splitter import parse_kv
 
 from .._inputs.values import as_list
 from .._records import Facts
@@ -40,7 +41,8 @@ _PROMPTS = {"ask_pass": "--ask-pass", "become_ask_pass": "--ask-become-pass", "a
 _MAY_BE_SECRET = {"ssh_common_args": "--ssh-common-args", "ssh_extra_args": "--ssh-extra-args"}
 
 _REPEATED = re.compile(
-    r"fleet_(accept|cluster|container|hold|instance)|\w+_(dir|flavour|path|port|service|timeout|wait)"
+    r"fleet_(accept|bandwidth|clients_\w+|cluster|container|hold|instance|verify_level|workers)"
+    r"|\w+_(dir|flavour|path|port|service|timeout|wait)"
 )
 _ENGINE_SECRETS = ("fleet_container_variables",)
 """Any other variable of the engine is either repeated, or not needed for a recovery."""
@@ -134,9 +136,7 @@ def _parse(argument: str) -> dict[str, Any]:
     with suppress(ValueError, yaml.YAMLError):
         if argument.startswith("{"):
             return {str(name): value for name, value in yaml.safe_load(argument).items()}
-        settings = [word.partition("=") for word in shlex.split(argument)]
-        # Ansible keeps a template with spaces in one piece, and shlex does not.
-        return {name: value for name, equals, value in settings if equals and name.isidentifier()}
+        return {name: value for name, value in parse_kv(argument).items() if not name.startswith("_")}
     return {}
 
 

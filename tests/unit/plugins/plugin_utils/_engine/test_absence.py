@@ -142,3 +142,14 @@ def test_the_command_repeats_what_a_recovery_needs_and_no_secret(tmp_path, monke
     )
     assert entry["omitted"] == ["-e admin"]
     assert build({"out_of_service": [entry]}, None, [])["run"]["out_of_service"] == [entry]
+
+
+def test_the_command_keeps_templates_whole_and_repeats_the_limits():
+    inline = "fleet_container=db-{{ name | default('a b') }} fleet_bandwidth=10 fleet_verify_level=metadata"
+    entry = RecoverCommand({"extra_vars": [inline]}, {}).entry(["a"], ["a"], ())
+    assert shlex.split(entry["command"])[3::2] == [
+        """{"fleet_container": "db-{{ name | default('a b') }}"}""",
+        "fleet_bandwidth=10",
+        "fleet_verify_level=metadata",
+        "fleet_hosts=a",
+    ]
