@@ -199,6 +199,7 @@ class Rollout:
         attended: dict[str, set[int]] = {}
         members: dict[str, list[str]] = {}
         first = set(self._first_of_releases(set(self.queue).difference(absent)))
+        first.update(self.canaries)  # after a retry, they can have two waves
         for number, wave in enumerate(self.waves, 1):
             for name in wave:
                 if name in absent:

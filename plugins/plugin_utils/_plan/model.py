@@ -262,6 +262,7 @@ class Options:
     max_failures: str = ""
     skip_refused: str = "0"
     rollback_run: tuple[str, ...] = ()
+    saved_canaries: tuple[str, ...] = ()
     pools_progress: bool = False  # all products share their canaries, and any node at its target counts
 
 
@@ -284,6 +285,7 @@ def read_options(entry: Any) -> Options:
         direction=direction,
         path=data.text("path"),
         canary=None if has_default_canaries else data.number("canary"),
+        saved_canaries=tuple(data.texts("saved_canaries")),
         pools_progress=data.flag("pools_progress", default=False),
         wave_limit=data.number("wave_limit") if "wave_limit" in entry else Options.wave_limit,
         pause_after=data.number("pause_after"),

@@ -38,6 +38,8 @@ def bind_options(options: PlannerOptions, saved: Plan) -> PlannerOptions:
         bound["canary"] = 0
     if saved.canaries is None:
         bound["pools_progress"] = True
+    else:  # a dynamic inventory may have another order by now
+        bound["saved_canaries"] = list(saved.canaries)
     return bound
 
 
@@ -155,14 +157,17 @@ def _path_label(node: PlannedNode) -> str:
 def _different_canaries(saved: Plan, current: Plan, pending: set[str]) -> Iterable[str]:
     """Compare the canaries, unless one is left out or has failed: another node then takes its place."""
     before = saved.canaries
-    now = current.canaries
-    if not now:  # they have finished
-        return
+    now = current.canaries or ()
     if before is None:
+        if not now:  # they have finished
+            return
         before = tuple(node.name for node in saved.nodes if node.wave == 1)
     failed = {finding.node for finding in current.findings if finding.id == "failed-before"}
-    if before and (pending - failed).issuperset(before) and set(before) != set(now):
-        yield f"The canaries changed from {names(before)} to {names(now)}"
+    if not before or not (pending - failed).issuperset(before):
+        return
+    # A percentage gives fewer canaries if only a part of the plan runs.
+    if not now or not set(now).issubset(before):
+        yield f"The canaries changed from {names(before)} to {names(now) if now else 'none'}"
 
 
 def _different_order(saved: Plan, current: Plan, pending: set[str]) -> Iterable[str]:

@@ -104,7 +104,7 @@ def schedule(
     clusters = _members_in_order(planned, nodes)
     changing = {node.name: _release(node, options) for node in planned if node.state == UPGRADE}
     interrupted = {node.name for node in nodes if node.is_interrupted and options.direction == FORWARD}
-    queues = [_turns(members, changing, together, interrupted) for members in clusters.values()]
+    queues = [_turns(members, changing, together, interrupted, options.saved_canaries) for members in clusters.values()]
     finished = _finished(planned, nodes, options)
     progress = None
     if options.wave_sizes or options.deadline or count_of(options.skip_refused, len(planned)):
@@ -200,7 +200,11 @@ def _members_in_order(planned: Sequence[PlannedNode], nodes: Sequence[Node]) -> 
 
 
 def _turns(
-    members: Sequence[str], changing: Mapping[str, str], together: Collection[str], interrupted: Collection[str]
+    members: Sequence[str],
+    changing: Mapping[str, str],
+    together: Collection[str],
+    interrupted: Collection[str],
+    saved_canaries: Collection[str],
 ) -> list[Turn]:
     """Group a cluster's nodes into turns: those that change together, then each other. changing has their releases."""
     names_to_change = [name for name in members if name in changing]
@@ -210,7 +214,7 @@ def _turns(
     for group in groups:
         if group:
             is_interrupted = any(name in interrupted for name in group)
-            turns.append(Turn(group, changing[group[0]], is_interrupted))
+            turns.append(Turn(group, changing[group[0]], is_interrupted, group[0] in saved_canaries))
     return turns
 
 

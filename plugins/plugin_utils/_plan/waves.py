@@ -27,6 +27,7 @@ class Turn(NamedTuple):
     names: Sequence[str]
     release: str = ""  # the product and its target version
     is_interrupted: bool = False
+    is_saved_canary: bool = False
 
 
 class Pace(NamedTuple):
@@ -50,7 +51,7 @@ class _Candidate(NamedTuple):
 
     is_deferred: bool
     is_untouched: bool
-    negative_length: int
+    rank: int  # outside a wave of canaries, the negative number of turns left
     position: int  # in the list of queues, which is in inventory order
 
 
@@ -70,7 +71,9 @@ def cut_waves(
         canary_rooms = {release: _tightest(due[release], rooms[release]) for release in rooms if release in due}
         turns = waiting.take_interrupted(limit, proven_rooms)
         if not turns and any(pace.finished.values()):  # the other canaries must wait for the soak time of those
-            turns = waiting.take_interrupted(limit, canary_rooms)
+            tried_rooms = {release: rooms[release] for release in canary_rooms if pace.finished.get(release)}
+            turns = waiting.take_interrupted(limit, canary_rooms | tried_rooms)
+        only_resumes = bool(turns)
         turns = turns or waiting.take_canaries(limit, canary_rooms)
         turns = turns or waiting.take(limit, proven_rooms)
 
@@ -80,7 +83,9 @@ def cut_waves(
             positions[turn.release] += len(turn.names)
             if turn.release in canary_rooms:
                 canaries += turn.names
-                due.pop(turn.release, None)
+                remaining = due.pop(turn.release, 0) - len(turn.names)
+                if only_resumes and remaining > 0:
+                    due[turn.release] = remaining
         waves.append(wave)
     return waves, canaries
 
@@ -141,13 +146,14 @@ class _Waiting:
         return self._take_among(interrupted, limit, rooms)
 
     def take_canaries(self, limit: int, rooms: Mapping[str, int]) -> list[Turn]:
-        """Remove one wave in inventory order, with interrupted turns first."""
+        """Remove one wave in inventory order, with interrupted turns first, and then those of a saved plan."""
         if not rooms:
             return []
-        candidates = [
-            candidate._replace(is_untouched=not self._is_interrupted(candidate), negative_length=0)
-            for candidate in self.heap
-        ]
+        candidates = []
+        for candidate in self.heap:
+            turn = self._queues[candidate.position][0]
+            rank = 0 if turn.is_saved_canary else 1
+            candidates.append(candidate._replace(is_untouched=not turn.is_interrupted, rank=rank))
         return self._take_among(candidates, limit, rooms)
 
     def _take_among(self, candidates: Sequence[_Candidate], limit: int, rooms: Mapping[str, int]) -> list[Turn]:

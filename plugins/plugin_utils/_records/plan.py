@@ -61,6 +61,7 @@ class PlannerOptions(TypedDict, total=False):
     direction: str
     path: str | None
     canary: int | None
+    saved_canaries: list[str]
     pools_progress: bool  # set by a saved plan
     wave_limit: int
     pause_after: int

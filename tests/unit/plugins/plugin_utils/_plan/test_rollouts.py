@@ -172,3 +172,23 @@ def test_a_plan_of_an_earlier_release_keeps_its_waves(options, expected):
 def test_interrupted_canaries_take_no_other_node_past_the_soak_time():
     nodes = [node("a", **DONE), node("b"), node("x", **COUCH, interrupted=True)]
     assert order(plan(*nodes, canary=2)) == "x b"
+
+
+@pytest.mark.parametrize(("canary", "expected"), [(1, "x,y b,c,d"), (3, "x,y b c,d")])
+def test_a_retry_takes_all_interrupted_nodes_and_then_the_remaining_canaries(canary, expected):
+    nodes = [node("a", **DONE), *map(node, "bcd"), *(node(name, interrupted=True) for name in "xy")]
+    assert order(plan(*nodes, canary=canary)) == expected
+
+
+@pytest.mark.parametrize(
+    ("canary", "sizes", "hosts", "expected", "differences"),
+    [
+        pytest.param(None, [], "dcba", "a d,c,b", [], id="another order"),
+        pytest.param(None, ["50%", "100%"], "ab", "a b", [], id="a part"),
+        pytest.param(1, [2], "abcd", "a,b c,d", ["The canaries changed from a to none"], id="forgotten"),
+    ],
+)
+def test_a_saved_plan_keeps_its_canaries(canary, sizes, hosts, expected, differences):
+    saved = plan(*map(node, "abcd"), canary=canary, wave_sizes=sizes)
+    made = plan(*map(node, hosts), **bind_options({"canary": None, "wave_sizes": sizes}, saved))
+    assert (order(made), plan_differences(saved, made)) == (expected, differences)
