@@ -68,7 +68,7 @@ options:
     type: dict
     version_added: 0.6.0
   interval:
-    description: Seconds between polls, but at least three times the duration of a poll.
+    description: Seconds between polls. After the first few seconds, at least three times the duration of a poll.
     type: float
     default: 2.0
 notes:

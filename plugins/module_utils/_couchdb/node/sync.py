@@ -65,6 +65,8 @@ ARGUMENTS = dict(
 MAX_THREADS = 8
 PAUSE_FACTOR = 3
 """The shortest pause after a poll, as a multiple of its duration."""
+EAGER_SECONDS = 4
+"""PAUSE_FACTOR applies only after these. A few missed changes arrive within them, while their node is out of service."""
 MAX_PAIRS_SHOWN = 5
 """Maximum number of lagging pairs in a result."""
 
@@ -426,11 +428,14 @@ def _databases_with_differing_maps(maps_of_nodes):
 def watch(observer, limit, interval, clock, sleep):
     # type: (Observer, float, float, Callable[[], float], Callable[[float], Any]) -> Observation
     """Poll until all replicas are in sync or limit seconds have passed, and return the last observation."""
-    deadline = clock() + limit
+    start = clock()
+    deadline = start + limit
     while True:
         poll_start = clock()
         observation = observer.observe()
-        pause = max(interval, PAUSE_FACTOR * (clock() - poll_start))
+        pause = interval
+        if clock() - start > EAGER_SECONDS:
+            pause = max(interval, PAUSE_FACTOR * (clock() - poll_start))
         if observation.in_sync or clock() >= deadline:
             return observation
         observer.start(pair.shard_range.database for pair in observation.behind)

@@ -178,7 +178,7 @@ def catch_up(db: CloudantDb) -> None:
 
 def sync_over_http(db: CloudantDb, name: str) -> None:
     """Wait until the replicas of the node with this Erlang name have caught up."""
-    options = {"nodes": db.node["nodes"], "node": name, "interval": 0.5, "stall_timeout": db.sync_limit}
+    options = {"nodes": db.node["nodes"], "node": name, "interval": 0.2, "stall_timeout": db.sync_limit}
     db.sync = db.api_client.call("cloudant_sync", **options, **db.api_options)
 
 

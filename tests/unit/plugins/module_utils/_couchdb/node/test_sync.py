@@ -440,7 +440,8 @@ def test_a_copy_that_is_lost_while_it_waits_is_behind(cluster):
     assert {pair["at"] for pair in compare(cluster, wait=2)["behind"]} == {None}
 
 
-def test_pauses_last_longer_than_polls():
+@pytest.mark.parametrize(("poll", "limit", "expected"), [(5, 50, [15, 15, 5]), (1, 10, [2, 2, 3])])
+def test_pauses_soon_last_longer_than_polls(poll, limit, expected):
     now = [0.0]
 
     class Slow(object):
@@ -450,7 +451,7 @@ def test_pauses_last_longer_than_polls():
 
         def observe(self):
             self.looks += 1
-            now[0] += 5.0
+            now[0] += poll
             return self
 
         def start(self, databases):
@@ -462,8 +463,8 @@ def test_pauses_last_longer_than_polls():
 
     pauses = []
     slow = Slow()
-    assert sync.watch(slow, 50.0, 2.0, lambda: now[0], sleep) is slow
-    assert pauses == [15.0, 15.0, 5.0] and slow.looks == 4
+    assert sync.watch(slow, limit, 2.0, lambda: now[0], sleep) is slow
+    assert pauses == expected and slow.looks == 4
 
 
 def test_copies_that_lag_are_pushed_once_where_the_version_can(cluster):
