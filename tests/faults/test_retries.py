@@ -6,11 +6,11 @@ import pytest
 import test_cloudant_db as couchdb
 from conftest import packages
 from swaps import kill_run_in_swap
-from triggers import SOAK, SWAP, after, kill_at, step
+from triggers import SOAK, after, kill_at, step
 
 OLD, NEW = "1.8.10", "1.12.4"
 CANCELS = {
-    "swap": lambda two, run: kill_run_in_swap(two, run, SWAP),
+    "swap": lambda two, run: kill_run_in_swap(two, run, step("influxdb.swap", "influx1")),
     "verification": lambda _two, run: kill_at(run, after(step("influxdb.verify_service"))),
     "soak": lambda _two, run: kill_at(run, *SOAK),
 }
