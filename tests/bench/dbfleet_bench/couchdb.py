@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import ClassVar
 
@@ -61,6 +62,11 @@ class Member:
     def couch(self) -> Couch:
         return Couch(self.address, ADMIN)
 
+    @property
+    def neighbor(self) -> Member:
+        """The member at the same position in the other one of TwoClusters."""
+        return Member(self.cluster, self.gate, self.index + MEMBERS)
+
     def ssh(self, script: str, given: bytes = b"") -> str:
         return self.cluster.ssh(script, given, self.index)
 
@@ -113,15 +119,27 @@ def collection(member: Member) -> None:
 
 
 def slow_down_neighbor(member: Member) -> None:
-    """Delay the start of the other cluster's first member, without using the CPU that all nodes share."""
+    """Delay the start of the neighbor, without using the CPU that all nodes share."""
     directory = "/etc/systemd/system/couchdb.service.d"
     drop_in = f"[Service]\nExecStartPre=/bin/sleep {SLOW_START}\n"
     script = f"mkdir -p {directory} && cat > {directory}/slow.conf && systemctl daemon-reload"
-    member.cluster.ssh(script, drop_in.encode(), MEMBERS)
+    member.neighbor.ssh(script, drop_in.encode())
+
+
+def prepare_both_by_hand(member: Member) -> None:
+    prepare_by_hand(member)
+    prepare_by_hand(member.neighbor)
+    slow_down_neighbor(member)
+
+
+def both_by_hand(member: Member) -> None:
+    """Run both scripts at once. Neither waits for the other, but they share the CPU, as the collection's swaps do."""
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(by_hand, [member, member.neighbor]))
 
 
 def collection_with_neighbor(member: Member) -> None:
-    _upgrade(member.cluster, [member.index, MEMBERS])
+    _upgrade(member.cluster, [member.index, member.neighbor.index])
 
 
 def _upgrade(cluster: Cluster, indexes: list[int]) -> None:
@@ -148,3 +166,5 @@ BESIDE_SLOW = Method(
     slow_down_neighbor,
     collection_with_neighbor,
 )
+BY_HAND_BESIDE_SLOW = Method("by_hand_beside_slow", "those two members by hand", prepare_both_by_hand, both_by_hand)
+METHODS_BESIDE_SLOW = [BESIDE_SLOW, BY_HAND_BESIDE_SLOW]

@@ -10,7 +10,18 @@ from dataclasses import dataclass
 from common import ToolError
 
 from dbfleet_bench.comparison import Method, Sample, Summary, interleaved, median_steps, ratio, summarize, swap_steps
-from dbfleet_bench.couchdb import BESIDE_SLOW, BY_HAND, COLLECTION, MEMBERS, METHODS, Cluster, Member, TwoClusters
+from dbfleet_bench.couchdb import (
+    BESIDE_SLOW,
+    BY_HAND,
+    BY_HAND_BESIDE_SLOW,
+    COLLECTION,
+    MEMBERS,
+    METHODS,
+    METHODS_BESIDE_SLOW,
+    Cluster,
+    Member,
+    TwoClusters,
+)
 from dbfleet_bench.fleets import Bench, fleet
 from dbfleet_bench.gate import Gate
 from dbfleet_lab.clients.couchdb_api import PORT
@@ -49,7 +60,8 @@ def measure(bench: Bench, repeat: int, release: str) -> Rotation:
                 for index, method in enumerate(interleaved(METHODS, turn)):
                     samples.append(measure_once(Member(cluster, gate, index), method))
             with fleet(bench, TwoClusters, 2 * MEMBERS, f"{release}-slow-{turn + 1}", release) as clusters:
-                samples.append(measure_once(Member(clusters, gate, 0), BESIDE_SLOW))
+                for index, method in enumerate(interleaved(METHODS_BESIDE_SLOW, turn)):
+                    samples.append(measure_once(Member(clusters, gate, index), method))
     return evaluate(samples, release)
 
 
@@ -74,8 +86,8 @@ def measure_once(member: Member, method: Method[Member]) -> Sample:
 
 def evaluate(samples: list[Sample], release: str) -> Rotation:
     """Compare the medians of all methods."""
-    methods = summarize(samples, [*METHODS, BESIDE_SLOW])
+    methods = summarize(samples, METHODS + METHODS_BESIDE_SLOW)
     alone = ratio(methods, COLLECTION.name, BY_HAND)
-    beside_slow = ratio(methods, BESIDE_SLOW.name, BY_HAND)
+    beside_slow = ratio(methods, BESIDE_SLOW.name, BY_HAND_BESIDE_SLOW.name)
     is_met = max(alone, beside_slow) <= TARGET
     return Rotation(release, TARGET, alone, beside_slow, is_met, methods, median_steps(samples))
