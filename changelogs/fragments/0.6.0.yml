@@ -8,7 +8,7 @@ minor_changes:
   - A run prints its id first, and keeps the last 30 reports in ``earlier`` below the report directory.
   - The pipelines for GitLab and GitHub are files in ``docs/examples/pipelines``. Copy them again.
   - A slow or frozen node no longer delays the rollback or the return to service of other clusters' nodes.
-  - A wave changes at most ``forks`` nodes at a time, and at most ten, so that a node's time at risk does not grow with its wave.
+  - A wave changes at most ``forks`` nodes at a time, and at most five, so that a node's time at risk does not grow with its wave.
   - The console, the report and ``status`` name the nodes that an interrupted run may leave out of service, with the command that returns them.
   - On another controller, ``recover`` takes over the nodes that a dead run was changing after one minute, without ``fleet_break_lock``.
     It postpones nodes that another run has only locked.
