@@ -42,7 +42,7 @@ def test_writes_and_edits_survive_a_version_that_cannot_start(
         pair.sh(node, f"echo '# edited' | tee -a {CONFIG} /etc/logrotate.d/influxdb")
     before = states(pair)
     with pair.writer("influx2") as writer:
-        run = pair.run(fleet_package=BAD, influxdb_trial="never", fleet_rollback=mode)
+        run = pair.run(fleet_canary=0, fleet_package=BAD, influxdb_trial="never", fleet_rollback=mode)
     assert set(run.statuses().values()) == {"rolled_back" if mode == "auto" else "failed"}, run.text
     assert {node["rollback_package"]["source"] for node in run.nodes.values()} == {"rebuilt"}
     if mode == "manual":
