@@ -35,6 +35,7 @@ def test_run_settings_can_come_from_the_inventory(fleet: Callable[..., Fleet], t
         fleet_package={"file": str(packages() / "influxdb_1.4.3_amd64.deb")},
         fleet_report_dir=str(reports),
         fleet_plan_only=True,
+        fleet_canary=0,
         fleet_wave_limit=1,
     )
     there = installation(two.core)
