@@ -36,7 +36,7 @@ CONNECTION = {
 }
 
 
-def sync(nodes, *databases, check_mode=False):
+def sync(nodes, *databases, check_mode=False, **options):
     """Run cloudant_sync for the last node."""
     params = {
         **CONNECTION,
@@ -48,6 +48,7 @@ def sync(nodes, *databases, check_mode=False):
         "limit": 3600,
         "wait": 0 if check_mode else 120,
         "interval": 0.2,
+        **options,
     }
     return compare(params, connect, check_mode, time.monotonic, time.sleep)
 
@@ -135,6 +136,21 @@ def test_node_in_maintenance_passes_under_load(nodes):
         nodes[2].put(f"{CONFIG}/couchdb/maintenance_mode", "true")
         wait_until("clients have written", lambda: load.writes > 5)
         assert sync(nodes)["in_sync"]
+
+
+def test_a_round_ends_although_the_node_misses_writes_before_every_call(nodes):
+    nodes[0].put("/steady")
+    assert sync(nodes)["in_sync"]
+    nodes[2].put(f"{CONFIG}/couchdb/maintenance_mode", "true")
+
+    def poll_after_a_write(**options):
+        write(nodes[0], "steady", 20)
+        return sync(nodes, wait=0, **options)
+
+    polls = (poll_after_a_write() for _attempt in range(10))
+    begun = next(poll["round"] for poll in polls if not poll["in_sync"])
+    assert begun["misses_writes"]
+    wait_until("the round ends", lambda: poll_after_a_write(round=begun)["in_sync"])
 
 
 def test_second_node_out_of_service_is_refused(nodes):
