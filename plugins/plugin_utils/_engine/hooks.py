@@ -88,3 +88,11 @@ def hooks_finished(outcome: Outcome, failed: Sequence[str]) -> bool:
     if "always" in failed:
         return False
     return succeeded(outcome) or outcome["status"] == "rolled_back"
+
+
+def is_lost_in_hooks(facts: Facts) -> bool:
+    """Return whether a node's success was recorded, but the hooks that follow it never ended. They may undo its drain."""
+    if not facts.get("fleet_hook_files") or facts.get("fleet_hooks_finished"):
+        return False
+    are_due = facts.get("fleet_entered") or facts.get("fleet_hooks_pending")
+    return bool(are_due) and succeeded(facts.get("fleet_outcome") or {})

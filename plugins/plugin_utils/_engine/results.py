@@ -27,12 +27,14 @@ from .._records.plan import PlanEntry, PlanRecord, Versions
 from .._records.run import HostSettings
 from .._report.fold import is_large
 from .._report.status import stops
+from .hooks import is_lost_in_hooks
 from .outcome import accepted_ids, comparison
 from .rollout import State, not_started
 from .waves import is_verified, nothing_to_do, state_of
 
 UNREACHABLE = "The connection was lost during the change. A step that had started on the node continues there."
 LOST_IN_STAGE = "The connection was lost while the node was prepared. What to do: restore it, and run again."
+LOST_IN_HOOKS = "The connection was lost before its last hooks had ended. What to do: restore it, and run again."
 UNFINISHED = (
     "The run has not reported a result. It is still running, was interrupted, or lost the connection to every host."
 )
@@ -139,6 +141,8 @@ def _report_node(host: str, facts: Facts, plan_entry: PlanEntry) -> NodeResults:
         if "clients" in service:
             node["clients"] = service["clients"]
 
+    if is_lost_in_hooks(facts):
+        node["outcome"] = {**node["outcome"], "status": "unreachable", "reason": LOST_IN_HOOKS}
     if "outcome" not in node:
         if outcome := _implied_outcome(facts, plan_entry):
             node["outcome"] = outcome

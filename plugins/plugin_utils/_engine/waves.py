@@ -16,6 +16,7 @@ from .._records import Facts, HostVars
 from .._records.change import Outcome
 from .._records.node import LockResult, NodeSummary, Recovery
 from .._records.plan import PlanEntry, PlanRecord
+from .hooks import is_lost_in_hooks
 from .outcome import passes_gate
 from .rollout import State
 
@@ -82,6 +83,8 @@ def state_of(facts: Facts) -> State:
         return State.POSTPONED if outcome["status"] == "later" else State.HELD
     if outcome.get("phase") == "health":
         return State.RELAPSED
+    if is_lost_in_hooks(facts):
+        return State.FAILED if facts.get("fleet_entered") else State.NOT_READY
     if not facts.get("fleet_entered"):
         if not facts.get("fleet_staging_wave") and not is_ready(facts):
             return State.NOT_READY

@@ -9,7 +9,10 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import absence
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.recover_command import RecoverCommand
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.results import report_nodes
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.rollout import State
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import absent_nodes, report
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.waves import state_of
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_to_enterprise.join_facts import (
     JOIN_PATH,
@@ -18,6 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import ear
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.merge import merge
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.summary import summary
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._engine.test_rollout_properties import SAME
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
 SERVER = {"fleet_role": "influxdb", "fleet_found_out": False, "fleet_hooks_failed": []}
@@ -153,3 +157,17 @@ def test_the_command_keeps_templates_whole_and_repeats_the_limits():
         "fleet_verify_level=metadata",
         "fleet_hosts=a",
     ]
+
+
+@pytest.mark.parametrize(
+    ("facts", "state", "status"),
+    [
+        ({}, State.FAILED, "unreachable"),
+        ({"fleet_entered": False, "fleet_ready": True, "fleet_hooks_pending": True}, State.NOT_READY, "unreachable"),
+        ({"fleet_hooks_finished": True}, State.SUCCEEDED, "done"),
+    ],
+)
+def test_a_node_that_is_lost_in_its_last_hooks_has_not_succeeded(facts, state, status):
+    host = HOOKED | ended("done", fleet_fingerprint=SAME) | facts
+    [reported] = report_nodes(["a"], {"a": host}, {})
+    assert (state_of(host), reported["outcome"]["status"]) == (state, status)
