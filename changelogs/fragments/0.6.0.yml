@@ -20,6 +20,7 @@ minor_changes:
 security_fixes:
   - Wider access fails the node even if it looks like an edit during the run. A package's start script could turn off authentication.
 bugfixes:
+  - Before ansible-core 2.19, a lookup in the connection variables of a peer or delegate no longer sees the variables of another host.
   - A node that is lost in its last hooks no longer counts as a success, which let the next member of its cluster be drained too.
   - "``fleet_direction`` is defined in every hook of an upgrade."
   - InfluxDB - the trial could crash a live 1.8. Continuous queries and ``influxdb_trial_queries`` run only on clones, and a slow one refuses no node.

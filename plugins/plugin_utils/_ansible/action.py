@@ -15,6 +15,7 @@ from typing import Any
 
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
+from ansible.template import Templar
 from ansible.utils.display import Display
 
 from ...module_utils._errors import FleetError, without_aliases
@@ -48,6 +49,11 @@ def _hiding_output(action: ActionBase) -> Iterator[None]:
         yield
     finally:
         context.no_log = was_hidden
+
+
+def templar_for(action: ActionBase, variables: dict[str, Any]) -> Templar:
+    """Return a templar for another host. Before ansible-core 2.19, lookups in a copy would see the action's own host."""
+    return Templar(loader=action._loader, variables=variables)
 
 
 def option_variables(plugin: Any) -> list[str]:

@@ -26,7 +26,7 @@ from ansible.plugins.loader import action_loader, connection_loader, module_load
 from ...module_utils._runtime import current
 from .._records import Facts, Result
 from .._records.container import Container
-from .action import Base, hiding_file_content, option_variables
+from .action import Base, hiding_file_content, option_variables, templar_for
 from .compatibility import ANSIBLE_CORE
 from .processes import playbook_alive, playbook_pid
 
@@ -183,7 +183,7 @@ class Executor:
         context = context.set_task_and_variable_override(task, variables, node_templar)
         context.post_validate(node_templar)
 
-        templar = node_templar.copy_with_new_env(available_variables=delegate_vars)
+        templar = templar_for(self._action, delegate_vars)
         context.connection = templar.template(delegate_vars.get("ansible_connection") or task.get_play().connection)
         connection = connection_loader.get(context.connection, context, ansible_playbook_pid=str(playbook_pid()))
         # On the controller, discovery may find a Python without the libraries.

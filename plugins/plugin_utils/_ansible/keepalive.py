@@ -42,8 +42,8 @@ MIN_SILENCE = 20
 QUERY_TIMEOUT = 30
 MAX_SOCKET_PATH = 86
 """macOS allows 103 bytes, and ssh appends 17 while it creates the socket."""
-USER_LENGTH = 12
-"""The room that a socket's name keeps for a task's remote_user, which a lookup cannot see."""
+HASH_LENGTH = 40
+"""Of ssh's token %C."""
 
 _is_rendering = ContextVar("is_rendering", default=False)
 
@@ -136,14 +136,13 @@ class SshSettings:
         """Return the pattern of our own socket, or "" for Ansible's."""
         if not self._option_for_keepalives() or not self._needs_keepalives():
             return ""
-        # Not %C: it is long, and the same for two aliases of one address behind different jump hosts.
-        name = digest([self._users("host"), self.silence])[:10]
+        # ssh derives %C from its real destination, so no command can reach another host's socket. The prefix tells apart
+        # two aliases of one address behind different jump hosts.
+        prefix = digest([self._users("host"), self.silence])[:6]
         directory = os.path.realpath(os.path.expanduser(self._users("control_path_dir")))
-        user = self._users("remote_user") or os.environ.get("USER", "")
-        longest = f"{directory}/{name}65535-{user:{USER_LENGTH}}"
-        if len(os.fsencode(longest)) > MAX_SOCKET_PATH:
+        if len(os.fsencode(f"{directory}/{prefix}")) + HASH_LENGTH > MAX_SOCKET_PATH:
             return ""
-        return f"%(directory)s/{name}%%p-%%r"
+        return f"%(directory)s/{prefix}%%C"
 
 
 class OptionLookup(LookupBase):

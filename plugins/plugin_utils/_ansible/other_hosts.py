@@ -14,7 +14,7 @@ from typing import Any
 from ansible.executor.task_executor import TaskExecutor
 
 from ...module_utils._errors import FleetError
-from .action import Base
+from .action import Base, templar_for
 
 
 def run_on(action: Base, name: str, command: str) -> None:
@@ -43,7 +43,7 @@ def _connect(action: Base, name: str) -> tuple[Any, Any]:
     host = manager._inventory.get_host(name)
     # Without these lists, Ansible would match the play's host patterns again.
     variables = manager.get_vars(play=task.get_play(), host=host, task=task, _hosts=[name], _hosts_all=[name])
-    templar = action._templar.copy_with_new_env(available_variables=variables)
+    templar = templar_for(action, variables)
 
     # Start from the worker's play context: the action's own holds another host's user and password.
     context = vars(multiprocessing.current_process())["_play_context"]

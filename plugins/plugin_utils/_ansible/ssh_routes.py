@@ -39,7 +39,7 @@ from ...module_utils._errors import FleetError, name_list
 from ...module_utils._http import relay, routing
 from ...module_utils._http.connection import HOST_ALIASES
 from .._records.container import Container
-from .action import option_variables
+from .action import option_variables, templar_for
 from .processes import temporary_directory
 
 T = TypeVar("T")
@@ -73,7 +73,7 @@ class Node:
         task = action._task
         manager = task.get_variable_manager()
         self._variables = manager.get_vars(play=task.get_play(), host=manager._inventory.get_host(name), task=task)
-        self._templar = action._templar.copy_with_new_env(available_variables=self._variables)
+        self._templar = templar_for(action, self._variables)
         # task.connection is already that of the delegate in recent versions of ansible-core.
         plugin = self._get("ansible_connection") or self._templar.template(task.get_play().connection)
         self.uses_ssh = str(plugin).rpartition(".")[2] in SSH_PLUGINS

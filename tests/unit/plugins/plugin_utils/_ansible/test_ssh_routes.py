@@ -57,7 +57,7 @@ def test_each_address_takes_its_route(tmp_path):
         get("127.0.0.2", environment={"LANG": "C"}),  # in a separate process
         get("127.0.0.3", failed_when="'twin1, twin2 share it' not in result.msg"),
     ]
-    variables = {"ansible_ssh_executable": str(ssh), "ansible_user": "{{ inventory_hostname }}"}
+    variables = {"ansible_ssh_executable": str(ssh), "ansible_user": "{{ lookup('vars', 'inventory_hostname') }}"}
     play = {
         "hosts": "own",
         "gather_facts": False,
@@ -90,7 +90,7 @@ def routes(monkeypatch, tmp_path, inventory):
     action = Mock()
     action._task.args = {}
     action._task.get_play().connection = "ssh"
-    action._templar.copy_with_new_env().template = lambda value: value
+    monkeypatch.setattr(ssh_routes, "templar_for", lambda _action, _variables: Mock(template=lambda value: value))
     manager = action._task.get_variable_manager()
     manager._inventory.get_host = lambda name: name
     manager.get_vars = lambda play, host, task: inventory[host]
