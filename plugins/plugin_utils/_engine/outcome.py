@@ -30,6 +30,8 @@ __all__ = ["accepted_ids", "coverage", "objection", "summary"]
 def comparison(facts: Facts) -> Verification:
     """Return the host's comparison record, marked with what the user accepted by name."""
     record: Verification = {**(facts.get("fleet_fingerprint") or {})}
+    if not gaps(record) and not record.get("differences"):  # each wave would read the settings of all earlier nodes
+        return record
     settings: HostSettings = facts.get("fleet_wish") or {}
     accepted = accepted_ids(settings.get("accept"))
     if gaps(record) and ACCEPT_PARTIAL in accepted:
