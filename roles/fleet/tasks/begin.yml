@@ -10,6 +10,12 @@
       ansible.builtin.include_role:
         name: dbfleet.upgrade.fleet
         tasks_from: settings
+      # In groups, because Ansible keeps a copy of the argument spec for each host until all have validated it.
+      # The memory is never returned, and makes every later fork slower.
+      loop:
+        - "{{ ansible_play_hosts_all.index(inventory_hostname) // 25 + 1 }}"
+      loop_control:
+        loop_var: __fleet_settings_group
 
   rescue:
     - name: Record why the settings are not valid
