@@ -23,7 +23,7 @@ docs/state_directory.md has the files that an operator needs. These are the othe
 
 These exist only while work is unfinished:
 
-    hooks-pending            the node's hooks have started
+    hooks-pending            the node's hooks have started; it says "undrained" if there was no before_node
     links.json               a package is being installed over the operator's links
     hold.json                a stopped cluster member waits for its swap
     handback.json            the package from before the change, and digests of the settings

@@ -27,7 +27,7 @@ class Found(Scope):
     prefix = "fleet_found_"
 
     out = Fact[bool | None](None)  # its change keeps the node out of service; None if that is unknown
-    hooks = Fact(False)  # its hooks are pending, whether or not this run has any
+    hooks = Fact(False)  # its pending hooks may have drained the node, whether or not this run has any
     hooks_finished = Fact(False, "fleet_hooks_finished")  # by this run; they can follow the outcome
     lock_age = Fact(0)  # at which its lock proved stale; see steps/pulse.py
 

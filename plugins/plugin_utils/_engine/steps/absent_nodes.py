@@ -77,8 +77,16 @@ def _entries(
     entries = []
     for hook_settings, names in groups.items():
         hosts = dict.fromkeys(member for name in names for member in turns.get(name, [name]))
-        entries.append(command.entry(names, list(hosts), hook_settings))
+        entry = command.entry(names, list(hosts), hook_settings)
+        if any(_lacks_hooks(fleet.host.hostvars[name], hooks.get(name, {})) for name in names):
+            entry["omitted"].append("fleet_hook_* variables (or remove hooks-pending from the state directory)")
+        entries.append(entry)
     return entries
+
+
+def _lacks_hooks(facts: Facts, own_hooks: Collection[str]) -> bool:
+    """Return whether a node has pending hooks that this run cannot finish."""
+    return bool(facts.get("fleet_found_hooks")) and set(own_hooks) <= {"preflight"}
 
 
 def inspect_for_status(fleet: Fleet) -> None:
@@ -93,17 +101,10 @@ def for_status(fleet: Fleet, hosts: Sequence[str]) -> list[OutOfService]:
     """Return the entries for the nodes that inspect_for_status() has found."""
     hooks = fleet.run.start.get("hooks", {})
     absent = []
-    lacking_hooks = set()
     for name in hosts:
         facts = fleet.host.hostvars[name]
-        own_hooks = set(hooks.get(name, {})) - {"preflight"}
-        if facts["fleet_found_hooks"] and not own_hooks:
-            lacking_hooks.add(name)
+        own_hooks = hooks.get(name, {})
         may_be_drained = facts["fleet_found_hooks"] and "before_node" in own_hooks
-        if facts["fleet_found_out"] or may_be_drained or name in lacking_hooks:
+        if facts["fleet_found_out"] or may_be_drained or _lacks_hooks(facts, own_hooks):
             absent.append(name)
-    entries = _entries(fleet, RecoverCommand(given_options(), fleet.variables), absent, turns={})
-    for entry in entries:
-        if lacking_hooks.intersection(entry["nodes"]):
-            entry["omitted"].append("fleet_hook_* variables (or remove hooks-pending from the state directory)")
-    return entries
+    return _entries(fleet, RecoverCommand(given_options(), fleet.variables), absent, turns={})

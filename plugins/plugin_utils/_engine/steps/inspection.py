@@ -48,6 +48,7 @@ PROBE = (
     'echo "machine=$(cat /proc/sys/kernel/random/boot_id):$(stat -c %d:%i /)"; '
     f"{PLATFORM_PROBE}; "
     "test ! -e {0}/lock || echo locked; test ! -e {0}/hooks-pending || echo hooks-pending"
+    "; ! grep -qs undrained {0}/hooks-pending || echo undrained"
 )
 _HOOK_UNFINISHED = hook_failure("The preflight hook did not finish: it lost a connection, or ended the play")
 
@@ -67,8 +68,8 @@ def connect(fleet: Fleet) -> None:
     hooks = dict(run_start["hooks"].get(fleet.host.name, {}))
     fleet.preflight_tasks = hooks.pop("preflight", "")
     fleet.hook_files = hooks
-    found.hooks = "hooks-pending" in probe
-    fleet.hooks_pending = found.hooks and bool(fleet.hook_files)
+    found.hooks = "hooks-pending" in probe and "undrained" not in probe
+    fleet.hooks_pending = "hooks-pending" in probe and bool(fleet.hook_files)
 
     if "machine=" not in probe:
         fleet.unreachable = reason(probe_result)

@@ -171,3 +171,8 @@ def test_a_node_that_is_lost_in_its_last_hooks_has_not_succeeded(facts, state, s
     host = HOOKED | ended("done", fleet_fingerprint=SAME) | facts
     [reported] = report_nodes(["a"], {"a": host}, {})
     assert (state_of(host), reported["outcome"]["status"]) == (state, status)
+
+
+def test_a_run_without_the_pending_hooks_asks_for_them(tmp_path):
+    [entry] = named(tmp_path, ["a"], a=MEMBER | {"fleet_found_hooks": True})
+    assert any("fleet_hook_" in text for text in entry["omitted"])
