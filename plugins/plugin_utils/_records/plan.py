@@ -53,6 +53,7 @@ class PlannerNode(TypedDict, total=False):
     failed_phase: str
     upgraded: bool
     interrupted: bool
+    hooks_pending: bool
 
 
 class PlannerOptions(TypedDict, total=False):
