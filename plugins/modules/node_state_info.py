@@ -44,7 +44,9 @@ unfinished:
   type: list
   elements: str
 left_out:
-  description: What may keep the node out of service until a run ends it. The items are V(change) and V(hooks).
+  description:
+    - What may keep the node out of service until a run ends it.
+    - The items are V(change), V(hooks), and V(drain) if those had a C(before_node).
   returned: success
   type: list
   elements: str

@@ -19,19 +19,25 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 HOOKS = "hooks"
+DRAIN = "drain"
+"""The pending hooks began with before_node, or an earlier release did not say."""
 CHANGE = "change"
 
 
 def left_out(state_dir):
     # type: (str) -> List[str]
-    """Return what may keep the node out of service until a run ends it: CHANGE, HOOKS, both or neither."""
+    """Return what may keep the node out of service until a run ends it: any of CHANGE, HOOKS and DRAIN."""
     causes = []
     join_path = os.path.join(state_dir, "join.json")
     is_joining = os.path.exists(join_path) and not read_json(join_path).get("finished")
     if is_joining or change_record.read(state_dir)["open"]:
         causes.append(CHANGE)
-    if os.path.exists(os.path.join(state_dir, "hooks-pending")):
+    marker = os.path.join(state_dir, "hooks-pending")
+    if os.path.exists(marker):
         causes.append(HOOKS)
+        with open(marker, "rb") as stream:
+            if b"undrained" not in stream.read():
+                causes.append(DRAIN)
     return causes
 
 

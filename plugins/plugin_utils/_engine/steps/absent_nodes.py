@@ -93,7 +93,7 @@ def inspect_for_status(fleet: Fleet) -> None:
     """Note whether an earlier run may have left the node out of service."""
     found = absence.Found(fleet.host)
     causes = fleet.state_info.get("left_out", ())
-    found.hooks = outstanding.HOOKS in causes
+    found.hooks = outstanding.DRAIN in causes
     found.out = outstanding.CHANGE in causes or absence.is_left_out(fleet, node_record(fleet))
 
 

@@ -37,7 +37,8 @@ def test_the_lock_of_an_earlier_release_promises_nothing():
 @pytest.mark.parametrize(
     ("name", "text", "left_out", "at_risk"),
     [
-        ("hooks-pending", "first", ["hooks"], True),
+        ("hooks-pending", "first", ["hooks", "drain"], True),
+        ("hooks-pending", "first undrained", ["hooks"], True),
         (
             "change.json",
             '{"format": 1, "changes": [], "open": {"cloudant_lb": {"keepalived": true}}}',
