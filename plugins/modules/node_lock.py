@@ -120,7 +120,7 @@ unfinished:
   returned: if reason is lock-held
   version_added: 0.5.0
 left_out:
-  description: What may keep the node out of service until a run ends it. The items are V(change) and V(hooks).
+  description: What may keep the node out of service until a run ends it, as in M(dbfleet.upgrade.node_state_info).
   type: list
   elements: str
   returned: if O(state=held)
