@@ -60,7 +60,7 @@ def delays(installation, durations, forks, directory):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("cases", nargs="*", default=list(cases(1)))
-    parser.add_argument("--nodes", type=int, default=10)
+    parser.add_argument("--nodes", type=int, default=5)
     parser.add_argument("--forks", type=int, default=10)
     parser.add_argument("--core", default="2.19", help="the version of ansible-core")
     options = parser.parse_args()
