@@ -21,7 +21,7 @@ __metaclass__ = type
 import time
 
 try:
-    from typing import Any, Mapping, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Iterable, Mapping, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -37,14 +37,25 @@ _NOTE_START = "Could not check who is affected by a difference: "
 _NOTE_END = ", and no log shows who depends on that"
 
 
-def unknown(id_, question, cause, remedy):
-    # type: (str, str, str, str) -> Any
+def finding(id_, severity, message, remedy, subjects=None, kind=""):
+    # type: (str, str, str, str, Optional[Iterable[str]], str) -> Any
+    """Return a finding. plugin_utils/_records describes the fields."""
+    record = {"id": id_, "severity": severity, "message": message, "remedy": remedy}  # type: Any
+    if subjects is not None:
+        record["subjects"] = sorted(set(subjects))
+    if kind:
+        record["kind"] = kind
+    return record
+
+
+def unknown(id_, question, cause, remedy, subjects=None):
+    # type: (str, str, str, str, Optional[Iterable[str]]) -> Any
     """Return the blocker for a harm that this change can cause, and that could not be ruled out.
 
     id_ ends in "-unchecked". question continues "Could not check", as in "whether the node is part of a cluster".
     """
     message = "Could not check {0}: {1}".format(question, cause)
-    return {"id": id_, "severity": "blocker", "message": message, "remedy": remedy}
+    return finding(id_, "blocker", message, remedy, subjects=subjects)
 
 
 def not_checked(question, cause):

@@ -41,7 +41,7 @@ options:
       - C(hold) is C(due) if the run is to hold the package, or C(held) if it is also held already. The plan's node repeats it.
       - C(rollback_removed) says that the backup of the last upgrade was removed. A rollback then gets the error C(rollback-removed).
       - C(findings) is a list of dictionaries with C(id), C(severity) (C(error), C(blocker), C(warning) or C(info)), C(message)
-        and C(remedy).
+        and C(remedy). A saved plan approves a blocker by its optional C(subjects), C(kind) and C(amount).
       - C(unfinished) and C(last) are the interrupted and the last finished change, for a recovery or rollback. Each has C(id), C(source)
         and C(target). A change with C(one_way=true) is finished instead of undone.
       - C(path) (string) selects a path by id if the role has several for the same versions.

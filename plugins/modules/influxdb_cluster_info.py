@@ -253,6 +253,12 @@ problems:
       description: The affected databases.
       type: list
       elements: str
+    lost_replicas:
+      description: The replicas that are missing, each as C(SHARD@ADDRESS).
+      returned: for V(shard-copy-lost)
+      type: list
+      elements: str
+      version_added: 0.6.0
 comparison:
   description: The result of O(compare_since), with C(sentence), C(differences) and C(skipped).
   returned: with O(compare_since)

@@ -76,7 +76,9 @@ accepted_crashes:
   returned: success
   type: int
 clients:
-  description: The texts C(rejected), which names such clients, and C(gap), which says why some cannot be seen. Either can be empty.
+  description:
+    - The texts C(rejected), which names such clients, and C(gap), which says why some cannot be seen. Either can be empty.
+    - C(subjects) identifies each rejected client.
   returned: with O(clients), unless there is a RV(problem) with O(ready)
   type: dict
 """

@@ -23,6 +23,7 @@ BASE = {
     "_platforms",
     "_records",
     "_release",
+    "_stored_wording",
     "_text",
     "_verdict",
     "_version_rules",

@@ -122,7 +122,7 @@ def _incomplete(usage, change, advice):
         remedy = "check the clients of {0} against docs/clients.md".format(listing(change.breaks, limit=5))
         return _note(question, cause, remedy)
     remedy += "; or check your clients against docs/clients.md, and add clients-unchecked to fleet_accept"
-    return dict(unknown("clients-unchecked", question, cause, remedy))
+    return dict(unknown("clients-unchecked", question, cause, remedy, subjects=[]))
 
 
 def _needed_since(usage):

@@ -17,19 +17,31 @@ __metaclass__ = type
 
 import collections
 
+from .._evidence import finding
 from . import coverage
 from .usage import client_name, is_served, listing, span
 
 try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-Break = collections.namedtuple("Break", ["id", "severity", "effect", "settings"])
-"""What a version does with a use, and the settings that the client needs instead.
 
-Uses whose Break differs only in the settings share a finding.
-"""
+class Break(object):
+    """What a version does with a use, and the settings that the client needs instead.
+
+    Uses whose Break differs only in the settings share a finding. objects: the databases or users that the effect names.
+    """
+
+    def __init__(self, id_, severity, effect, settings, objects=()):
+        # type: (str, str, str, str, Iterable[str]) -> None
+        self.id = id_
+        self.severity = severity
+        self.effect = effect
+        self.settings = settings
+        self.objects = objects
+
+
 Affected = collections.namedtuple("Affected", ["use", "broken"])
 GroupKey = collections.namedtuple("GroupKey", ["is_minor", "id", "effect"])
 """What the uses of one finding have in common. is_minor, which is false for a blocker, sorts blockers first."""
@@ -80,7 +92,14 @@ def _breaking(affected, now):
     remedy = _new_settings(affected)
     if broken.severity == "blocker":
         remedy += CLEARING.format(broken.id)
-    return {"id": broken.id, "severity": broken.severity, "message": message, "remedy": remedy}
+    subjects = [subject_of(use) for use in uses] + list(broken.objects)
+    return dict(finding(broken.id, broken.severity, message, remedy, subjects=subjects))
+
+
+def subject_of(use):
+    # type: (Dict[str, Any]) -> str
+    """Identify a client and what it uses."""
+    return "|".join(use[key] or "" for key in ("program", "address", "user", "endpoint", "login"))
 
 
 def _new_settings(affected):

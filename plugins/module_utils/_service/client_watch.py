@@ -19,6 +19,7 @@ import time
 
 from .._clients.rejections import Rejections, expected_uses
 from .._clients.usage import listing, served
+from .._clients.verdict import subject_of
 from .._errors import FleetError, problem_of
 from .._verdict import accepted_ids
 
@@ -46,7 +47,7 @@ def new_watch(params, comparison):
 
 
 def check(baseline, options, observer_of):
-    # type: (Dict[str, Any], Dict[str, Any], Callable[[str], Any]) -> Dict[str, str]
+    # type: (Dict[str, Any], Dict[str, Any], Callable[[str], Any]) -> Dict[str, Any]
     """Return the result clients of node_health_info, given its option of that name."""
     # Before 0.6.0, a baseline did not say what the plan had announced.
     if not baseline.get("watch") or not baseline.get("usage") or not served(baseline["usage"]):
@@ -64,12 +65,16 @@ def check(baseline, options, observer_of):
 
 
 def _read(before, watch, reader, period):
-    # type: (Dict[str, Any], Dict[str, Any], Any, int) -> Dict[str, str]
+    # type: (Dict[str, Any], Dict[str, Any], Any, int) -> Dict[str, Any]
     since = time.time() - period
     after = reader.read(max(since, reader.first_second()))
     rejections = Rejections(before, after, reader, is_whole=since < reader.started < watch["time"])
     problems = []
+    subjects = []
     for use in expected_uses(before, reader):
         may_lose_login = watch["lost_logins"] == ALL or (watch["lost_logins"] == ANONYMOUS and not use["user"])
-        problems += rejections.of(use, may_lose_login)
-    return {"rejected": listing(problems), "gap": "; ".join(after["gaps"])}
+        own_problems = rejections.of(use, may_lose_login)
+        problems += own_problems
+        if own_problems:
+            subjects.append(subject_of(use))
+    return {"rejected": listing(problems), "subjects": subjects, "gap": "; ".join(after["gaps"])}

@@ -44,7 +44,7 @@ import collections
 import operator
 
 from .._errors import name_list
-from .._evidence import release_note, unknown
+from .._evidence import finding, release_note, unknown
 from .._host.procfs import MASK, mask_logins
 from .._verdict import ACCEPT_PARTIAL, accepted_ids
 from . import access
@@ -396,18 +396,27 @@ def blockers(blocking):
         if id_ == "access-network" and all(difference.kind == "published" for difference in by_id[id_]):
             remedy = _RESTRICT_PUBLISHED
         texts = [describe(difference) for difference in by_id[id_]]
-        findings.append(_finding(id_, "blocker", problem, texts, "{0}, or add {1} to fleet_accept".format(remedy, id_)))
+        subjects = [_subject(difference) for difference in by_id[id_]]
+        remedy = "{0}, or add {1} to fleet_accept".format(remedy, id_)
+        findings.append(_finding(id_, "blocker", problem, texts, remedy, subjects=subjects))
     return findings
 
 
-def _finding(id_, severity, problem, texts, remedy):
-    # type: (str, str, str, List[str], str) -> Dict[str, str]
+def _subject(difference):
+    # type: (Difference) -> str
+    """Identify a difference, without secrets."""
+    parts = [difference.kind, difference.name, _shown(difference.before, ""), _shown(difference.after, "")]
+    return mask_logins("{0} | {1} | {2} | {3}".format(*parts))
+
+
+def _finding(id_, severity, problem, texts, remedy, subjects=None):
+    # type: (str, str, str, List[str], str, Optional[List[str]]) -> Any
     """Return a finding whose message is the problem, followed by the first texts."""
     most = _LISTED_ANSWERS if id_ == "answers-differ" else _LISTED
     message = "{0}: {1}".format(problem, "; ".join(texts[:most]))
     if len(texts) > most:
         message += "; and {0} more".format(len(texts) - most)
-    return {"id": id_, "severity": severity, "message": message, "remedy": remedy}
+    return finding(id_, severity, message, remedy, subjects=subjects)
 
 
 def forecast(now, predicted, announced=(), same=operator.eq):
@@ -438,7 +447,7 @@ def forecast(now, predicted, announced=(), same=operator.eq):
     if now.get("errors"):
         subject = "the whole service, so a change of it could go unnoticed"
         remedy = "fix the cause and run again, or add {0} to fleet_accept".format(UNOBSERVED)
-        findings.append(unknown(UNOBSERVED, subject, "; ".join(now["errors"]), remedy))
+        findings.append(unknown(UNOBSERVED, subject, "; ".join(now["errors"]), remedy, subjects=now["errors"]))
     return {"findings": findings, "announced": announced + new_announcements}
 
 
@@ -590,6 +599,6 @@ def _objection(findings):
     """Return the findings as one message, or "" if there are none."""
     if not findings:
         return ""
-    messages = [finding["message"] for finding in findings]
-    remedies = [finding["remedy"] for finding in findings]
+    messages = [entry["message"] for entry in findings]
+    remedies = [entry["remedy"] for entry in findings]
     return "{0}. What to do: {1}.".format(". ".join(messages), "; ".join(remedies))

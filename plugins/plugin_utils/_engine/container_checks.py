@@ -125,7 +125,13 @@ def _check_edited_files(container: Container, reported_paths: Collection[str]) -
         f"copy each file out ({command}), and recreate the container from the same image with it mounted. If the entry"
         " point writes them at each start, add container-edited to fleet_accept"
     )
-    yield finding("container-edited", "blocker", f"A new container would lose the changes to {some(edited)}", remedy)
+    yield finding(
+        "container-edited",
+        "blocker",
+        f"A new container would lose the changes to {some(edited)}",
+        remedy,
+        subjects=edited,
+    )
 
 
 def _check_definition(container: Container) -> Iterator[Finding]:
@@ -152,7 +158,7 @@ def _check_pending_changes(container: Container) -> Iterator[Finding]:
             yield finding("container-pending", "error", message, remedy)
         else:
             remedy += "; or add container-pending to fleet_accept"
-            yield finding("container-pending", "blocker", message, remedy)
+            yield finding("container-pending", "blocker", message, remedy, subjects=differences)
     if container["pending_defaults"]:
         message = f"A new container will differ in {name_list(container['pending_defaults'])}"
         remedy = "to keep these as they are, state them in the definition"
@@ -169,7 +175,7 @@ def _check_dependents(container: Container) -> Iterator[Finding]:
             "connect them through a user-defined network;"
             " or add container-dependents to fleet_accept, and recreate them afterwards"
         )
-        yield finding("container-dependents", "blocker", message, remedy)
+        yield finding("container-dependents", "blocker", message, remedy, subjects=dependents, kind="linked")
 
     networks = container["moving_address"]["networks"]
     neighbors = container["moving_address"]["neighbors"]
@@ -180,7 +186,9 @@ def _check_dependents(container: Container) -> Iterator[Finding]:
             "give it a fixed address;"
             " or add container-dependents to fleet_accept, and restart them in fleet_hook_always"
         )
-        yield finding("container-dependents", "blocker", message, remedy)
+        yield finding(
+            "container-dependents", "blocker", message, remedy, subjects=[*networks, *neighbors], kind="address"
+        )
     elif networks:
         remedy = "afterwards, restart any client that knows it by its address, or looks its name up only once"
         yield finding("container-dependents", "warning", message, remedy)
@@ -191,7 +199,7 @@ def _check_dependents(container: Container) -> Iterator[Finding]:
             "give the container a fixed address;"
             " or add container-dependents to fleet_accept, and restart the senders after the change"
         )
-        yield finding("container-dependents", "blocker", message, remedy)
+        yield finding("container-dependents", "blocker", message, remedy, subjects=ports, kind="udp")
 
 
 def _check_erlang_identity(container: Container, is_clustered: bool) -> Iterator[Finding]:

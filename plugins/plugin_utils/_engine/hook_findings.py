@@ -15,6 +15,7 @@ from .._plan.catalogue import ID, finding_ids
 from .._records import Finding, Severity
 
 _KEYS = ("id", "severity", "message", "remedy")
+_ALL_KEYS = (*_KEYS, "subjects")
 
 
 def hook_failure(message: str) -> Finding:
@@ -32,7 +33,7 @@ def read_findings(value: object) -> list[Finding]:
             continue
         message = _single_line(entry["message"])
         remedy = _single_line(entry.get("remedy", ""))
-        findings.append(finding(entry["id"], entry["severity"], message, remedy))
+        findings.append(finding(entry["id"], entry["severity"], message, remedy, subjects=entry.get("subjects")))
     return findings
 
 
@@ -41,8 +42,8 @@ def _problem(entry: object) -> str:
     if not isinstance(entry, Mapping):
         return f"must be a mapping with {', '.join(_KEYS)}"
     for key in entry:
-        if key not in _KEYS:
-            return f"has the unknown key {str(key)!r}; the keys are {', '.join(_KEYS)}"
+        if key not in _ALL_KEYS:
+            return f"has the unknown key {str(key)!r}; the keys are {', '.join(_ALL_KEYS)}"
     for key in _KEYS:
         value = entry.get(key, "")
         may_be_empty = key == "remedy" and entry["severity"] in ("warning", "info")
@@ -51,6 +52,9 @@ def _problem(entry: object) -> str:
             return f"needs a string as its {key}"
         if key == "severity" and value not in get_args(Severity):
             return f"has the severity {value!r}; choose from {', '.join(get_args(Severity))}"
+    subjects = entry.get("subjects", [])
+    if not isinstance(subjects, list) or not all(isinstance(subject, str) for subject in subjects):
+        return "needs a list of strings as its subjects"
     return _id_problem(entry["id"])
 
 

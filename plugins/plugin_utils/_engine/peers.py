@@ -14,7 +14,7 @@ Only the inventory and fleet_cluster_members name the peers. Their processes are
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 from ...module_utils._errors import FleetError
 from ...module_utils._host.lock import TTL
@@ -84,7 +84,11 @@ def peer_findings(locks: Sequence[PeerLock], infos: Sequence[Facts], direction: 
             # An unhealthy peer does not block a rollback.
             severity: Severity = "blocker" if peer["required"] and direction == "upgrade" else "warning"
             remedy = f"Repair {name} before another node goes down"
-            findings.append(finding("peer-unhealthy", severity, f"{name} {problem}", remedy))
+            findings.append(
+                finding(
+                    "peer-unhealthy", severity, f"{name} {problem.text}", remedy, subjects=[name], kind=problem.kind
+                )
+            )
     return findings
 
 
@@ -97,19 +101,24 @@ def _is_busy(lock: PeerLock) -> bool:
     return bool(lock["unfinished"] or lock["age"] < TTL)
 
 
-def _problem(lock: PeerLock, info: Facts) -> str:
-    """Return why a peer is unhealthy, as the end of a sentence; or ""."""
+class _Problem(NamedTuple):
+    kind: str
+    text: str  # the end of a sentence
+
+
+def _problem(lock: PeerLock, info: Facts) -> _Problem | None:
+    """Return why a peer is unhealthy, if it is."""
     if "lock" not in lock and "held_by" not in lock:
-        return f"could not be checked: {reason(lock).rstrip('.')}"
+        return _Problem("unchecked", f"could not be checked: {reason(lock).rstrip('.')}")
     if "node" not in info:
-        return f"could not be checked: {reason(info).rstrip('.')}"
+        return _Problem("unchecked", f"could not be checked: {reason(info).rstrip('.')}")
     for kind in ("swap", "installation"):
         change = info["node"]["state"].get(kind)
         if change and not is_over(change):
-            return "has an unfinished change"
+            return _Problem("unfinished", "has an unfinished change")
     if not _runs_server(info):
-        return "is not running its server"
-    return ""
+        return _Problem("stopped", "is not running its server")
+    return None
 
 
 def _runs_server(info: Facts) -> bool:

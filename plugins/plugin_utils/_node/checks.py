@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
+from ...module_utils import _evidence
 from ...module_utils._errors import name_list, problem_of
 from ...module_utils._verdict import accepted_ids
 from .._records import Facts, Finding, Severity
@@ -22,9 +23,21 @@ _START_FAILS = ("restart-fails", "restart-prevented", "start-prevented")
 """The findings that say that the service would not start again."""
 
 
-def finding(id_: str, severity: Severity, message: str, remedy: str) -> Finding:
-    """Return a finding."""
-    return {"id": id_, "severity": severity, "message": message, "remedy": remedy}
+def finding(
+    id_: str,
+    severity: Severity,
+    message: str,
+    remedy: str,
+    *,
+    subjects: Iterable[str] | None = None,
+    kind: str = "",
+    amount: int | None = None
+) -> Finding:
+    """Return a finding. A saved plan approves a blocker by its subjects, kind and amount: see FindingDetails."""
+    record: Finding = _evidence.finding(id_, severity, message, remedy, subjects, kind)
+    if amount is not None:
+        record["amount"] = amount
+    return record
 
 
 def some(items: Iterable[object]) -> str:
@@ -59,7 +72,7 @@ def rollback_package_findings(package: PackageInfo | StagedPackage) -> list[Find
         "give the package of the running version as fleet_rollback_package;"
         " without it, a failed upgrade cannot be rolled back"
     )
-    return [finding("rollback-none", "blocker", message, remedy)]
+    return [finding("rollback-none", "blocker", message, remedy, subjects=[])]
 
 
 def of_signatures(packages: Iterable[PackageInfo]) -> list[Finding]:
@@ -68,8 +81,11 @@ def of_signatures(packages: Iterable[PackageInfo]) -> list[Finding]:
         "set signing_key to the vendor's current key file. If the key has expired there too, and was not revoked, add"
         " signature-expired to fleet_accept"
     )
-    messages = [package["key_expired"] for package in packages if package.get("key_expired")]
-    return [finding("signature-expired", "blocker", message, remedy) for message in messages]
+    findings = []
+    for package in packages:
+        if message := package.get("key_expired"):
+            findings.append(finding("signature-expired", "blocker", message, remedy, subjects=[package["sha256"]]))
+    return findings
 
 
 def of_unit(service: Facts) -> list[Finding]:
@@ -98,7 +114,7 @@ def of_restart(service: Facts, settings: Sequence[str] = ()) -> list[Finding]:
             "review them, and undo any that you do not want; then run systemctl daemon-reload, restart the service and"
             " check it, or add restart-differs to fleet_accept to let an upgrade or rollback apply them"
         )
-        findings.append(finding("restart-differs", "blocker", message, remedy))
+        findings.append(finding("restart-differs", "blocker", message, remedy, subjects=changes))
     return findings
 
 

@@ -45,7 +45,7 @@ from .._records.packages import (
     StagedPackage,
     SwapPackage,
 )
-from .._records.plan import PlanEntry, Planning, PlanRecord
+from .._records.plan import PlanEntry, PlanFinding, Planning, PlanRecord
 from .._records.run import BatchInfo, CheckedPeer, HostSettings, Peer, RunInfo, RunSettings, RunStart, WaveTiming
 from .._steps.modules import NODE_COPIES
 from .._steps.scope import Fact, LargeFact, Scope, Setting, flag, raw, text
@@ -129,7 +129,7 @@ class Fleet(Scope):
 
     # Set by the engine:
     request = Fact[HostSettings]({})
-    reviewed = Fact[dict[str, list[str]]]({})  # the messages of the node's blockers in the saved plan, by id
+    reviewed = Fact[dict[str, list[PlanFinding]]]({})  # the node's blockers in the saved plan, by id
     withheld = Fact[list[str]]([])  # the ids that the saved plan does not let fleet_accept accept on this node
     settings_error = Fact("")  # why they could not be collected
     role = Fact("")

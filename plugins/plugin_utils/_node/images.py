@@ -109,7 +109,13 @@ def start_findings(fleet: Fleet) -> Iterator[Finding]:
                 f" Otherwise {remedy}"
             )
         message = f"The entry point of {fleet.image} does not start the server (tested without its data): {problem}"
-        yield finding("image-start", "blocker", message, access_remedy(fleet, problem) or remedy)
+        yield finding(
+            "image-start",
+            "blocker",
+            message,
+            access_remedy(fleet, problem) or remedy,
+            subjects=[str(fleet.image), problem],
+        )
 
     if cause := staged.get("start_unchecked"):
         question = f"whether {fleet.image} starts the server on the same data"
@@ -117,7 +123,7 @@ def start_findings(fleet: Fleet) -> Iterator[Finding]:
             "check that the image has the same paths and user as the running one, best on a copy of this host;"
             " then add image-unchecked to fleet_accept"
         )
-        yield unknown("image-unchecked", question, cause, remedy)
+        yield unknown("image-unchecked", question, cause, remedy, subjects=[str(fleet.image)])
 
     if differences := staged.get("differences"):
         yield _layout_finding(str(fleet.image), differences)
@@ -130,7 +136,7 @@ def start_findings(fleet: Fleet) -> Iterator[Finding]:
         if same_variant := _same_variant(fleet.runtime["reference"], str(fleet.image)):
             remedy = f"give {same_variant}, the variant that runs now; or {remedy}"
         message = f"The container's health check fails with {fleet.image}: {error}"
-        yield finding("health-failed", "blocker", message, remedy)
+        yield finding("health-failed", "blocker", message, remedy, subjects=[str(fleet.image), error])
 
     if error := staged.get("health_unchecked"):
         cause = f"it fails on a test server without data and network ({error}), and the running image does no better"
@@ -169,4 +175,4 @@ def owner_findings(fleet: Fleet, kept: StartNeeds) -> list[Finding]:
     )
     command = f"chown -R {owner} {shlex.join(unwritable)}"
     remedy = f"run {command}; or, if nothing writes there, add container-owner to fleet_accept"
-    return [finding("container-owner", "blocker", message, remedy)]
+    return [finding("container-owner", "blocker", message, remedy, subjects=unwritable)]

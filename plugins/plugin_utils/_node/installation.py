@@ -166,7 +166,9 @@ def _check_pins(package: str, survey: InstallInfo) -> Iterator[Finding]:
         return
     remedy = "change the pin or lock to the new version, or add package-pinned to fleet_accept and do so afterwards"
     for pin in survey.get("pins", ()):
-        yield finding("package-pinned", "blocker", f"The node is not meant to have {package}: {pin}", remedy)
+        yield finding(
+            "package-pinned", "blocker", f"The node is not meant to have {package}: {pin}", remedy, subjects=[pin]
+        )
 
 
 def _check_service_files(package: str, survey: InstallInfo) -> Iterator[Finding]:
@@ -282,7 +284,7 @@ def _displaced_finding(package: str, other: DisplacedPackage) -> Finding:
 def _replaced_path_finding(package: str, path: str) -> Finding:
     message = f"{path} was replaced on this node, and {package} would overwrite it"
     remedy = "save it if you need it, and add path-replaced to fleet_accept"
-    return finding("path-replaced", "blocker", message, remedy)
+    return finding("path-replaced", "blocker", message, remedy, subjects=[path])
 
 
 def _overlay_finding(overlay: Overlay) -> Finding:
@@ -295,7 +297,9 @@ def _overlay_finding(overlay: Overlay) -> Finding:
         f" The package's recursive chown, or a snapshot, copies {needed} from its lower layer"
     )
     remedy = "enlarge the file system of the upper layer, or move the data off the overlay"
-    return finding("overlay-space", "blocker" if overlay["exact"] else "warning", message, remedy)
+    return finding(
+        "overlay-space", "blocker" if overlay["exact"] else "warning", message, remedy, subjects=[overlay["path"]]
+    )
 
 
 def _is_configuration(path: str, candidate: PackageInfo) -> bool:

@@ -60,6 +60,11 @@ class Finding:
     message: str
     remedy: str
     accepted: bool = False
+    kind: str = ""
+    subjects: tuple[str, ...] | None = None
+    amount: int | None = None
+    needs_review: bool = False
+    has_only_text: bool = False  # it is from a plan before 0.6.0
 
     @property
     def stops(self) -> bool:
@@ -69,7 +74,7 @@ class Finding:
         return self.severity == "error"
 
     def to_dict(self) -> PlanFinding:
-        return {
+        record: PlanFinding = {
             "node": self.node,
             "id": self.id,
             "severity": self.severity,
@@ -77,6 +82,12 @@ class Finding:
             "remedy": self.remedy,
             "accepted": self.accepted,
         }
+        if not self.has_only_text:
+            record["kind"] = self.kind
+            record["subjects"] = None if self.subjects is None else list(self.subjects)
+            record["amount"] = self.amount
+            record["needs_review"] = self.needs_review
+        return record
 
 
 def read_finding(data: Reader, node: str, accepted: bool) -> Finding:
@@ -84,7 +95,18 @@ def read_finding(data: Reader, node: str, accepted: bool) -> Finding:
     if not data.text("id"):
         raise data.invalid("id", "the name of the check")
     severity = data.one_of("severity", SEVERITIES)
-    return Finding(node, data.text("id"), severity, data.text("message"), data.text("remedy"), accepted)
+    return Finding(
+        node,
+        data.text("id"),
+        severity,
+        data.text("message"),
+        data.text("remedy"),
+        accepted,
+        kind=data.text("kind"),
+        subjects=tuple(data.texts("subjects")) if data.has_value("subjects") else None,
+        amount=data.number("amount") if data.has_value("amount") else None,
+        needs_review=data.flag("needs_review", default=False),
+    )
 
 
 def mark_accepted(finding: Finding, accept: tuple[str, ...]) -> Finding:
@@ -470,7 +492,8 @@ class Plan:
 
 
 def _read_saved_finding(data: Reader) -> Finding:
-    return read_finding(data, data.text("node"), data.flag("accepted"))
+    finding = read_finding(data, data.text("node"), data.flag("accepted"))
+    return replace(finding, has_only_text="subjects" not in data)
 
 
 def read_plan(entry: Any) -> Plan:

@@ -21,6 +21,12 @@ class Reader:
         self._data: Mapping[Any, Any] = data
         self.where = where
 
+    def __contains__(self, key: str) -> bool:
+        return key in self._data
+
+    def has_value(self, key: str) -> bool:
+        return self._data.get(key) is not None
+
     def text(self, key: str) -> str:
         """Read a string, by default ""."""
         value = self._data.get(key)

@@ -15,13 +15,13 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from .._records.plan import PlannerNode
-from .._report.decisions import NOT_REVIEWED
+from .._records import Finding
+from .._records.plan import PlanFinding, PlannerNode
 from .model import HOLD_DUE, NOTHING, REFUSED, Node, Plan, PlannedNode, read_node
 from .subjects import was_shown
 
-Shown = dict[str, list[str]]
-"""The messages of a node's accepted blockers in a saved plan, by id."""
+Shown = dict[str, list[PlanFinding]]
+"""A node's accepted blockers in a saved plan, by id."""
 
 _NEVER_IN_ADVANCE = ("data-damaged", "peer-unhealthy")
 """A later check only repeats that of the preflight, so what it adds has happened since the review."""
@@ -36,7 +36,7 @@ def shown_blockers(saved: Plan) -> dict[str, Shown]:
     for finding in saved.findings:
         if finding.accepted and finding.id != _UNREACHABLE:
             shown = by_node.setdefault(finding.node, {})
-            shown.setdefault(finding.id, []).append(finding.message)
+            shown.setdefault(finding.id, []).append(finding.to_dict())
     return by_node
 
 
@@ -57,15 +57,18 @@ def is_accepted_in_advance(finding_id: str, host: str, entries: Collection[str])
     return finding_id not in _NEVER_IN_ADVANCE and f"{finding_id}@{host}" in entries
 
 
-def late_remedy(finding_id: str, host: str, remedy: str) -> str:
-    """Return the remedy of a blocker with a bound id that appeared after preflight."""
-    if finding_id in _NEVER_IN_ADVANCE:
-        return _new_plan_remedy(remedy)
-    return f"{remedy.rstrip('.')}. With this saved plan, fleet_accept must name the node: {finding_id}@{host}"
+def withheld(finding: Finding, host: str) -> Finding:
+    """Return a blocker with a bound id that appeared after preflight, with the way to accept it."""
+    if finding["id"] in _NEVER_IN_ADVANCE:
+        return _unreviewed(finding)
+    advice = f"With this saved plan, fleet_accept must name the node: {finding['id']}@{host}"
+    return {**finding, "remedy": f"{finding['remedy'].rstrip('.')}. {advice}"}
 
 
-def _new_plan_remedy(remedy: str) -> str:
-    return f"{remedy.rstrip('.')}. {NOT_REVIEWED}: to accept it, {_NEW_PLAN}"
+def _unreviewed(finding: Finding) -> Finding:
+    own_remedy = finding.get("remedy") or "Fix it"
+    remedy = f"{own_remedy.rstrip('.')}. The saved plan did not show this: to accept it, {_NEW_PLAN}"
+    return {**finding, "remedy": remedy, "needs_review": True}
 
 
 def bind_nodes(nodes: Sequence[PlannerNode], saved: Plan) -> list[PlannerNode]:
@@ -87,11 +90,11 @@ def _bind_node(node: PlannerNode, shown: Shown) -> PlannerNode:
     new_ids = set()
     for finding in node.get("findings") or ():
         id_ = finding["id"]
-        if finding["severity"] != "blocker" or was_shown(id_, finding.get("message") or "", shown.get(id_, ())):
+        if finding["severity"] != "blocker" or was_shown(finding, shown.get(id_, ())):
             findings.append(finding)
         else:
             new_ids.add(id_)
-            findings.append({**finding, "remedy": _new_plan_remedy(finding.get("remedy") or "Fix it")})
+            findings.append(_unreviewed(finding))
     accept = [id_ for id_ in node.get("accept") or () if id_ not in new_ids]
     return {**node, "findings": findings, "accept": accept}
 

@@ -4,73 +4,45 @@
 
 """Decides whether a blocker is about nothing more than one that a saved plan showed.
 
-It compares the messages, because they are what the reviewer saw, and all that hooks and earlier releases provide.
-A message is cut into phrases at its punctuation, so each item of a list is one. Quantities and times are left out.
-Every phrase must have been shown. A number that is not known to be a quantity, such as a shard's, is part of its phrase.
+It must be of the same kind and have no new subject. What it loses may grow, because clients keep writing between the
+plan and the run, but not to another order of magnitude. Messages, with their other counts and times, are not compared.
 
-Of the subjects that a message only counts ("and 3 more"), it sees that there are more, but not that one replaced another.
+A blocker without subjects, such as a hook may give, is approved only if its message is unchanged.
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable
 
-_ABOUT_THE_NODE = (
-    "clients-unchecked",
-    "last-balancer",
-    "open-files",
-    "ownership-data",
-    "ownership-meta",
-    "ownership-wal",
-    "rollback-none",
-    "writes-since",
-)
-"""These have one subject per node. The rest of their message is a cause or an example, which changes by itself."""
+from .. import _stored_wording
+from .._records import Finding
+from .._records.plan import PlanFinding
 
-_NUMBER = r"(?<![^\s(])(?<!shard )\d+(?:[.,]\d+)*"
-_UNITS = (
-    "byte|second|minute|min|hour|h|day|week|time"
-    "|point|value|series|row|document|file|shard|database|request|write|query|queries"
-    "|client|connection|session|job|task|error|alert|message"
-)
-_CLOCK = r"\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:?\d\d)?"
-_QUANTITIES = (
-    rf"(?<![^\s(])(?:\d{{4}}-\d\d-\d\d[T ])?{_CLOCK}(?!:?\w)",
-    r"\b(?:on|since|until) \d{4}-\d\d-\d\d(?!T| \d)",
-    rf"{_NUMBER} of \d[\d,]*",
-    rf"{_NUMBER} ?(?:%|[KMGTP]?i?B\b|m?s\b)",
-    rf"{_NUMBER} (?:{_UNITS})s?\b(?: (?:is|are|has|have)\b)?",
-)
-_QUANTITY = re.compile("|".join(_QUANTITIES), re.IGNORECASE)
-_MORE = re.compile(r";? and (\d+) more\b")
-_LOST_SHARDS = re.compile(r"\((\d+) of \d+\) are missing")
-_THOUSANDS_SEPARATOR = re.compile(r"(?<=\d),(?=\d{3}\b)")
-_PUNCTUATION = re.compile(r"[,;:.](?: |$)")
+_GROWTH_FACTOR = 10
+_SMALL_AMOUNT = 1000
+"""Any loss may grow to this: one batch of writes multiplies a small one."""
 
 
-def was_shown(finding_id: str, message: str, shown: Iterable[str]) -> bool:
-    """Return whether a message has no new subject. shown: the saved plan's messages for the same node and id."""
-    return any(_covers(finding_id, earlier, message) for earlier in shown)
+def was_shown(finding: Finding, shown: Iterable[PlanFinding]) -> bool:
+    """Return whether a blocker is approved. shown: the saved plan's blockers with the same node and id."""
+    return any(_covers(earlier, finding) for earlier in shown)
 
 
-def _covers(finding_id: str, earlier: str, message: str) -> bool:
-    if finding_id in _ABOUT_THE_NODE:
-        return True
-    if _unnamed_subjects(message) > _unnamed_subjects(earlier):
+def _covers(earlier: PlanFinding, finding: Finding) -> bool:
+    message = finding.get("message") or ""
+    if "subjects" not in earlier:  # a plan from before 0.6.0
+        if _has_outgrown(_stored_wording.points_in(earlier["message"]), finding):
+            return False
+        return _stored_wording.covers(finding["id"], earlier["message"], message)
+
+    if earlier["kind"] != finding.get("kind", "") or _has_outgrown(earlier["amount"], finding):
         return False
-    return _phrases(finding_id, message) <= _phrases(finding_id, earlier)
+    subjects = finding.get("subjects")
+    if subjects is None or earlier["subjects"] is None:
+        return message == earlier["message"]
+    return set(subjects) <= set(earlier["subjects"])
 
 
-def _unnamed_subjects(message: str) -> int:
-    counts = _MORE.findall(message) + _LOST_SHARDS.findall(message)
-    return sum(int(count) for count in counts)
-
-
-def _phrases(finding_id: str, message: str) -> set[str]:
-    text = _MORE.sub("", message)
-    text = _QUANTITY.sub("#", text)
-    text = _THOUSANDS_SEPARATOR.sub("", text)  # the plans of earlier releases have none
-    if finding_id == "weatherreport":  # its counts have no unit
-        text = re.sub(rf"{_NUMBER}(?![\w/-])", "#", text)
-    return set(_PUNCTUATION.split(text)) - {""}
+def _has_outgrown(shown_amount: int | None, finding: Finding) -> bool:
+    limit = max(_GROWTH_FACTOR * (shown_amount or 0), _SMALL_AMOUNT)
+    return int(finding.get("amount") or 0) > limit

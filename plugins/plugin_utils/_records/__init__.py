@@ -26,7 +26,16 @@ Severity = Literal["error", "blocker", "warning", "info"]
 """An error stops the run. A blocker stops it unless its id is in fleet_accept."""
 
 
-class Finding(TypedDict):
+class FindingDetails(TypedDict, total=False):
+    """What decisions read in place of a finding's message. _plan/subjects.py compares the first three."""
+
+    kind: str  # which case, if an id has several
+    subjects: list[str] | None  # all that it is about, by names that last; [] if that is only the node
+    amount: int | None  # how much it loses, such as a number of points
+    needs_review: bool  # only a new saved plan can accept it
+
+
+class Finding(FindingDetails):
     """An item of fleet_findings. meta/findings describes the ids."""
 
     id: str

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import TypedDict
 
-from . import Finding, ModuleResult
+from . import Finding, FindingDetails, ModuleResult
 from .node import Change
 from .packages import PlanPackage
 
@@ -108,7 +108,7 @@ class PlanEntry(Versions, total=False):  # pylint: disable=inherit-non-class
     hold: str
 
 
-class PlanFinding(TypedDict):
+class PlanFinding(FindingDetails):
     node: str  # "" for the whole run
     id: str
     severity: str

@@ -19,6 +19,7 @@ __metaclass__ = type
 import os
 
 from ..._errors import name_list
+from ..._evidence import finding
 from ..._version_rules.couchdb import READS_BOTH
 from . import config, damage, defaults, erlang, ini, live_file, marked, package_scripts
 from .own_settings import FORMATS, FORMATS_FILE, OwnSettings, backup_directory, release
@@ -60,9 +61,9 @@ def check(params, scripts, arguments=()):
     return findings
 
 
-def _finding(finding_id, severity, message, remedy):
-    # type: (str, str, str, str) -> Finding
-    return {"id": finding_id, "severity": severity, "message": message, "remedy": remedy}
+def _subjects(names):
+    # type: (Iterable[Tuple[str, str]]) -> List[str]
+    return ["/".join(name) for name in names]
 
 
 def _damage_findings(etc, state_dir):
@@ -78,20 +79,20 @@ def _damage_findings(etc, state_dir):
             "DELETE /_node/_local/_config/admins/NAME on this node, set them again in their own section, "
             "and search the log for them"
         )
-        findings.append(_finding("administrator-stray", "blocker", message, remedy))
+        findings.append(finding("administrator-stray", "blocker", message, remedy, subjects=administrators))
 
     misplaced = [(section, key) for section, key in moved if section != "admins"]
     if misplaced:
         message = "Settings fell into another section, where they have no effect, {0}: {1}"
         message = message.format(DAMAGE_CAUSE, ini.labels(misplaced))
         remedy = "move them to [chttpd_auth] or [couchdb], and restart"
-        findings.append(_finding("settings-misplaced", "warning", message, remedy))
+        findings.append(finding("settings-misplaced", "warning", message, remedy))
 
     if backup_by_lost_name:
         backups = sorted(set(backup_by_lost_name.values()))
         message = "Settings were lost {0}: {1}".format(DAMAGE_CAUSE, ini.labels(sorted(backup_by_lost_name)))
         remedy = "set them again through /_node/_local/_config; their values are in {0}".format(name_list(backups))
-        findings.append(_finding("settings-lost", "warning", message, remedy))
+        findings.append(finding("settings-lost", "warning", message, remedy))
     return findings
 
 
@@ -100,7 +101,7 @@ def _script_findings(etc, scripts):
     message = "{0} has {1}, on which the package's script fails while the server is stopped"
     findings = []
     for path, fault in package_scripts.failures(etc, scripts):
-        findings.append(_finding("package-script-fails", "error", message.format(path, fault.problem), fault.remedy))
+        findings.append(finding("package-script-fails", "error", message.format(path, fault.problem), fault.remedy))
     return findings
 
 
@@ -117,7 +118,7 @@ def _kept_formats_findings(etc, own, version):
 
 def _marked_block_finding(path):
     # type: (str) -> Finding
-    return _finding(
+    return finding(
         "format-marked",
         "warning",
         "{0} has a block marked by dbfleet.upgrade, into and after which CouchDB writes other settings".format(path),
@@ -130,7 +131,7 @@ def _former_formats_finding(own, version):
     # type: (OwnSettings, str) -> Finding
     message = "CouchDB {0} writes the checksums and the weaker password hashes of 3.3, which cannot read the new ones"
     remedy = "once no node needs a rollback to 3.3 or earlier, delete {0} and restart".format(own.formats_file)
-    return _finding("format-former", "info", message.format(version), remedy)
+    return finding("format-former", "info", message.format(version), remedy)
 
 
 def _reads_default_d(arguments):
@@ -149,12 +150,13 @@ def _planned_formats_finding(settings, own, target):
     if not overridden:
         return _former_formats_finding(own, target)
     message = "CouchDB {0} would not take {1} from {2}, and write what 3.3 cannot read"
-    return _finding(
+    return finding(
         "format-overridden",
         "blocker",
         message.format(target, ini.labels(overridden), FORMATS_FILE),
         "remove your own values until no node needs a rollback; if the server is started with -couch_ini, "
         "include default.d",
+        subjects=_subjects(overridden),
     )
 
 
@@ -193,7 +195,15 @@ def _newer_settings_findings(etc, backup_etc, settings, target):
         return []
     message = "CouchDB {0} does not have these settings, which were made since the upgrade: {1}"
     remedy = "remove them, or accept that they have no effect after the rollback"
-    return [_finding("settings-unsupported", "blocker", message.format(target, ini.labels(unsupported)), remedy)]
+    return [
+        finding(
+            "settings-unsupported",
+            "blocker",
+            message.format(target, ini.labels(unsupported)),
+            remedy,
+            subjects=_subjects(unsupported),
+        )
+    ]
 
 
 def _all_spellings(names):

@@ -15,7 +15,7 @@ __metaclass__ = type
 from ansible.module_utils.common.text.converters import to_bytes
 
 from ..._errors import FleetError, name_list, problem_of
-from ..._evidence import unknown
+from ..._evidence import finding, unknown
 from ..._host.store import native
 from ..api.api import url_path
 
@@ -41,7 +41,11 @@ def findings(client, settings):
         missing = _missing_databases(client, settings)
     except FleetError as error:
         remedy = "fix the cause and run again, or add {0} to fleet_accept".format(FINDING)
-        return [dict(unknown(FINDING, "whether couch_peruser works after a restart", problem_of(error), remedy))]
+        return [
+            dict(
+                unknown(FINDING, "whether couch_peruser works after a restart", problem_of(error), remedy, subjects=[])
+            )
+        ]
     if not missing:
         return []
     users = ['"{0}" ({1})'.format(user, database) for user, database in sorted(missing.items())]
@@ -50,7 +54,7 @@ def findings(client, settings):
         " whose database is gone: {0}".format(name_list(users, LISTED))
     )
     remedy = "create these databases again with PUT /DATABASE?q=1 and leave them empty, or add {0} to fleet_accept"
-    return [{"id": FINDING, "severity": "blocker", "message": message, "remedy": remedy.format(FINDING)}]
+    return [finding(FINDING, "blocker", message, remedy.format(FINDING), subjects=missing, kind="deleted-users")]
 
 
 def _missing_databases(client, settings):

@@ -134,6 +134,7 @@ def shard_problems(shards, lost, data_node_count):
         text = template.format(name_list(lacking), REBALANCE)
         problem = _shard_problem("shard-copy-lost", incomplete, len(shards), text)
         problem["members"] = lacking
+        problem["lost_replicas"] = sorted("{0}@{1}".format(replica.shard_id, replica.address) for replica in lost)
         problems.append(problem)
     if under_replicated:
         text = "are under-replicated. " + REBALANCE

@@ -180,7 +180,8 @@ class Check(job.Job):
 
         damage = metadata_damage + removed
         damage += sorted({problem.sentence for problem in memory_problems})
-        damage += self._damaged_series_files()
+        series_damage = self._damaged_series_files()
+        damage += series_damage
         damage += self.sentences("damage")
 
         damaged_shards = set(self.results("damage"))
@@ -195,6 +196,7 @@ class Check(job.Job):
             "removed": removed,
             "files": files,
             "damaged": sorted(damaged_shards),
+            "other_damage": metadata_damage + removed + series_damage,
             "unserved": self.results("counts"),
             "unserved_names": self.results("names"),
             "unlisted": unlisted,

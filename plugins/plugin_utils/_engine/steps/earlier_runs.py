@@ -22,6 +22,8 @@ from ..packages import moves
 from . import relapse
 from .handback import node_record
 
+_OUTAGES = {"stopped": "Its server no longer runs", "silent": "Its server does not answer"}
+
 
 def check(fleet: Fleet) -> None:
     """Name an earlier failure or a relapse before an upgrade, and apply fleet_rollback_run in a rollback."""
@@ -95,7 +97,11 @@ def _check_relapse(fleet: Fleet, attempts: Sequence[Attempt]) -> None:
     upgraded = f"Run {attempt.run_id} upgraded it to {attempt.target}."
     remedy = "Look at the service's log, and roll the node back if the new version is the cause"
     if outage := _outage(fleet, node):
-        fleet.findings += [finding(RELAPSED, "blocker", f"{upgraded} {outage}", remedy)]
+        fleet.findings += [
+            finding(
+                RELAPSED, "blocker", f"{upgraded} {_OUTAGES[outage]}", remedy, subjects=[attempt.run_id], kind=outage
+            )
+        ]
         return
 
     # Over days, a restart of unknown cause is ordinary. Only a recorded crash counts.
@@ -103,7 +109,16 @@ def _check_relapse(fleet: Fleet, attempts: Sequence[Attempt]) -> None:
     if health["crashes"]:
         entry = f"{relapsed_until(fleet.run.info['started'])}@{fleet.host.name}"
         remedy += f". To accept only the crashes so far, add {entry} to fleet_accept"
-        fleet.findings += [finding(RELAPSED, "blocker", f"{upgraded} {health['problem'].rstrip('.')}", remedy)]
+        fleet.findings += [
+            finding(
+                RELAPSED,
+                "blocker",
+                f"{upgraded} {health['problem'].rstrip('.')}",
+                remedy,
+                subjects=[attempt.run_id],
+                kind="crashed",
+            )
+        ]
     elif accepted := health.get("accepted_crashes"):
         message = f"{upgraded} It has crashed {plural(accepted, 'time')} since, which was accepted"
         fleet.findings += [finding(RELAPSED, "warning", message, "")]
@@ -112,9 +127,9 @@ def _check_relapse(fleet: Fleet, attempts: Sequence[Attempt]) -> None:
 
 def _outage(fleet: Fleet, node: Facts) -> str:
     if not node["processes"] and not node.get("server"):  # one that answers runs, whatever its process is called
-        return "Its server no longer runs"
+        return "stopped"
     if fleet.has_finding("api-unreachable"):
-        return "Its server does not answer"
+        return "silent"
     return ""
 
 

@@ -83,7 +83,13 @@ def _hold_finding(obstacle: _HoldObstacle, direction: str) -> Finding:
     remedy = "set fleet_hold=false for this host"
     if obstacle.fix:
         remedy = f"{obstacle.fix}, or {remedy}"
-    return finding("hold-unsupported", "blocker" if direction == "upgrade" else "warning", message, remedy)
+    return finding(
+        "hold-unsupported",
+        "blocker" if direction == "upgrade" else "warning",
+        message,
+        remedy,
+        subjects=[obstacle.problem],
+    )
 
 
 def _call_handback(fleet: Fleet, state: str, **options: bool) -> HandbackResult:

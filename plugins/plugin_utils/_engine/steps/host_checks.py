@@ -44,7 +44,7 @@ def _unreadable_records(fleet: Fleet, node: Facts) -> list[Finding]:
             remedy = (
                 "check the node and its load balancers, then remove the file or add state-unchecked to fleet_accept"
             )
-            findings.append(unknown("state-unchecked", question, cause, remedy))
+            findings.append(unknown("state-unchecked", question, cause, remedy, subjects=[name]))
         else:  # a swap takes its progress from the node, and its backup shows that it is unverified
             findings.append(not_checked("how the last swap ended", cause))
     return findings

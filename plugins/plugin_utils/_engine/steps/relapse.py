@@ -49,7 +49,7 @@ def record_clients(fleet: Fleet, health: Facts) -> Finding | None:
     if not clients.get("rejected"):
         return None
     message = f"Clients that were served before the upgrade are rejected: {clients['rejected']}"
-    blocker = finding(REJECTED, "blocker", message, REJECTION_REMEDY)
+    blocker = finding(REJECTED, "blocker", message, REJECTION_REMEDY, subjects=clients.get("subjects"))
     _add_once(fleet, blocker)
     return blocker
 

@@ -131,10 +131,10 @@ def bind_late_findings(fleet: Fleet, findings: Sequence[Finding]) -> list[Findin
     for finding in findings:
         id_ = finding["id"]
         is_blocker = finding["severity"] == "blocker"
-        if is_blocker and id_ in fleet.reviewed and not was_shown(id_, finding["message"], fleet.reviewed[id_]):
+        if is_blocker and id_ in fleet.reviewed and not was_shown(finding, fleet.reviewed[id_]):
             _withhold(fleet, id_)
         if is_blocker and id_ in fleet.withheld:
-            bound.append({**finding, "remedy": review.late_remedy(id_, fleet.host.name, finding["remedy"])})
+            bound.append(review.withheld(finding, fleet.host.name))
         else:
             bound.append(finding)
     return bound

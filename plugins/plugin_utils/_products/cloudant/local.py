@@ -185,6 +185,7 @@ def of_installer(installer: PackageInfo, package: Facts, system: Facts) -> list[
                 f"The installer is made for {installer['system']}, and the node is {node_system}. It is run only when the old"
                 " version is gone",
                 "use the installer for the node's system, or add package-system to fleet_accept if it is compatible",
+                subjects=[installer["system"], node_system],
             )
         )
     has_sha256 = isinstance(package, Mapping) and package.get("sha256")

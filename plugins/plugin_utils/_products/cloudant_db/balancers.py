@@ -78,7 +78,7 @@ def health_check_findings(log: Facts) -> list[Finding]:
         recent = sorted(set(paths[-RECENT_CHECKS:]))
         if "/_up" not in recent:
             message = f"{client} checks {some(recent)} instead of /_up, so it would keep sending requests to a node in maintenance mode"
-            findings.append(finding("balancer-check", "blocker", message, remedy))
+            findings.append(finding("balancer-check", "blocker", message, remedy, subjects=[client, *recent]))
     return findings
 
 

@@ -145,7 +145,9 @@ def _repeated_key_findings(files: Sequence[Facts], source: str, target: str) -> 
     if not changed:
         return []
     message = f"An ini file repeats {some(changed)}. CouchDB {source} uses the first value, and {target} the last"
-    return [finding("configuration-repeated", "blocker", message, "keep one line for each of these keys")]
+    return [
+        finding("configuration-repeated", "blocker", message, "keep one line for each of these keys", subjects=changed)
+    ]
 
 
 def engine_findings(

@@ -105,7 +105,7 @@ def edited_default_findings(result: Facts, etc: str, files: Sequence[Facts] = ()
         shown = name_list(changed, SHOWN_SETTINGS)
         message = f"{default_ini} was edited, and the upgrade replaces it. These settings would change: {shown}"
         remedy = "copy those that you set to local.ini or local.d; if the rest are the vendor's, add default-changed to fleet_accept"
-        return [finding("default-changed", "blocker", message, remedy)]
+        return [finding("default-changed", "blocker", message, remedy, subjects=changed)]
     message = f"{some(edited)} is not as packaged, and the upgrade replaces it"
     remedy = "move your settings to local.ini or local.d; the backup keeps the old file"
     return [finding("default-changed", "warning", message, remedy)]

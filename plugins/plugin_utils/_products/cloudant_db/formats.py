@@ -148,4 +148,4 @@ def format_gaps(shards: Facts, former: str, running: str) -> list[Finding]:
     if not converts_data(former, running):
         return [not_checked(question, cause)]
     remedy = "restore your own backup; or add data-format-unchecked to fleet_accept if the node holds no data"
-    return [unknown("data-format-unchecked", question, cause, remedy)]
+    return [unknown("data-format-unchecked", question, cause, remedy, subjects=[])]

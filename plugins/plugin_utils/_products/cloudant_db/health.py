@@ -66,7 +66,9 @@ def _problem_findings(cluster: Facts, excused: Sequence[str]) -> list[Finding]:
             continue
         severity: Severity = "blocker" if id_ == SINGLE else "error"
         message, _remedy = split_remedy(problem["message"])
-        findings.append(finding(id_, severity, message, REMEDIES.get(id_, FIX_CLUSTER)))
+        findings.append(
+            finding(id_, severity, message, REMEDIES.get(id_, FIX_CLUSTER), subjects=problem.get("databases"))
+        )
     return findings
 
 

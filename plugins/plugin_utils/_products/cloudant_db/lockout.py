@@ -80,7 +80,7 @@ def failed_login_findings(
     remedy = "correct or stop the client that sends them, or set [chttpd_auth_lockout] mode = off"
     if locked_out and not locks(files, source):
         remedy += ", or add logins-locked to fleet_accept"
-        return [finding("logins-locked", "blocker", f"{message} {listing(locked_out)}", remedy)]
+        return [finding("logins-locked", "blocker", f"{message} {listing(locked_out)}", remedy, subjects=locked_out)]
     return [finding("logins-failing", "warning", f"{message} every client of that user at that address", remedy)]
 
 

@@ -31,6 +31,7 @@ SHOWN_CHARACTERS = 150
 def weatherreport_findings(result: Facts) -> list[Finding]:
     """Return a blocker for errors and a warning for warnings. A check that could not run is only a warning."""
     quotes: dict[Severity, list[str]] = {"blocker": [], "warning": []}
+    subjects = []
     for line in LINE.finditer(result.get("stdout") or ""):
         if line["level"] in HARMLESS_LEVELS:
             continue
@@ -38,11 +39,18 @@ def weatherreport_findings(result: Facts) -> list[Finding]:
             quotes["warning"].append(_quote(line))
         else:
             quotes["blocker"].append(_quote(line))
+            subjects.append(_subject(line))
     findings = []
     for severity, lines in quotes.items():
         if lines:
             findings.append(
-                finding("weatherreport", severity, f"weatherreport found: {some(lines)}", REMEDIES[severity])
+                finding(
+                    "weatherreport",
+                    severity,
+                    f"weatherreport found: {some(lines)}",
+                    REMEDIES[severity],
+                    subjects=subjects if severity == "blocker" else None,
+                )
             )
     return findings
 
@@ -60,6 +68,12 @@ def weatherreport_gaps(result: Facts) -> list[Finding]:
     else:
         cause = "weatherreport printed no report"
     return [not_checked("the node with weatherreport", cause)]
+
+
+def _subject(line: re.Match[str]) -> str:
+    """Identify one of weatherreport's problems, without its measurements."""
+    text = re.sub(r"(?<![^\s(])\d+(?:[.,]\d+)*(?![\w/-])", "#", line["text"])
+    return f"{line['level']}|{line['node']}|{text}"
 
 
 def _quote(line: re.Match[str]) -> str:

@@ -118,6 +118,7 @@ def last_balancer(states: Sequence[BalancerState], resuming: Sequence[str] = ())
                 "blocker",
                 f"No other balancer serves ({cause or 'no other host has this fleet_cluster and a cloudant_lb_stats_url'})",
                 "bring another one up; or add last-balancer to fleet_accept, and expect downtime",
+                subjects=[],
             )
         ]
     findings = []
@@ -177,11 +178,15 @@ def _statistics_findings(own: BalancerState) -> list[Finding]:
     elif not own["servers"]:
         question = "whether the servers behind the balancer stay reachable"
         remedy = "widen 'stats scope' or correct cloudant_lb_stats_backend; or add servers-unchecked to fleet_accept"
-        findings.append(unknown("servers-unchecked", question, "its statistics list no server", remedy))
+        findings.append(unknown("servers-unchecked", question, "its statistics list no server", remedy, subjects=[]))
     down = [name for name in own["servers"] if name not in own["up"]]
     if down:
         message = f"Not all servers behind the balancer are up: {some(down)}"
-        findings.append(finding("servers-down", "blocker", message, "bring them up, or accept that they are left out"))
+        findings.append(
+            finding(
+                "servers-down", "blocker", message, "bring them up, or accept that they are left out", subjects=down
+            )
+        )
     return findings
 
 
@@ -234,4 +239,12 @@ def _rollback_package_findings(node: LbNode, old: PackageInfo | StagedPackage) -
     else:
         return []
     remedy = "give it with fleet_rollback_package; if you accept this, a failed upgrade cannot be undone"
-    return [finding("rollback-none", "blocker", f"The package of the running version is unavailable: {cause}", remedy)]
+    return [
+        finding(
+            "rollback-none",
+            "blocker",
+            f"The package of the running version is unavailable: {cause}",
+            remedy,
+            subjects=[],
+        )
+    ]

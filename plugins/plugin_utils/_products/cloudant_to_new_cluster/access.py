@@ -62,7 +62,10 @@ def _wider_access_findings(old_service: Facts, new_service: Facts) -> list[Findi
             continue
         wider.append(difference)
     blockers = rule.blockers(wider)
-    return [finding(blocker["id"], "blocker", blocker["message"], blocker["remedy"]) for blocker in blockers]
+    return [
+        finding(blocker["id"], "blocker", blocker["message"], blocker["remedy"], subjects=blocker["subjects"])
+        for blocker in blockers
+    ]
 
 
 def _locked_out_users(databases: set[str], old: Facts, new: Facts) -> list[str]:

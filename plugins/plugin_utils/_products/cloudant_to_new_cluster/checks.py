@@ -19,7 +19,7 @@ def findings_naming(id_: str, severity: Severity, names: Sequence[str], message:
     """Return one finding whose message ends with the names, or none if there are no names."""
     if not names:
         return []
-    return [finding(id_, severity, f"{message}: {name_list(list(names))}", remedy)]
+    return [finding(id_, severity, f"{message}: {name_list(list(names))}", remedy, subjects=names)]
 
 
 def api_release(info: Facts) -> Release:

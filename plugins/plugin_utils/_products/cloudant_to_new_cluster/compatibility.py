@@ -58,6 +58,7 @@ def database_findings(pending: Sequence[str], old: Facts, new: Facts) -> Iterato
             "blocker",
             "The old cluster cannot list _local documents, so they are not migrated",
             "copy those that applications need by their ids, and add local-documents-unlisted to fleet_accept",
+            subjects=[],
         )
     if USERS in marks and _cannot_take_users_security(marks[USERS], new):
         yield finding(
@@ -66,6 +67,7 @@ def database_findings(pending: Sequence[str], old: Facts, new: Facts) -> Iterato
             "_users/_security differs and the new cluster does not allow changing it."
             " Users can lose access to their own documents, and roles the right to manage users",
             "set [couchdb] users_db_security_editable = true on the new nodes, or add users-security to fleet_accept",
+            subjects=[],
         )
     if old["hash_formats"] and pending and settings_of(new).get(UPGRADE_HASH) == "true":
         yield finding(
@@ -137,6 +139,7 @@ def settings_findings(old: Facts, new: Facts) -> Iterator[Finding]:
             f"the {side} cluster does not expose its configuration",
             "compare administrators, authentication, CORS, size limits and query servers by hand, then add settings-unchecked to"
             " fleet_accept",
+            subjects=[side],
         )
         return
     old_engine = old["settings"][ENGINE]

@@ -47,12 +47,15 @@ def disk_findings(results: Sequence[Facts], batch: Facts, old: Facts, new: Facts
     needed_mib = (needed + MIB - 1) // MIB  # rounded up
     need = f"Each new node needs about {needed_mib:,} MiB for databases, views and compaction"
     free_by_host = _free_bytes_by_host(results)
-    short = [f"{host} has {free // MIB:,} MiB free" for host, free in free_by_host.items() if free < needed]
+    short_hosts = [host for host, free in free_by_host.items() if free < needed]
+    short = [f"{host} has {free_by_host[host] // MIB:,} MiB free" for host in short_hosts]
     unmeasured = [result["item"] for result in results if result["item"] not in free_by_host]
     findings = []
     if short:
         remedy = "add disk space, or migrate fewer databases"
-        findings.append(finding("new-cluster-disk", "blocker", f"{need}, but {some(short)}", remedy))
+        findings.append(
+            finding("new-cluster-disk", "blocker", f"{need}, but {some(short)}", remedy, subjects=short_hosts)
+        )
     if unmeasured:
         message = f"{need}; the free space of {some(unmeasured)} is unknown"
         remedy = "check it by hand, or let Ansible log in there and set cloudant_new_data_dir"

@@ -40,6 +40,10 @@ class Target:
         return release(self.version)
 
 
+def _only_the_node(node: InfluxNode) -> list[str]:
+    return []
+
+
 def _always(node: InfluxNode, target: Target) -> bool:
     return True
 
@@ -58,6 +62,8 @@ class Check:
     """Returns the problem, or None if the node passes."""
     remedy: str | Callable[[InfluxNode, Target], str] = field(repr=False)
     applies: Callable[[InfluxNode, Target], bool] = field(default=_always, repr=False)
+    subjects: Callable[[InfluxNode], Iterable[str]] = field(default=_only_the_node, repr=False)
+    """Returns what a blocker is about."""
 
     def missing_fact(self, node: InfluxNode, target: Target) -> str | None:
         """Return the path of the first missing fact; None if none is missing or the check does not apply."""
@@ -79,7 +85,7 @@ class Check:
         if not problem:
             return None
         remedy = self.remedy if isinstance(self.remedy, str) else self.remedy(node, target)
-        return finding(self.id, self.severity, problem, remedy)
+        return finding(self.id, self.severity, problem, remedy, subjects=self.subjects(node))
 
 
 def run_all(checks: Iterable[Check], node: InfluxNode, target: Target, causes: Mapping[str, str]) -> list[Finding]:

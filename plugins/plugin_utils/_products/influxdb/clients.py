@@ -130,7 +130,7 @@ class Move:
         """
         broken = self._break(use, before_upgrade)
         if broken and is_manual(use):
-            return broken._replace(severity="warning")
+            return Break(broken.id, "warning", broken.effect, broken.settings)
         return broken
 
     @cached_property
@@ -191,7 +191,15 @@ class Move:
             "set [http] auth-enabled = true in 1.x and see that they still work;"
             " or check their passwords, and add passwords-unchecked to fleet_accept"
         )
-        return [unknown("passwords-unchecked", question, "authentication is off, so 1.x takes any password", remedy)]
+        return [
+            unknown(
+                "passwords-unchecked",
+                question,
+                "authentication is off, so 1.x takes any password",
+                remedy,
+                subjects=clients,
+            )
+        ]
 
     def _break(self, use: Facts, before_upgrade: Sequence[Facts]) -> Break | None:
         """Return how a use breaks, whoever sent it."""
@@ -222,6 +230,7 @@ class Move:
             if row.name in LAYOUT_ROWS and is_manual(use):
                 continue
             effect = f"{self.target} {row.effect}"
+            names = None
             if row.only_with and self.node:
                 names = objects_meeting(row.only_with, self.node, use["user"], use["resource"])
                 if names == []:
@@ -229,7 +238,7 @@ class Move:
                 if names:
                     effect += f" (affects {listing(names, limit=5)})"
             severity = _severity_by_recurrence(use) if row.severity == RECURRING else row.severity
-            return Break(row.finding, severity, effect, row.remedy)
+            return Break(row.finding, severity, effect, row.remedy, names or ())
         return None
 
     def _lost_endpoint(self, use: Facts) -> Break:

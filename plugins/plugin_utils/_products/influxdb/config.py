@@ -567,6 +567,7 @@ class _Merger:
                 "The running version ignores these environment variables of the service, but the new one applies them:"
                 f" {', '.join(variables)}",
                 "remove them from the service's environment and restart it, or accept this finding",
+                subjects=variables,
             )
 
 

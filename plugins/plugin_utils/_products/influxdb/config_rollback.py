@@ -218,7 +218,7 @@ class _Carrier:
         if self.lost:
             settings = ", ".join(self.lost)
             message = f"{self.old_version} does not read these settings, so they lose their effect: {settings}"
-            yield finding("config-rollback", "blocker", message, UNREAD_SETTINGS_REMEDY)
+            yield finding("config-rollback", "blocker", message, UNREAD_SETTINGS_REMEDY, subjects=self.lost)
         if self.edits:
             settings = ", ".join(self.edits)
             message = f"These settings were changed in the file since the upgrade, and are kept: {settings}"

@@ -171,15 +171,13 @@ def _failing_rebuild_findings(node: Server, old: str, new: str, conflicts: Mappi
     """Return a blocker for the shards that a rebuild would not open. conflicts: the field conflict of each shard."""
     compacted = _compacted_by(node, new)
     rebuilds_all = tsi_format_changes(release(old), release(new))
-    lost = []
+    lost = {}
     for shard, conflict in sorted(conflicts.items()):
         database = shard.split("/")[0]
         if rebuilds_all or database in compacted:
-            lost.append(f"{shard} ({conflict})")
+            lost[shard] = f"{shard} ({conflict})"
     if not lost:
         return []
-    message = (
-        f"{old} must rebuild the index, and would then not open shards that store a field in two types: {some(lost)}"
-    )
+    message = f"{old} must rebuild the index, and would then not open shards that store a field in two types: {some(lost.values())}"
     remedy = "drop the series that have the wrong type, or copy the shard's data out by query and drop it"
-    return [finding("index-rebuild-fails", "blocker", message, remedy)]
+    return [finding("index-rebuild-fails", "blocker", message, remedy, subjects=lost)]

@@ -63,5 +63,6 @@ def membership_findings(node: InfluxNode) -> list[Finding]:
             "whether the node is part of a cluster, which the upgrade would split",
             server.get("members_error") or "the server did not list its members",
             "run SHOW SERVERS as an administrator. If it lists only this server, add members-unchecked to fleet_accept",
+            subjects=[],
         )
     ]

@@ -13,7 +13,7 @@ never known.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from ....module_utils._errors import name_list
 from ....module_utils._evidence import unknown
@@ -40,6 +40,7 @@ def unchecked(cause: str) -> Finding:
         "whether the rollback restores revoked privileges or locks users out",
         cause,
         "add access-unchecked to fleet_accept, and check the users and their privileges afterwards",
+        subjects=["users"],
     )
     return blocker
 
@@ -58,18 +59,24 @@ def wider_access(then: Facts, now: Facts) -> Iterator[Finding]:
     """Yield blockers for the administrators and the privileges that were revoked since, and would return."""
     if promoted := sorted(administrators(then) - administrators(now)):
         yield _access_blocker(
-            "access-administrators", f"These users become administrators again: {name_list(promoted)}"
+            "access-administrators",
+            f"These users become administrators again: {name_list(promoted)}",
+            subjects=promoted,
         )
     if regained := _regained_privileges(then, now):
-        yield _access_blocker("access-privileges", f"These users get privileges back: {name_list(regained)}")
+        yield _access_blocker(
+            "access-privileges",
+            f"These users get privileges back: {name_list(list(regained.values()))}",
+            subjects=regained,
+        )
 
 
-def _regained_privileges(then: Facts, now: Facts) -> list[str]:
-    """Describe each restored privilege on a restored database that its user does not have now."""
+def _regained_privileges(then: Facts, now: Facts) -> dict[str, str]:
+    """Describe, by subject, each restored privilege on a restored database that its user does not have now."""
     current_administrators = administrators(now)
     current_grants = {user["name"]: user["grants"] for user in now["users"]}
     restored_databases = {database["name"] for database in then["databases"]} - {INTERNAL}
-    regained = []
+    regained = {}
     for user in then["users"]:
         name = user["name"]
         if name in current_administrators:
@@ -79,29 +86,30 @@ def _regained_privileges(then: Facts, now: Facts) -> list[str]:
                 continue
             current_privilege = current_grants.get(name, {}).get(database)
             if current_privilege not in (privilege, "ALL PRIVILEGES"):
-                regained.append(f"{name} ({privilege} on {database})")
+                regained[f"{name}|{database}|{privilege}"] = f"{name} ({privilege} on {database})"
     return regained
 
 
-def _access_blocker(finding_id: str, message: str) -> Finding:
+def _access_blocker(finding_id: str, message: str, subjects: Iterable[str]) -> Finding:
     remedy = f"add {finding_id} to fleet_accept, and revoke them again afterwards"
-    return finding(finding_id, "blocker", message, remedy)
+    return finding(finding_id, "blocker", message, remedy, subjects=subjects)
 
 
 def lost_logins(then: Facts, now: Facts) -> Iterator[Finding]:
     """Yield a blocker for the users whose current password stops working. Both sides need password_digests."""
     restored_digests = then["password_digests"]
-    lost = []
+    lost = {}
     for user, digest in sorted(now["password_digests"].items()):
         if restored_digests.get(user) == digest:
             continue
         reason = "gets the earlier password" if user in restored_digests else "created since"
-        lost.append(f"{user} ({reason})")
+        lost[user] = f"{user} ({reason})"
     if lost:
         yield finding(
             "logins-lost",
             "blocker",
-            f"Users are locked out: {name_list(lost)}",
+            f"Users are locked out: {name_list(list(lost.values()))}",
             "add logins-lost to fleet_accept, and repeat those changes afterwards. If influxdb_admin_user is among them, the"
             " verification needs a second run with an earlier login",
+            subjects=lost,
         )

@@ -89,7 +89,7 @@ def reverted_findings(node: InfluxNode) -> list[Finding]:
     copies = sorted(set(copy_by_setting.values()))
     message = f"An earlier rollback undid settings that had been made after the upgrade: {', '.join(copy_by_setting)}"
     remedy = f"set them again from {', '.join(copies)} and restart the service, or remove that copy"
-    return [finding("config-reverted", severity, message, remedy)]
+    return [finding("config-reverted", severity, message, remedy, subjects=copy_by_setting)]
 
 
 def _is_set_by_operator(section: str, key: str, version: str) -> bool:
@@ -111,7 +111,8 @@ def metadata_loss_findings(before: Facts, now: Facts, source: str, requires_logi
     old_objects = _objects(before)
     new_objects = _objects(now)
     created = [name for name in new_objects if name not in old_objects]
-    removed = [name for name in old_objects if name not in new_objects and not name.startswith("shard ")]
+    old_shards = _policy_by_shard(before)
+    removed = [name for name in old_objects if name not in new_objects and name not in old_shards]
     new_passwords = _users_with_new_password(before, now)
 
     sentences = []
@@ -129,7 +130,11 @@ def metadata_loss_findings(before: Facts, now: Facts, source: str, requires_logi
         "export what you need, for example with influx_inspect export, then add metadata-since to fleet_accept."
         " New shards are moved beside the data directory (.dbfleet-aside)"
     )
-    findings = [finding("metadata-since", "blocker", message, remedy)]
+    policy_by_shard = _policy_by_shard(now)  # a policy gets further shards as time passes
+    subjects = [f"created|{policy_by_shard.get(name, name)}" for name in created]
+    subjects += [f"removed|{name}" for name in removed]
+    subjects += [f"password|{name}" for name in new_passwords]
+    findings = [finding("metadata-since", "blocker", message, remedy, subjects=subjects)]
     if requires_login:
         findings += restored_users.missing_administrator(before)
         findings += restored_users.wider_access(before, now)
@@ -172,6 +177,21 @@ def _database_objects(database: Facts) -> list[str]:
         policy_name = f"{name}.{policy['name']}"
         objects.append(f"retention policy {policy_name}")
         objects += [f"subscription {policy_name}.{subscription['name']}" for subscription in policy["subscriptions"]]
-        for group in policy["shard_groups"]:
-            objects += [f"shard {shard} of {policy_name}" for shard in group["shards"]]
+        objects += _shard_names(policy, policy_name)
     return objects
+
+
+def _shard_names(policy: Facts, policy_name: str) -> list[str]:
+    names = []
+    for group in policy["shard_groups"]:
+        names += [f"shard {shard} of {policy_name}" for shard in group["shards"]]
+    return names
+
+
+def _policy_by_shard(metadata: Facts) -> dict[str, str]:
+    policies: dict[str, str] = {}
+    for database in metadata["databases"]:
+        for policy in database["retention_policies"]:
+            policy_name = f"{database['name']}.{policy['name']}"
+            policies.update(dict.fromkeys(_shard_names(policy, policy_name), policy_name))
+    return policies

@@ -133,12 +133,16 @@ def _data_elsewhere(node: InfluxNode, target: Target) -> str | None:
     return f"The server lists {plural(len(listed), 'shard')}, but the configured data directory has none"
 
 
-def _invalid_database_names(node: InfluxNode, target: Target) -> str | None:
-    """Report the databases with shards whose name is not a valid directory name."""
+def _misnamed_databases(node: InfluxNode) -> list[str]:
     server = node.get("server") or {}
     databases = {str(shard["database"]) for shard in server.get("shards", ())}
     # 0.10 to 1.0 accept such names but lose the data at a restart, as they use them as paths (observed with 0.11.1).
-    invalid = sorted(name for name in databases if not _is_directory_name(name))
+    return sorted(name for name in databases if not _is_directory_name(name))
+
+
+def _invalid_database_names(node: InfluxNode, target: Target) -> str | None:
+    """Report the databases with shards whose name is not a valid directory name."""
+    invalid = _misnamed_databases(node)
     if not invalid:
         return None
     return (
@@ -257,6 +261,13 @@ def _policies_on_disk(node: InfluxNode) -> dict[str, set[str]]:
     return policies
 
 
+def _stored_policies(node: InfluxNode) -> list[str]:
+    names = []
+    for database, policies in _policies_on_disk(node).items():
+        names += [f"{database}/{policy}" for policy in policies]
+    return names
+
+
 def _metastore_lost(node: InfluxNode, target: Target) -> str | None:
     """Report data on disk if the server knows none of its databases, or does not respond and has no metastore file."""
     on_disk = _policies_on_disk(node)
@@ -356,6 +367,7 @@ STORAGE_CHECKS = (
         needs=("api.reached",),
         inspect=_invalid_database_names,
         remedy="while the server runs, copy the data into a database with another name (SELECT * INTO ... GROUP BY *), and drop this one",
+        subjects=_misnamed_databases,
     ),
     Check(
         "measurement-name",
@@ -384,6 +396,7 @@ STORAGE_CHECKS = (
         inspect=_unreadable_tsi1,
         remedy=_tsi1_remedy,
         applies=_target_refuses_running_tsi1,
+        subjects=lambda node: node["shards"]["tsi1"],
     ),
     _ownership_check("meta"),
     _ownership_check("data"),
@@ -414,6 +427,7 @@ STORAGE_CHECKS = (
         remedy="leave the data untouched. If you have a backup of the meta directory, restore it and run again. Otherwise"
         " install 1.x elsewhere, create the databases and policies there, and move the points with influx_inspect export of"
         " 1.x, which needs no metadata",
+        subjects=_stored_policies,
     ),
     Check(
         "metastore-gone",

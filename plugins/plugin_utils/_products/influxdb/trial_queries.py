@@ -38,7 +38,11 @@ def not_run(queries: Any) -> list[Finding]:
     if not queries:
         return []
     remedy = f"remove the cause of trial-skipped, or add {ID} to fleet_accept"
-    return [finding(ID, "blocker", "Without a trial, influxdb_trial_queries cannot run", remedy)]
+    return [
+        finding(
+            ID, "blocker", "Without a trial, influxdb_trial_queries cannot run", remedy, subjects=[], kind="no-trial"
+        )
+    ]
 
 
 def query_findings(records: Sequence[Facts], target: str) -> list[Finding]:

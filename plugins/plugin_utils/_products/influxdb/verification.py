@@ -89,7 +89,10 @@ def problem_findings(check: Facts) -> list[Finding]:
             "do not restart the server. Save the data by query while it is still served, or restore the file from a backup."
             " To continue without the damaged data, add data-damaged to fleet_accept"
         )
-        findings.append(finding("data-damaged", "blocker", message, remedy))
+        baseline = check.get("baseline", {})
+        # Damage outside the shards has only its description.
+        subjects = [*baseline.get("damaged", ()), *baseline.get("other_damage", damage)]
+        findings.append(finding("data-damaged", "blocker", message, remedy, subjects=subjects))
 
     if unserved := check["unserved"]:
         message = f"The running version does not serve all stored data correctly: {first_few(unserved)}"
@@ -117,7 +120,7 @@ def problem_findings(check: Facts) -> list[Finding]:
             "if a query exceeds a limit, raise the server's limit or influxdb_timeout; if a tag selects nothing, "
             f"rebuild the index; or add {ACCEPT_PARTIAL} to fleet_accept"
         )
-        findings.append(finding(ACCEPT_PARTIAL, "blocker", message, remedy))
+        findings.append(finding(ACCEPT_PARTIAL, "blocker", message, remedy, subjects=skipped))
     return findings
 
 
@@ -131,6 +134,7 @@ def _unseen_findings(unseen: Sequence[str]) -> list[Finding]:
                 "whether the server has deleted data files open, which a restart loses",
                 "the open files of no process named influxd are visible",
                 "look for deleted .tsm and .wal files in ls -l /proc/PID/fd. If there are none, add data-unchecked to fleet_accept",
+                subjects=[],
             )
         )
     if "wal_segments" in unseen:
@@ -154,7 +158,7 @@ def _space_findings(snapshot: Facts) -> list[Finding]:
         "free disk space, or set influxdb_verify_method to query, which takes no snapshot;"
         " or add snapshot-space to fleet_accept and run dbfleet.upgrade.cleanup right after the change"
     )
-    return [finding("snapshot-space", "blocker", message, remedy)]
+    return [finding("snapshot-space", "blocker", message, remedy, subjects=[])]
 
 
 def _method_findings(snapshot: Facts, obstacle: str) -> list[Finding]:
@@ -269,11 +273,22 @@ def missing(change: Facts, comparison: Verification) -> list[Finding]:
             f"investigate before anything else is changed; the backup is in backup/{change['id']} of the state directory."
             " If the difference is known and is not a loss, add data-missing to fleet_accept"
         )
-        return [finding("data-missing", "blocker", message, remedy)]
+        return [
+            finding("data-missing", "blocker", message, remedy, subjects=[change["id"], *comparison["differences"]])
+        ]
     if gaps(comparison):
         message = f"The {name} is only partly verified. Not compared: {first_few(gaps(comparison))}"
         severity: Severity = "warning" if comparison.get("partial_accepted") else "blocker"
-        return [finding(ACCEPT_PARTIAL, severity, message, f"fix the cause, or add {ACCEPT_PARTIAL} to fleet_accept")]
+        return [
+            finding(
+                ACCEPT_PARTIAL,
+                severity,
+                message,
+                f"fix the cause, or add {ACCEPT_PARTIAL} to fleet_accept",
+                subjects=gaps(comparison),
+                kind="earlier-change",
+            )
+        ]
     return []
 
 

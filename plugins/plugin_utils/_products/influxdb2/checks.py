@@ -89,7 +89,7 @@ def api_findings(node: Node2, severity: Severity = "error") -> list[Finding]:
     if has_other_finding:
         return []
     failure = API_FAILURES.get(node["api"]["reason"], UNREACHABLE)
-    return [finding(failure.id, severity, problem_of(node["api"]["message"]), failure.remedy)]
+    return [finding(failure.id, severity, problem_of(node["api"]["message"]), failure.remedy, subjects=[])]
 
 
 def storage_findings(node: Node2) -> list[Finding]:
@@ -120,7 +120,11 @@ def storage_gaps(node: Node2) -> list[Finding]:
         f"compare bolt-path and engine-path in {node['config_path']} with ls -l /proc/{node['service']['pid']}/fd,"
         " then add storage-unchecked to fleet_accept"
     )
-    return [unknown("storage-unchecked", question, problem_of(node["storage_error"]), remedy)]
+    return [
+        unknown(
+            "storage-unchecked", question, problem_of(node["storage_error"]), remedy, subjects=[node["config_path"]]
+        )
+    ]
 
 
 def metadata_findings(node: Node2, version: str, severity: Severity = "error") -> list[Finding]:
@@ -132,7 +136,9 @@ def metadata_findings(node: Node2, version: str, severity: Severity = "error") -
     findings = _start_findings(server.get("start_obstacles", {}), version, severity)
     if error := server.get("metadata_error"):
         remedy = "do not restart the server before the file can be read; or add metadata-unchecked to fleet_accept"
-        gap = unknown("metadata-unchecked", f"whether {version} would start with the metadata", error, remedy)
+        gap = unknown(
+            "metadata-unchecked", f"whether {version} would start with the metadata", error, remedy, subjects=["start"]
+        )
         if severity != "error":  # no restart is planned
             gap["severity"] = severity
         findings.append(gap)
@@ -218,14 +224,14 @@ def loss_findings(losses: Facts, source: str) -> list[Finding]:
             f" {name_list(lost, NAMES_SHOWN)}"
         )
         remedy = "export what you need, and replace the tokens that clients use afterwards; then add metadata-since to fleet_accept"
-        findings.append(finding("metadata-since", "blocker", message, remedy))
+        findings.append(finding("metadata-since", "blocker", message, remedy, subjects=lost))
 
     if logins := losses["regain_access"]:
         message = f"These become valid again as they were before the upgrade: {name_list(logins, NAMES_SHOWN)}"
         remedy = "add access-privileges to fleet_accept, and revoke them or set their passwords again right after the rollback"
         if returns_to_1x:
             remedy += ". influxdb_admin_password must be the one of 1.x"
-        findings.append(finding("access-privileges", "blocker", message, remedy))
+        findings.append(finding("access-privileges", "blocker", message, remedy, subjects=logins))
 
     if subscriptions := losses.get("subscriptions"):
         message = (

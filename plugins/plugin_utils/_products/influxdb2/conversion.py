@@ -160,7 +160,7 @@ def replaced_findings(present: str, generated: str) -> list[Finding]:
         return []
     message = f"{CONFIG_PATH} exists, and the configuration that is converted from 1.x replaces it"
     remedy = "make its settings, such as TLS and the address, in the configuration of 1.x; then move it away"
-    return [finding("config-replaced", "blocker", message, remedy)]
+    return [finding("config-replaced", "blocker", message, remedy, subjects=[CONFIG_PATH])]
 
 
 def place_findings(change_info: Facts, paths: Facts) -> Iterator[Finding]:
@@ -202,12 +202,12 @@ def service_findings(change_info: Facts) -> list[Finding]:
     if queries := _continuous_queries(observation):
         message = f"2.x does not run continuous queries: {name_list(queries, NAMES_SHOWN)}"
         remedy = "save the output of SHOW CONTINUOUS QUERIES, and create a Flux task for each after the upgrade"
-        findings.append(_blocker("continuous-queries", message, remedy))
+        findings.append(_blocker("continuous-queries", message, remedy, subjects=queries))
 
     if subscriptions := [job for job in observation["jobs"] if job.startswith("subscription")]:
         message = f"2.x has no subscriptions: {name_list(subscriptions, NAMES_SHOWN)}"
         remedy = "let the clients or Telegraf write to the subscribers too, or create a replication after the upgrade"
-        findings.append(_blocker("subscriptions", message, remedy))
+        findings.append(_blocker("subscriptions", message, remedy, subjects=subscriptions))
     return findings
 
 
@@ -235,7 +235,7 @@ def reserved_tag_findings(uses: Facts) -> Iterator[Finding]:
             "rename the tag in those clients, and set fleet_clients_period=60 a minute later; or add clients-behavior to"
             " fleet_accept"
         )
-        yield finding("clients-behavior", "blocker", message, remedy)
+        yield finding("clients-behavior", "blocker", message, remedy, subjects=uses["written"])
     if uses["stored"]:
         message = f"{effect}. These are stored, but have no recent points: {name_list(uses['stored'], NAMES_SHOWN)}"
         remedy = "rename the tag in any client that writes them rarely, or with old timestamps"
@@ -243,12 +243,14 @@ def reserved_tag_findings(uses: Facts) -> Iterator[Finding]:
     if uses["errors"]:
         question = "whether clients write a tag named _field or _measurement, which 2.x refuses"
         remedy = "look for them with SHOW TAG KEYS, then add clients-unchecked to fleet_accept"
-        yield unknown("clients-unchecked", question, name_list(uses["errors"], 3), remedy)
+        yield unknown("clients-unchecked", question, name_list(uses["errors"], 3), remedy, subjects=[])
 
 
-def _blocker(finding_id: str, message: str, remedy: str) -> Finding:
+def _blocker(finding_id: str, message: str, remedy: str, subjects: Sequence[str]) -> Finding:
     """Return a blocker whose remedy ends with how to accept it."""
-    return finding(finding_id, "blocker", message, f"{remedy}; then add {finding_id} to fleet_accept")
+    return finding(
+        finding_id, "blocker", message, f"{remedy}; then add {finding_id} to fleet_accept", subjects=subjects
+    )
 
 
 def password_findings(change_info: Facts, target: str, admin_user: str, gets_users: bool) -> Iterator[Finding]:
@@ -271,6 +273,7 @@ def password_findings(change_info: Facts, target: str, admin_user: str, gets_use
             f"{target} refuses a password of fewer than 8 characters, and the stored hash does not show the length for these users:"
             f" {name_list(users, NAMES_SHOWN)}",
             "check their clients, and lengthen short passwords first with SET PASSWORD",
+            subjects=users,
         )
 
     if change_info["grants"].get(admin_user):
@@ -287,13 +290,19 @@ def setting_findings(change_info: Facts) -> Iterator[Finding]:
     settings, defaults = observation["settings"], observation["defaults"]
 
     databases = [f'database "{name}", which has no retention policy' for name in change_info["without_policy"]]
-    if lacking := dropped(settings, defaults) + databases:
+    dropped_settings = dropped(settings, defaults)
+    if lacking := dropped_settings + databases:
         remedy = "enforce such limits and logs in a proxy, if you need them"
-        yield _blocker("settings-dropped", f"2.x has no counterpart of: {', '.join(lacking)}", remedy)
+        yield _blocker(
+            "settings-dropped",
+            f"2.x has no counterpart of: {', '.join(lacking)}",
+            remedy,
+            subjects=[*dropped_settings, *change_info["without_policy"]],
+        )
 
     if observation["anonymous"][PING] == REFUSED:
         message = f"2.x allows without credentials: {PING}, GET /health"
-        yield _blocker("access-anonymous", message, "restrict them in a proxy")
+        yield _blocker("access-anonymous", message, "restrict them in a proxy", subjects=[PING])
 
     if unused_names := unused(settings, defaults):
         carried = translate(settings, defaults)
@@ -352,7 +361,7 @@ def _unsupported_http_features(settings: Facts) -> list[str]:
 
 def _access_finding(finding_id: str, may_miss_clients: bool, message: str, remedy: str) -> Finding:
     if may_miss_clients:
-        return _blocker(finding_id, f"{message}. Not all clients could be seen", remedy)
+        return _blocker(finding_id, f"{message}. Not all clients could be seen", remedy, subjects=["unseen"])
     return finding(finding_id, "warning", message, remedy)
 
 
@@ -364,8 +373,8 @@ def rollback_findings(requires_login: bool, changes: Sequence[str]) -> Iterator[
     if not requires_login:
         message = "1.x has authentication off, so requests without credentials gain access again"
         remedy = "set auth-enabled = true in the configuration of 1.x first, or add access-anonymous to fleet_accept"
-        yield finding("access-anonymous", "blocker", message, remedy)
+        yield finding("access-anonymous", "blocker", message, remedy, subjects=["auth-enabled"])
     if changes:
         message = f"1.x starts with its own configuration, which lacks what was set for 2.x: {'; '.join(changes)}"
         remedy = "make the same settings in the configuration of 1.x, then add config-since to fleet_accept"
-        yield finding("config-since", "blocker", message, remedy)
+        yield finding("config-since", "blocker", message, remedy, subjects=changes)

@@ -42,7 +42,7 @@ def queue_findings(server: Facts | None, source: str, target: str) -> list[Findi
         if not can_shorten:
             return [not_checked(question, error)]
         remedy = "check that influx replication list shows no unsent bytes, then add metadata-unchecked to fleet_accept"
-        return [unknown("metadata-unchecked", question, error, remedy)]
+        return [unknown("metadata-unchecked", question, error, remedy, subjects=["replications"])]
     findings = [_finding(replication, source, target) for replication in server.get("replications", ())]
     return [entry for entry in findings if entry]
 
@@ -85,7 +85,13 @@ def _finding(replication: Facts, source: str, target: str) -> Finding | None:
     if best_limit > max(limit, age):
         remedy += f"; or {extend}"
     remedy += ". To give those writes up, add replication-expires to fleet_accept"
-    return finding("replication-expires", "blocker", f"{message}. Its queue has waited for {_duration(age)}", remedy)
+    return finding(
+        "replication-expires",
+        "blocker",
+        f"{message}. Its queue has waited for {_duration(age)}",
+        remedy,
+        subjects=[replication["name"]],
+    )
 
 
 def _duration(seconds: float) -> str:

@@ -60,6 +60,7 @@ def _last_server_finding(balancer: Facts) -> Finding:
         "blocker",
         f"{balancer['stats_url']} has no other server in {balancer['backend']} that is up",
         "start the other servers, or add balancer-last-server to fleet_accept to allow client errors during the restart",
+        subjects=[balancer["stats_url"], balancer["backend"]],
     )
 
 

@@ -180,7 +180,9 @@ def _check_license(node: EnterpriseNode, cluster: Facts) -> list[Finding]:
     # "license-key").
     date = expiry[:10]
     message = f"The license expired on {date}. A node that restarts without a valid one works for only 4 hours"
-    return [finding("license-expired", "blocker", message, "renew the license, and load it on every node")]
+    return [
+        finding("license-expired", "blocker", message, "renew the license, and load it on every node", subjects=[date])
+    ]
 
 
 def tls_file_findings(node: EnterpriseNode, target: str, result: Facts) -> list[Finding]:
@@ -258,7 +260,7 @@ def _check_handoff_enabled(cluster: Facts, handoff: Facts) -> list[Finding]:
         remedy = (
             "set enabled = true in [hinted-handoff] and restart these nodes, or stop all writers and accept the finding"
         )
-        return [finding("handoff-disabled", "blocker", message, remedy)]
+        return [finding("handoff-disabled", "blocker", message, remedy, subjects=disabled)]
     unreported = [data_node["host"] for data_node in data_nodes if data_node.get("enabled") is None]
     if unreported:  # the comparison of the replicas finds any write that is missed
         return [
@@ -285,7 +287,8 @@ def of_cluster(cluster: Facts, may_be_down: set[str]) -> list[Finding]:
             continue
         severity = SHARD_PROBLEMS.get(problem["id"], "error")
         message, remedy = split_remedy(problem["message"])
-        findings.append(finding(problem["id"], severity, message, remedy))
+        subjects = [*problem.get("databases", ()), *problem.get("lost_replicas", ())]
+        findings.append(finding(problem["id"], severity, message, remedy, subjects=subjects))
     return findings
 
 
@@ -330,7 +333,9 @@ def shard_list_findings(on_disk: Facts, cluster: Facts) -> list[Finding]:
         return []
     cause = f"the node has files of {some(sorted(stored_databases))}, but the meta leader reports no replica of them"
     remedy = "let the meta nodes reach the cluster port of each data node, and check influxd-ctl show-shards -v"
-    return [unknown("shards-unchecked", "whether every shard has another replica", cause, remedy)]
+    return [
+        unknown("shards-unchecked", "whether every shard has another replica", cause, remedy, subjects=stored_databases)
+    ]
 
 
 # Mixed versions
@@ -388,11 +393,11 @@ def joint_rollback_findings(node: EnterpriseNode) -> list[Finding]:
             "export the newer data first, for example with influx_inspect export; then put metadata-since into fleet_accept."
             " The newer shards are moved beside the data directories (.dbfleet-aside)"
         )
-        return [finding("metadata-since", "blocker", message, remedy)]
+        return [finding("metadata-since", "blocker", message, remedy, subjects=[])]
     if needs_joint_rollback(node, old, new):
         message = f"{old} cannot read the hinted handoff queues of {new}"
         remedy = "stop all clients that write, and put clients-write into fleet_accept"
-        return [finding("clients-write", "blocker", message, remedy)]
+        return [finding("clients-write", "blocker", message, remedy, subjects=[])]
     return []
 
 

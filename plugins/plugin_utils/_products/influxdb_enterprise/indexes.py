@@ -26,7 +26,7 @@ def index_findings(node: EnterpriseNode, shards: Facts, target: str, direction: 
         question = "the node's indexes"
         cause = str(shards.get("msg"))
         if engine_follows_version(node):
-            return [unknown("index-unchecked", question, cause, "check the data directory")]
+            return [unknown("index-unchecked", question, cause, "check the data directory", subjects=["indexes"])]
         return [not_checked(question, cause)]
 
     node_with_shards: EnterpriseNode = {**node, "shards": shards}

@@ -104,7 +104,15 @@ def instance_findings(
     message = f"The {other_kind} node on this host is not in the inventory, and stays on {node['sibling']['version']}"
     if selected or not own_entry.get("fleet_instance"):  # chosen for this run, as with --limit
         return [finding("node-unlisted", "warning", message, f"run again with -e fleet_instance={other_kind}")]
-    return [finding("node-unlisted", "blocker", message, _inventory_advice(node, own_entry))]
+    return [
+        finding(
+            "node-unlisted",
+            "blocker",
+            message,
+            _inventory_advice(node, own_entry),
+            subjects=[other_kind, node["sibling"]["version"]],
+        )
+    ]
 
 
 def entry_error(node: EnterpriseNode, variables: Facts) -> Finding | None:

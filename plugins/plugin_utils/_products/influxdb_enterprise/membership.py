@@ -44,7 +44,7 @@ def client_file_findings(node: EnterpriseNode, slurped: Slurped, cluster: Facts)
         error = str(slurped.get("msg", ""))
         if "not found" in error.lower():
             return [_lost(f"{path} is missing, so after a restart the node would serve no database", remedy)]
-        return [unknown("membership-unchecked", question, f"{path} cannot be read: {error}", remedy)]
+        return [unknown("membership-unchecked", question, f"{path} cannot be read: {error}", remedy, subjects=[path])]
 
     servers = _meta_servers(slurped["content"])
     if not servers:
@@ -55,7 +55,7 @@ def client_file_findings(node: EnterpriseNode, slurped: Slurped, cluster: Facts)
     if any(server.lower() in current_addresses for server in servers):
         return []
     cause = f"{path} names {some(servers)}, but the meta nodes are {some(meta_nodes)}"
-    return [unknown("membership-unchecked", question, cause, remedy)]
+    return [unknown("membership-unchecked", question, cause, remedy, subjects=[*servers, *meta_nodes])]
 
 
 def _meta_servers(content: str) -> list[str]:

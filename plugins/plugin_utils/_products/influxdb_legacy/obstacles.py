@@ -46,7 +46,13 @@ def check_data(result: Facts) -> Iterator[Finding]:
     if "migration" not in result:
         cause = problem_of(result.get("msg") or "no reason was given")
         message = f"The series of 0.7 could not be inspected: {cause}"
-        yield finding("migration-unchecked", "blocker", message, "fix the cause, or accept that the migration may fail")
+        yield finding(
+            "migration-unchecked",
+            "blocker",
+            message,
+            "fix the cause, or accept that the migration may fail",
+            subjects=["series"],
+        )
         return
     if unmigratable := result["migration"]["unmigratable"]:
         names = _list_series(unmigratable)
@@ -54,10 +60,12 @@ def check_data(result: Facts) -> Iterator[Finding]:
         remedy = 'copy their points to other names, then run: delete from /REGEX/, or for a ~: drop series "NAME"'
         yield finding("series-names", "error", message, remedy)
     if future := result["migration"]["future"]:
-        points = plural(sum(series["points"] for series in future), "point")
+        count = sum(series["points"] for series in future)
+        points = plural(count, "point")
         message = f"0.8 does not migrate points with future times: {points} in {_list_series(future)}"
         remedy = "export them and write them again after the upgrade; accept this finding to leave them behind"
-        yield finding("future-points", "blocker", message, remedy)
+        subjects = [f"{series['database']}/{series['series']}" for series in future]
+        yield finding("future-points", "blocker", message, remedy, subjects=subjects, amount=count)
 
 
 def _list_series(entries: Sequence[Facts]) -> str:
@@ -75,6 +83,7 @@ def check_open_files(node: LegacyNode, result: Facts, requested_spaces: Facts, l
             "whether 0.8 may open enough files for its shards",
             "the limits of the server's process cannot be read",
             f"make sure that the service may open {FILES_PER_SHARD} files for each shard, then add limits-unchecked to fleet_accept",
+            subjects=[],
         )
         return
     limit = match[1]
@@ -93,7 +102,7 @@ def check_open_files(node: LegacyNode, result: Facts, requested_spaces: Facts, l
             f"0.8 will have about {shards} shards here and need {needed} open files, but the service's limit is {limit}"
         )
         remedy = "raise the limit and restart InfluxDB, or set max-open-shards in [storage]"
-        yield finding("open-files", "blocker", message, remedy)
+        yield finding("open-files", "blocker", message, remedy, subjects=[])
 
 
 def _estimate_new_shards(

@@ -64,6 +64,7 @@ def _check_member_count(node: LegacyNode) -> list[Finding]:
             "whether this run includes every member of the cluster, which cannot run mixed versions",
             "the change's cluster.json is missing or empty, and the server does not confirm the number of members",
             "include every member in --limit and fleet_hosts, then add members-unchecked to fleet_accept",
+            subjects=[],
         )
     ]
 
@@ -143,6 +144,7 @@ def _check_users(node: LegacyNode, baseline: Facts) -> Iterator[Finding]:
             "whether the rollback restores users that were removed since the upgrade",
             "the fingerprint from before the upgrade is missing" if node["server"] else "the server does not respond",
             "add access-unchecked to fleet_accept, and check the users afterwards",
+            subjects=["fingerprint" if node["server"] else "server"],
         )
         return
     users_before = _users(unpack(dict(baseline))["metadata"])
@@ -157,7 +159,7 @@ def _check_users(node: LegacyNode, baseline: Facts) -> Iterator[Finding]:
     if removed:
         message = f"The rollback restores users that were removed since the upgrade: {some(removed)}"
         remedy = "add access-users to fleet_accept, and remove them again afterwards"
-        yield finding("access-users", "blocker", message, remedy)
+        yield finding("access-users", "blocker", message, remedy, subjects=removed)
 
 
 def _users(metadata: Facts) -> set[str]:
@@ -168,11 +170,17 @@ def _users(metadata: Facts) -> set[str]:
 
 def _check_new_points(source: str, count: Facts) -> Iterator[Finding]:
     """Yield a blocker unless a complete count shows no point since the upgrade."""
+    points = None
+    databases = []
     if "fingerprint" not in count:
+        kind = "uncounted"
         message = "The points written since the upgrade could not be counted"
     elif points := count["fingerprint"]["totals"]["rows"]:
+        kind = "counted"
+        databases = [name for name, rows in count["fingerprint"].get("rows", {}).items() if any(rows.values())]
         message = f"A rollback to {source} loses {plural(points, 'point')} written since the upgrade"
     elif count.get("not_compared"):
+        kind = "partly-counted"
         message = f"Not all points written since the upgrade were counted: {some(count['not_compared'])}"
     else:
         return
@@ -180,4 +188,4 @@ def _check_new_points(source: str, count: Facts) -> Iterator[Finding]:
         "export the points that you need, then add writes-since to fleet_accept. The 0.8 shards are kept under another name"
         " (shard_db_v2.dbfleet-aside-1)"
     )
-    yield finding("writes-since", "blocker", message, remedy)
+    yield finding("writes-since", "blocker", message, remedy, subjects=databases, kind=kind, amount=points)

@@ -187,7 +187,13 @@ def _check_combination(owner: str, spaces: list[Space], data_age: str | None) ->
         kind = _FINDINGS.get((result["kind"], result["severity"]))
         if kind:
             text = _CREATION_ADVICE.sub("", result["text"])
-            yield finding(kind.id, kind.severity, f"{owner}: {text}", kind.remedy)
+            subjects = [owner, *_definition(result["space"], spaces)]
+            yield finding(kind.id, kind.severity, f"{owner}: {text}", kind.remedy, subjects=subjects)
+
+
+def _definition(name: str | None, spaces: list[Space]) -> list[str]:
+    """Return what decides which points a space keeps."""
+    return [f"{name}|{space['regex']}|{space['retentionPolicy']}" for space in spaces if space["name"] == name]
 
 
 def _check_replication(owner: str, space: Space, cluster: _Cluster) -> Iterator[Finding]:

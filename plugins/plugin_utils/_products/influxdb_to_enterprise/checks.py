@@ -120,7 +120,15 @@ def directory_findings(server: InfluxNode) -> list[Finding]:
     if fact(server, "shards.elsewhere") is None:
         question = "whether the configured directories hold the data that the server serves"
         cause = problem_of(server.get("folders_error", "they were not inspected"))
-        return [unknown("shards-unchecked", question, cause, "fix the cause, or check that with ls -l /proc/PID/fd")]
+        return [
+            unknown(
+                "shards-unchecked",
+                question,
+                cause,
+                "fix the cause, or check that with ls -l /proc/PID/fd",
+                subjects=["directories"],
+            )
+        ]
     return elsewhere_findings(server)
 
 
@@ -135,7 +143,7 @@ def _database_findings(move: Migration, metadata_check: Facts) -> list[Finding]:
         return []
     message = f"These databases already exist in the cluster: {some(preexisting)}"
     remedy = "drop them there, or accept that the data is merged"
-    return [finding("database-exists", "blocker", message, remedy)]
+    return [finding("database-exists", "blocker", message, remedy, subjects=preexisting)]
 
 
 def _transfer_findings(move: Migration, transfer: Facts) -> list[Finding]:
@@ -171,7 +179,7 @@ def _planned_transfer_findings(move: Migration, transfer: Facts) -> list[Finding
             "do not restart the server. Copy each file back from /proc/PID/fd, or save the values by query."
             " To continue without them, add data-damaged to fleet_accept"
         )
-        findings.append(finding("data-damaged", "blocker", message, remedy))
+        findings.append(finding("data-damaged", "blocker", message, remedy, subjects=map(str, shards)))
     return findings
 
 
@@ -189,7 +197,10 @@ def _restore_findings(move: Migration, restore: Facts) -> list[Finding]:
         return [refused("anti-entropy-enabled", dry_run)]
     if dry_run.get("reason") == "anti-entropy-unchecked":
         message, remedy = split_remedy(dry_run["msg"])
-        return [finding("anti-entropy-unchecked", "blocker", message, remedy), _untested_restore(restore)]
+        return [
+            finding("anti-entropy-unchecked", "blocker", message, remedy, subjects=["anti-entropy"]),
+            _untested_restore(restore),
+        ]
     if problem := problem_of(dry_run.get("msg", "")):
         return [_unavailable_restore(problem)]
     if not restore["databases"]:
@@ -229,7 +240,7 @@ def _user_findings(metadata_check: Facts, users: Facts) -> list[Finding]:
     cause = problem_of(users.get("msg") or "the cluster does not accept them")
     message = f"The cluster lacks the users {some(missing)}, and their password hashes cannot be copied: {cause}"
     remedy = "give their passwords in influxdb_to_enterprise_passwords, or accept to do without these users"
-    return [finding("password-missing", "blocker", message, remedy)]
+    return [finding("password-missing", "blocker", message, remedy, subjects=missing)]
 
 
 def _dropped_database_findings(move: Migration, metadata_check: Facts) -> list[Finding]:

@@ -124,7 +124,7 @@ def _check_disk_space(checks: Facts, peers: Facts) -> Iterator[Finding]:
     for disk in disks:
         if disk.free is not None and disk.free < disk.needed:
             message = f"{disk.name} has {size(disk.free)} free, and the import needs up to {size(disk.needed)}"
-            yield finding("join-disk-space", "blocker", message, "free disk space")
+            yield finding("join-disk-space", "blocker", message, "free disk space", subjects=[disk.name])
 
 
 def _check_names(checks: Facts, hostname: str, other_hosts: Sequence[str], peers: Facts) -> Iterator[Finding]:
@@ -137,7 +137,7 @@ def _check_names(checks: Facts, hostname: str, other_hosts: Sequence[str], peers
     for host in other_hosts:
         if host not in peers:
             message = f"Name resolution and disk space could not be checked on {host}"
-            yield finding("peer-unchecked", "blocker", message, "make the host reachable for Ansible")
+            yield finding("peer-unchecked", "blocker", message, "make the host reachable for Ansible", subjects=[host])
             continue
         addresses = peers[host].get("addresses", ())
         wrong_addresses = [address for address in addresses if _leads_elsewhere(address, checks)]
@@ -147,7 +147,7 @@ def _check_names(checks: Facts, hostname: str, other_hosts: Sequence[str], peers
             message = (
                 f"{host} resolves {hostname} to {name_list(wrong_addresses)}, which is not an address of the server"
             )
-            yield finding("name-mismatch", "blocker", message, remedy)
+            yield finding("name-mismatch", "blocker", message, remedy, subjects=[host, *wrong_addresses])
     if unresolving:
         yield finding("name-unresolved", "error", f"{name_list(unresolving)} cannot resolve {hostname}", remedy)
 
@@ -164,16 +164,22 @@ def port_findings(checks: Facts, config: Facts, peers: Facts) -> list[Finding]:
     remedy = "open the cluster port and the meta nodes' API between all members, including this host"
     if checks["unreachable"]:
         message = f"The server cannot connect to {name_list(checks['unreachable'])}"
-        findings.append(finding("port-blocked", "blocker", message, remedy))
+        findings.append(
+            finding("port-blocked", "blocker", message, remedy, subjects=checks["unreachable"], kind="outbound")
+        )
     resolving = {host: peer for host, peer in peers.items() if peer["addresses"]}  # the others have name-unresolved
     blocked = [host for host, peer in resolving.items() if peer["reaches_port"] is False]
     if blocked:
         message = f"Connections to {config['address']} do not arrive from {name_list(blocked)}"
-        findings.append(finding("port-blocked", "blocker", message, remedy))
+        findings.append(finding("port-blocked", "blocker", message, remedy, subjects=blocked, kind="inbound"))
     untested = [host for host, peer in resolving.items() if peer["reaches_port"] is None]
     if untested:
         cause = f"the test with bash and timeout gave no result on {name_list(untested)}"
-        findings.append(unknown("port-unchecked", f"whether the members reach {config['address']}", cause, remedy))
+        findings.append(
+            unknown(
+                "port-unchecked", f"whether the members reach {config['address']}", cause, remedy, subjects=untested
+            )
+        )
     return findings
 
 
@@ -184,7 +190,7 @@ def unknown_disk_findings(data_hosts: Sequence[str], peers: Facts) -> list[Findi
         return []
     question = "whether the data nodes have disk space for the import"
     remedy = "set influxdb_rebalance_data_dir of these hosts to their data directory"
-    return [unknown("join-disk-unchecked", question, f"df failed on {name_list(hosts)}", remedy)]
+    return [unknown("join-disk-unchecked", question, f"df failed on {name_list(hosts)}", remedy, subjects=hosts)]
 
 
 def cluster_findings(cluster: Facts, config: Facts, member_info: Facts, add_data_check: Facts) -> list[Finding]:
@@ -206,7 +212,11 @@ def cluster_findings(cluster: Facts, config: Facts, member_info: Facts, add_data
     if config["auth"] != member_info["auth_enabled"]:
         effect = "require a login" if config["auth"] else "serve all of the cluster's data without a login"
         message = f"[http] auth-enabled differs from the cluster's: only this node would {effect}"
-        findings.append(finding("auth-differs", "blocker", message, remedy))
+        findings.append(
+            finding(
+                "auth-differs", "blocker", message, remedy, subjects=[], kind="stricter" if config["auth"] else "open"
+            )
+        )
     return findings
 
 
@@ -215,15 +225,29 @@ def data_findings(move: Migration, metadata: Facts, replication: int, writers: S
     findings = []
     if writers:
         message = f"Clients still write to the server: {name_list(list(writers))}"
-        findings.append(finding("clients-writing", "blocker", message, "stop them, or accept that their writes fail"))
+        findings.append(
+            finding(
+                "clients-writing", "blocker", message, "stop them, or accept that their writes fail", subjects=writers
+            )
+        )
     on_server = {database["name"] for database in metadata["databases"]}
     unselected = sorted(on_server - {INTERNAL, *migration.databases(move)})
     if unselected:
         message = f"These databases are not selected and would no longer be served: {name_list(unselected)}"
-        findings.append(finding("databases-left", "blocker", message, "add them to influxdb_to_enterprise_databases"))
+        findings.append(
+            finding(
+                "databases-left",
+                "blocker",
+                message,
+                "add them to influxdb_to_enterprise_databases",
+                subjects=unselected,
+            )
+        )
     if int(replication) == 1:
         message = "With a replication factor of 1, a rollback is refused until this node's shards are copied"
-        findings.append(finding("single-replica", "blocker", message, "raise influxdb_to_enterprise_replication"))
+        findings.append(
+            finding("single-replica", "blocker", message, "raise influxdb_to_enterprise_replication", subjects=[])
+        )
     return findings
 
 

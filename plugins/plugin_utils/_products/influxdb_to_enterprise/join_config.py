@@ -151,7 +151,16 @@ def _peering_findings(lookup: Lookup, member: Facts | None) -> list[Finding]:
         message = (
             f"The configuration of the data node {host} cannot be read, so the new node's was not compared with it"
         )
-        return [finding("peer-unchecked", "blocker", message, "make the host reachable for Ansible, with root")]
+        return [
+            finding(
+                "peer-unchecked",
+                "blocker",
+                message,
+                "make the host reachable for Ansible, with root",
+                subjects=[host],
+                kind="configuration",
+            )
+        ]
     label = f"The configuration of {host}"
     text = slurp_text(member["file"], label).removeprefix(MARK)
     member_lookup = Lookup(parse(text, label), member["environment"], lookup.release)

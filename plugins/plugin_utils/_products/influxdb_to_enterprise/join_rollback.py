@@ -210,7 +210,7 @@ def _variables_of_later_versions(environment: Mapping[str, str], version: str) -
 def _setting_findings(carried: Carried, version: str) -> Iterator[Finding]:
     if carried.unread_settings:
         message = f"InfluxDB {version} does not read these settings: {name_list(carried.unread_settings)}"
-        yield finding("config-rollback", "blocker", message, UNREAD_SETTINGS_REMEDY)
+        yield finding("config-rollback", "blocker", message, UNREAD_SETTINGS_REMEDY, subjects=carried.unread_settings)
     if carried.cluster_settings:
         names = name_list(carried.cluster_settings)
         message = f"Set since the join, and not carried back because they belong to the cluster: {names}"
@@ -235,7 +235,7 @@ def _user_findings(saved: Facts, cluster_users: list[Facts] | None, username: st
     if cluster_users is None:
         question = "whether the rollback gives back rights that were revoked since the join"
         remedy = "start a data node, or review the server's users after the rollback"
-        yield unknown("users-unchecked", question, "no data node lists its users", remedy)
+        yield unknown("users-unchecked", question, "no data node lists its users", remedy, subjects=[])
         return
     yield from restored_users.wider_access(saved, {"users": cluster_users})
     if lost := _users_only_in_cluster(saved, cluster_users, username):

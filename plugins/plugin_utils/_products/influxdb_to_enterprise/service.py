@@ -39,7 +39,10 @@ ACCESS_SWITCHES = {
 def blockers(differences: Sequence[rule.Difference]) -> list[Finding]:
     """Return the rule's findings for wider access and for jobs that stop."""
     harmful = [difference for difference in dict.fromkeys(differences) if not _is_plain_change(difference)]
-    return [finding(entry["id"], "blocker", entry["message"], entry["remedy"]) for entry in rule.blockers(harmful)]
+    return [
+        finding(entry["id"], "blocker", entry["message"], entry["remedy"], subjects=entry["subjects"])
+        for entry in rule.blockers(harmful)
+    ]
 
 
 def _is_plain_change(difference: rule.Difference) -> bool:
@@ -64,7 +67,9 @@ def cluster_findings(move: Migration, cluster_databases: Sequence[str], observed
     for result in (observed["server"], *observed["data_nodes"]):
         if "service" not in result:
             message = f"The service of the server and the cluster cannot be compared: {result.get('msg')}"
-            return [finding("service-unchecked", "blocker", message, "make every data node reachable")]
+            return [
+                finding("service-unchecked", "blocker", message, "make every data node reachable", subjects=["cluster"])
+            ]
     server = observed["server"]["service"]
     data_nodes = [result["service"] for result in observed["data_nodes"]]
     differences = _cluster_differences(server, data_nodes, observed["joins"])
@@ -129,9 +134,11 @@ def namesake_findings(namesakes: Facts, identical: Sequence[str], observed: Fact
     if not names:
         return []
     descriptions = []
+    subjects = list(names)
     for name in names:
         gains = ", ".join(namesakes[name]) or "nothing"
         descriptions.append(f"{name} (gains {gains})")
+        subjects += [f"{name}|{gain}" for gain in namesakes[name]]
     message = (
         "The cluster has its own users with these names. Their passwords stay, and replace the server's:"
         f" {'; '.join(descriptions)}"
@@ -139,7 +146,7 @@ def namesake_findings(namesakes: Facts, identical: Sequence[str], observed: Fact
     remedy = "rename them on one side, or set the same password on both and give it in influxdb_to_enterprise_passwords"
     data_nodes = [result["service"] for result in observed["data_nodes"] if "service" in result]
     is_enforced = any(_requires_login(data_node) for data_node in data_nodes)
-    return [finding("user-exists", "blocker" if is_enforced else "warning", message, remedy)]
+    return [finding("user-exists", "blocker" if is_enforced else "warning", message, remedy, subjects=subjects)]
 
 
 # On a host that joins or leaves the cluster

@@ -163,7 +163,7 @@ def check_stopped_rollback(db: CloudantDb, change: Change) -> None:
     db.fleet.findings = [
         *formats.rollback_findings(db.config["files"], old, new),
         *db.config.get("findings", []),
-        finding(ACCEPT_PARTIAL, "blocker", message, remedy),
+        finding(ACCEPT_PARTIAL, "blocker", message, remedy, subjects=[], kind="stopped"),
     ]
 
 

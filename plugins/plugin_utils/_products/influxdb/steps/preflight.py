@@ -213,6 +213,7 @@ def _check_lost_metadata(db: InfluxDB, change: Change) -> None:
                 f"which databases, users and shards a rollback to {change['source']} discards",
                 f"{current_path} does not exist",
                 "export what was created since the upgrade, then add metastore-unchecked to fleet_accept",
+                subjects=[current_path],
             )
         ]
         return

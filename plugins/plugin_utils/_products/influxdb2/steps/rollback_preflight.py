@@ -96,7 +96,7 @@ def _unknown_losses(db: InfluxDB2, error: str) -> Finding:
         return finding("metadata-unreadable", "error", cause, own_remedy)
     if db.restores:
         remedy = "add metadata-unchecked to fleet_accept, and afterwards revoke again what you have revoked since the upgrade"
-        return unknown("metadata-unchecked", question, cause, remedy)
+        return unknown("metadata-unchecked", question, cause, remedy, subjects=["rollback"])
     remedy = "set influxdb_rollback_data to snapshot, which returns to the data from before the upgrade"
     return finding("metadata-unreadable", "error", cause, remedy)
 

@@ -67,7 +67,7 @@ def save_baseline(db: ClusterNode) -> None:
     if db.node["resume"]:
         remedy = "restore the file, or add baseline-unchecked to fleet_accept to continue from the current data"
         question = "whether the interrupted change kept the data"
-        gap = unknown("baseline-unchecked", question, f"{path} is missing", remedy)
+        gap = unknown("baseline-unchecked", question, f"{path} is missing", remedy, subjects=[path])
         fleet.findings += [gap]
         require_no_blockers(fleet, [gap])
     data.save_baseline(db)

@@ -2,14 +2,20 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
+"""Files from before 0.6.0 have only sentences where later ones have fields."""
+
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.subjects import was_shown
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan import subjects
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.verification import problem_findings
 
 LOST = "Shards in db ({}) are missing on their owner d1:8088, which returns incomplete results"
 CLIENTS = "2.x does not implement DELETE: {}"
 FUTURE = "0.8 does not migrate points with future times: {} (database db)"
+
+
+def was_shown(finding_id, message, stored_messages):
+    return subjects.was_shown({"id": finding_id, "message": message}, [{"message": text} for text in stored_messages])
 
 
 @pytest.mark.parametrize(
