@@ -56,7 +56,7 @@ lint-quick:
 lint-slow:
 	@$(PYTHON) tests/tools/lint.py --slow
 
-docs: ## generate docs/reference and CHANGELOG.md
+docs: ## generate docs/reference, the roles' task lists and CHANGELOG.md
 	@"$$($(PYTHON) tests/tools/venvs.py lint)/python" tests/tools/docs.py
 
 record-release: ## add a release to the changelog and the compatibility tests, and raise the version (COMMIT=TAG)

@@ -11,8 +11,10 @@ from collections import Counter
 from urllib.parse import unquote
 
 import common
+import excerpts
 import finding_ids
 import interfaces
+import role_tasks
 
 import docs
 
@@ -155,6 +157,9 @@ def problems(root):
         return malformed
     generated, modules = docs.generated(root), interfaces.modules(root)
     pages = {root / name: (root / name).read_text("utf-8") for name in common.tracked_files() if name.endswith(".md")}
+    written = {path: markdown for path, markdown in pages.items() if path not in generated}
+    for readme in root.glob("roles/*/README.md"):
+        written[readme] = role_tasks.introduction(readme)
     return [
         *stale_files(root, generated),
         *mismatched_findings(root),
@@ -162,7 +167,9 @@ def problems(root):
         *unknown_markup(modules),
         *wrong_versions(root, modules),
         *broken_links({**pages, **generated}),
-        *unknown_names(root, {path: markdown for path, markdown in pages.items() if path not in generated}),
+        *unknown_names(root, written),
+        *role_tasks.procedure_problems(root),
+        *excerpts.mismatches(root, written),
         *wrong_headings(root, pages),
     ]
 

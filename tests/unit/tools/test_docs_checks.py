@@ -121,3 +121,29 @@ def test_recording_a_release_starts_the_next_version(checks, tmp_path):
     ]
     with pytest.raises(release.common.ToolError, match="as an earlier release does"):
         release.history_with(root, tree, "v3")
+
+
+def test_a_name_that_linters_ignore_is_printed_without_its_prefix(checks):
+    assert checks.docs.text("Returns RV(ignore:reason).") == "Returns `reason`."
+
+
+@pytest.mark.parametrize(
+    ("source", "excerpt", "problems"),
+    [
+        ("db#Failure", "a upgrade failed 12.5 s\n...\nRolled back to 1.3.9: ...", 0),
+        ("db#Failure", "a upgrade failed 3 s\nRolled back", 1),
+        ("db#Failure", "Rolled back to 1.4.3:", 1),
+        ("db#Failure", "Rolled back\n...\na upgrade", 1),
+        ("db#Failure", "a upgrade fail", 1),
+        ("db#Failure", "Done.", 1),
+        ("gone#Success", "Done.", 1),
+        ("db", "Done.", 1),
+    ],
+)
+def test_excerpts(checks, tmp_path, source, excerpt, problems):
+    transcript = (
+        "# Failure\n\na  upgrade  failed  3 s\na  rollback  ok\nRolled back to 1.3.9: no start\n\n# Success\n\nDone.\n"
+    )
+    write(tmp_path, {"tests/faults/transcripts/db.txt": transcript})
+    page = f"Text\n<!-- transcript:{source} -->\n```text\n{excerpt}\n```\n"
+    assert len(list(checks.excerpts.mismatches(tmp_path, {"page": page}))) == problems
