@@ -48,7 +48,7 @@ EXAMPLES = r"""
       - host: couchdb2.example.com
       - host: couchdb3.example.com
     username: admin
-    password: "{{ couchdb_admin_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'COUCHDB_PASSWORD') }}"
   delegate_to: localhost
   register: couchdb_before
 
@@ -59,11 +59,14 @@ EXAMPLES = r"""
 
 - name: Check only the membership
   dbfleet.upgrade.cloudant_cluster_info:
-    nodes: "{{ couchdb_addresses }}"
+    nodes:
+      - host: couchdb1.example.com
+      - host: couchdb2.example.com
+      - host: couchdb3.example.com
     members: "{{ couchdb_before.names }}"
     databases: false
     username: admin
-    password: "{{ couchdb_admin_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'COUCHDB_PASSWORD') }}"
   delegate_to: localhost
 """
 

@@ -44,7 +44,7 @@ EXAMPLES = r"""
   dbfleet.upgrade.cloudant_node_info:
     host: "{{ inventory_hostname }}"
     username: admin
-    password: "{{ couchdb_admin_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'COUCHDB_PASSWORD') }}"
     gather: [version, up, name, membership, maintenance, replication, databases]
   delegate_to: localhost
   register: couchdb_node

@@ -92,23 +92,29 @@ EXAMPLES = r"""
       - host: couchdb3.example.com
     node: couchdb@couchdb2.example.com
     username: admin
-    password: "{{ couchdb_admin_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'COUCHDB_PASSWORD') }}"
   delegate_to: localhost
 
 - name: Wait until all replicas are in sync
   dbfleet.upgrade.cloudant_sync:
-    nodes: "{{ couchdb_addresses }}"
+    nodes:
+      - host: couchdb1.example.com
+      - host: couchdb2.example.com
+      - host: couchdb3.example.com
     limit: 300
     username: admin
-    password: "{{ couchdb_admin_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'COUCHDB_PASSWORD') }}"
   delegate_to: localhost
 
 - name: Check two databases without waiting
   dbfleet.upgrade.cloudant_sync:
-    nodes: "{{ couchdb_addresses }}"
+    nodes:
+      - host: couchdb1.example.com
+      - host: couchdb2.example.com
+      - host: couchdb3.example.com
     databases: [orders, _users]
     username: admin
-    password: "{{ couchdb_admin_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'COUCHDB_PASSWORD') }}"
   delegate_to: localhost
   check_mode: true
   register: couchdb_copies

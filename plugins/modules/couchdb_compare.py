@@ -72,17 +72,29 @@ notes:
 EXAMPLES = r"""
 - name: Compare a database with its copy
   dbfleet.upgrade.couchdb_compare:
-    source: {host: old.example.com, username: admin, password: "{{ old_couchdb_password }}"}
-    target: {host: new.example.com, username: admin, password: "{{ new_couchdb_password }}"}
+    source:
+      host: old.example.com
+      username: admin
+      password: "{{ lookup('ansible.builtin.env', 'OLD_COUCHDB_PASSWORD') }}"
+    target:
+      host: new.example.com
+      username: admin
+      password: "{{ lookup('ansible.builtin.env', 'NEW_COUCHDB_PASSWORD') }}"
     database: metrics/east
   delegate_to: localhost
   register: couchdb_comparison
 
-- name: Compare all user databases
+- name: Compare several databases
   dbfleet.upgrade.couchdb_compare:
-    source: "{{ couchdb_old }}"
-    target: "{{ couchdb_new }}"
-    databases: "{{ couchdb_old_info.databases | reject('match', '_') }}"
+    source:
+      host: old.example.com
+      username: admin
+      password: "{{ lookup('ansible.builtin.env', 'OLD_COUCHDB_PASSWORD') }}"
+    target:
+      host: new.example.com
+      username: admin
+      password: "{{ lookup('ansible.builtin.env', 'NEW_COUCHDB_PASSWORD') }}"
+    databases: [accounts, metrics/west]
   delegate_to: localhost
   register: couchdb_comparisons
 

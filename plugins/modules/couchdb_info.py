@@ -50,14 +50,20 @@ EXAMPLES = r"""
   dbfleet.upgrade.couchdb_info:
     host: old.example.com
     username: admin
-    password: "{{ old_couchdb_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'OLD_COUCHDB_PASSWORD') }}"
   delegate_to: localhost
   register: couchdb_old
 
 - name: Replicate all user databases
   dbfleet.upgrade.couchdb_replication:
-    source: {host: old.example.com, username: admin, password: "{{ old_couchdb_password }}"}
-    target: {host: new.example.com, username: admin, password: "{{ new_couchdb_password }}"}
+    source:
+      host: old.example.com
+      username: admin
+      password: "{{ lookup('ansible.builtin.env', 'OLD_COUCHDB_PASSWORD') }}"
+    target:
+      host: new.example.com
+      username: admin
+      password: "{{ lookup('ansible.builtin.env', 'NEW_COUCHDB_PASSWORD') }}"
     databases: "{{ couchdb_old.databases | reject('match', '_') }}"
     state: completed
   delegate_to: localhost

@@ -89,16 +89,28 @@ notes:
 EXAMPLES = r"""
 - name: Replicate the latest changes and wait
   dbfleet.upgrade.couchdb_replication:
-    source: "{{ couchdb_old }}"
-    target: "{{ couchdb_new }}"
+    source:
+      host: old.example.com
+      username: admin
+      password: "{{ lookup('ansible.builtin.env', 'OLD_COUCHDB_PASSWORD') }}"
+    target:
+      host: new.example.com
+      username: admin
+      password: "{{ lookup('ansible.builtin.env', 'NEW_COUCHDB_PASSWORD') }}"
     databases: [accounts, metrics/east, metrics/west]
     state: completed
   delegate_to: localhost
 
 - name: Start a replication and poll it
   dbfleet.upgrade.couchdb_replication:
-    source: {host: old.example.com, username: admin, password: "{{ old_couchdb_password }}"}
-    target: {host: new.example.com, username: admin, password: "{{ new_couchdb_password }}"}
+    source:
+      host: old.example.com
+      username: admin
+      password: "{{ lookup('ansible.builtin.env', 'OLD_COUCHDB_PASSWORD') }}"
+    target:
+      host: new.example.com
+      username: admin
+      password: "{{ lookup('ansible.builtin.env', 'NEW_COUCHDB_PASSWORD') }}"
     database: metrics/east
   delegate_to: localhost
   register: couchdb_job
@@ -108,16 +120,28 @@ EXAMPLES = r"""
 
 - name: Replicate from the start after raising a size limit
   dbfleet.upgrade.couchdb_replication:
-    source: "{{ couchdb_old }}"
-    target: "{{ couchdb_new }}"
+    source:
+      host: old.example.com
+      username: admin
+      password: "{{ lookup('ansible.builtin.env', 'OLD_COUCHDB_PASSWORD') }}"
+    target:
+      host: new.example.com
+      username: admin
+      password: "{{ lookup('ansible.builtin.env', 'NEW_COUCHDB_PASSWORD') }}"
     database: metrics/east
     since_seq: "0"
   delegate_to: localhost
 
 - name: Stop a continuous replication
   dbfleet.upgrade.couchdb_replication:
-    source: "{{ couchdb_old }}"
-    target: "{{ couchdb_new }}"
+    source:
+      host: old.example.com
+      username: admin
+      password: "{{ lookup('ansible.builtin.env', 'OLD_COUCHDB_PASSWORD') }}"
+    target:
+      host: new.example.com
+      username: admin
+      password: "{{ lookup('ansible.builtin.env', 'NEW_COUCHDB_PASSWORD') }}"
     database: metrics/east
     state: absent
   delegate_to: localhost

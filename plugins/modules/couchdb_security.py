@@ -38,8 +38,14 @@ notes:
 EXAMPLES = r"""
 - name: Copy the access rights of a database
   dbfleet.upgrade.couchdb_security:
-    source: {host: old.example.com, username: admin, password: "{{ old_couchdb_password }}"}
-    target: {host: new.example.com, username: admin, password: "{{ new_couchdb_password }}"}
+    source:
+      host: old.example.com
+      username: admin
+      password: "{{ lookup('ansible.builtin.env', 'OLD_COUCHDB_PASSWORD') }}"
+    target:
+      host: new.example.com
+      username: admin
+      password: "{{ lookup('ansible.builtin.env', 'NEW_COUCHDB_PASSWORD') }}"
     database: accounts
   delegate_to: localhost
 """

@@ -49,7 +49,7 @@ EXAMPLES = r"""
   dbfleet.upgrade.couchdb_views:
     host: new.example.com
     username: admin
-    password: "{{ new_couchdb_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'NEW_COUCHDB_PASSWORD') }}"
     databases: [accounts, metrics/east]
   delegate_to: localhost
 """

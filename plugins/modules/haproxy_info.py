@@ -37,7 +37,7 @@ EXAMPLES = r"""
   dbfleet.upgrade.haproxy_info:
     url: http://lb1:8404/_haproxy_stats
     username: haproxy_stat
-    password: "{{ haproxy_stats_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'HAPROXY_PASSWORD') }}"
     backend: couchdbs
   delegate_to: localhost
   register: seen

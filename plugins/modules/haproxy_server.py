@@ -64,7 +64,7 @@ EXAMPLES = r"""
   dbfleet.upgrade.haproxy_server:
     url: http://lb1:8404/_haproxy_stats
     username: haproxy_stat
-    password: "{{ haproxy_stats_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'HAPROXY_PASSWORD') }}"
     backend: influxdb
     server: data1
     state: drain

@@ -74,10 +74,13 @@ EXAMPLES = r"""
 
 - name: Wait until every member reports its version again
   dbfleet.upgrade.influxdb_cluster_info:
-    meta_nodes: "{{ influxdb_meta_addresses }}"
+    meta_nodes:
+      - host: meta1.example.com
+      - host: meta2.example.com
+      - host: meta3.example.com
     shards: false
     username: admin
-    password: "{{ influxdb_admin_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'INFLUXDB_PASSWORD') }}"
   delegate_to: localhost
   register: influxdb_cluster
   until: influxdb_cluster is success and influxdb_cluster.problems | length == 0

@@ -57,7 +57,7 @@ EXAMPLES = r"""
       - host: data1.example.com
       - host: data2.example.com
     username: admin
-    password: "{{ influxdb_admin_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'INFLUXDB_PASSWORD') }}"
   become: true
   register: influxdb_compared
   failed_when: not influxdb_compared.equal | default(false)

@@ -64,7 +64,7 @@ EXAMPLES = r"""
     node_id: 5
     stall_timeout: 600
     username: admin
-    password: "{{ influxdb_admin_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'INFLUXDB_PASSWORD') }}"
   delegate_to: localhost
   register: influxdb_handoff
   failed_when: not influxdb_handoff.drained | default(false)

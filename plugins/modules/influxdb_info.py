@@ -51,7 +51,7 @@ EXAMPLES = r"""
     ssl: true
     ca_path: /etc/ssl/our-ca.pem
     username: admin
-    password: "{{ influxdb_admin_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'INFLUXDB_PASSWORD') }}"
     gather: [version, metadata, shards]
   delegate_to: localhost
   register: influxdb_seen

@@ -60,7 +60,7 @@ EXAMPLES = r"""
   dbfleet.upgrade.influxdb_info:
     host: old.example.com
     username: admin
-    password: "{{ influxdb_old_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'OLD_INFLUXDB_PASSWORD') }}"
   delegate_to: localhost
   register: influxdb_old
 
@@ -68,11 +68,11 @@ EXAMPLES = r"""
   dbfleet.upgrade.influxdb_metadata:
     host: data1.example.com
     username: admin
-    password: "{{ influxdb_admin_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'INFLUXDB_PASSWORD') }}"
     metadata: "{{ influxdb_old.metadata }}"
     replication: 2
     passwords:
-      telegraf: "{{ influxdb_telegraf_password }}"
+      telegraf: "{{ lookup('ansible.builtin.env', 'TELEGRAF_PASSWORD') }}"
   delegate_to: localhost
 """
 

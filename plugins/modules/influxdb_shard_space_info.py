@@ -38,7 +38,7 @@ EXAMPLES = r"""
 - name: Check the shard spaces before the migration
   dbfleet.upgrade.influxdb_shard_space_info:
     username: root
-    password: "{{ influxdb_root_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'INFLUXDB_PASSWORD') }}"
     data_age: 3y
   register: spaces
   failed_when: spaces.findings | selectattr('severity', 'eq', 'error') | length > 0

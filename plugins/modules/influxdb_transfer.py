@@ -67,7 +67,7 @@ EXAMPLES = r"""
       - host: data1.example.com
       - host: data2.example.com
     username: admin
-    password: "{{ influxdb_admin_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'INFLUXDB_PASSWORD') }}"
   become: true
 
 - name: Transfer what was written before the clients wrote to both sides
@@ -76,7 +76,7 @@ EXAMPLES = r"""
       - host: data1.example.com
       - host: data2.example.com
     username: admin
-    password: "{{ influxdb_admin_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'INFLUXDB_PASSWORD') }}"
     start: "2026-11-21T05:00:00Z"
     end: "2026-11-21T09:00:00Z"
   become: true

@@ -35,7 +35,7 @@ EXAMPLES = r"""
     data_nodes:
       - host: "{{ inventory_hostname }}"
     username: admin
-    password: "{{ influxdb_admin_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'INFLUXDB_PASSWORD') }}"
     seconds: 60
   delegate_to: localhost
   register: influxdb_writers
