@@ -33,8 +33,7 @@ REJECTED = "clients-rejected"
 ROLLOUT_BLOCKERS = (RELAPSED, REJECTED)
 """The findings of an upgraded node that hold the other nodes."""
 NOT_CHECKED = "not-checked"
-_NOTE_START = "Could not check who is affected by a difference: "
-_NOTE_END = ", and no log shows who depends on that"
+RELEASE_NOTE = "release-note"
 
 
 def finding(id_, severity, message, remedy, subjects=None, kind=""):
@@ -68,15 +67,18 @@ def not_checked(question, cause):
 def release_note(id_, difference, remedy):
     # type: (str, str, str) -> Any
     """Return the finding for a difference that holds for every server between two versions."""
-    return {"id": id_, "severity": "info", "message": _NOTE_START + difference + _NOTE_END, "remedy": remedy}
+    message = (
+        "Could not check who is affected by a difference: " + difference + ", and no log shows who depends on that"
+    )
+    return finding(id_, "info", message, remedy, subjects=[difference], kind=RELEASE_NOTE)
 
 
-def noted_difference(message):
-    # type: (Optional[str]) -> str
-    """Return the difference in the message of a release note, or "" for any other message."""
-    if message and message.startswith(_NOTE_START) and message.endswith(_NOTE_END):
-        return message[len(_NOTE_START) : -len(_NOTE_END)]
-    return ""
+def noted_difference(record):
+    # type: (Mapping[str, Any]) -> str
+    """Return the difference that a release note is about, or "" for any other finding."""
+    if record.get("kind") != RELEASE_NOTE:
+        return ""
+    return "; ".join(record["subjects"] or ())
 
 
 def relapsed_until(moment):
@@ -85,10 +87,10 @@ def relapsed_until(moment):
     return time.strftime(RELAPSED_UNTIL, time.gmtime(moment))
 
 
-def is_gap(finding):
+def is_gap(record):
     # type: (Mapping[str, Any]) -> bool
     """Return whether a finding says that a check lacked its evidence."""
-    id_ = finding["id"] or ""
+    id_ = record["id"] or ""
     if id_ == "update-unchecked":  # this warns of an automatic update that would bypass our checks
         return False
     return id_ in (NOT_CHECKED, "clients-unknown") or id_.endswith("-unchecked")

@@ -185,6 +185,11 @@ not_compared:
   returned: with O(state=compared)
   type: list
   elements: str
+awaiting_run:
+  description: Those of RV(not_checked) that the next run of a task will settle.
+  returned: with O(state=compared), if there is a baseline
+  type: list
+  elements: str
 not_checked:
   description: A sentence for each single item whose state is unknown. These never cause an RV(objection).
   returned: with O(state=compared)

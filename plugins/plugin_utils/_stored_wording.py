@@ -10,6 +10,13 @@ The texts here are those that the releases wrote. They stay as they are when a m
 from __future__ import annotations
 
 import re
+from typing import Any
+
+from ..module_utils._evidence import RELEASE_NOTE
+from ._records import Result
+from ._records.change import CLUSTER_REFUSED, DEADLINE
+
+# Plans.
 
 _ABOUT_THE_NODE = (
     "clients-unchecked",
@@ -76,3 +83,64 @@ def _phrases(finding_id: str, message: str) -> set[str]:
     if finding_id == "weatherreport":  # its counts have no unit
         text = re.sub(rf"{_NUMBER}(?![\w/-])", "#", text)
     return set(_PUNCTUATION.split(text)) - {""}
+
+
+# Reports.
+
+_NOTE_PREFIX = "Release note: "
+_RELEASE_NOTE = re.compile(
+    "Could not check who is affected by a difference: (.*), and no log shows who depends on that", re.DOTALL
+)
+
+
+def add_report_fields(report: Result) -> None:
+    """Give the records of a parsed report.json the fields that they lack. Any part of it may be invalid."""
+    for plan in _records(report.get("plan")):
+        _add_release_notes(plan)
+        for entry in _records(plan.get("nodes")):
+            entry.setdefault("reason_kind", _reason_kind(entry))
+        _add_finding_fields(plan)
+    for node in _records(report.get("nodes")):
+        for outcome in _records(node.get("outcome")):
+            outcome.setdefault("reason_kind", _reason_kind(outcome))
+            outcome.setdefault("acceptable", re.findall(r" ([\w-]+) to fleet_accept", str(outcome.get("reason"))))
+        _add_finding_fields(node)
+
+
+def _records(value: Any) -> list[Result]:
+    entries = value if isinstance(value, list) else [value]
+    return [entry for entry in entries if entry and isinstance(entry, dict)]
+
+
+def _reason_kind(record: Result) -> str | None:
+    reason = str(record.get("reason"))
+    if record.get("status") == "later" and "fleet_deadline" in reason:
+        return DEADLINE
+    if reason.startswith("Left out with its cluster"):
+        return CLUSTER_REFUSED
+    return None
+
+
+def _add_release_notes(plan: Result) -> None:
+    if "release_notes" in plan or not isinstance(plan.get("notes"), list):
+        return
+    notes = [note for note in plan["notes"] if isinstance(note, str)]
+    plan["release_notes"] = [note.removeprefix(_NOTE_PREFIX) for note in notes if note.startswith(_NOTE_PREFIX)]
+    plan["notes"] = [note.removeprefix(_NOTE_PREFIX) for note in notes]
+
+
+def _add_finding_fields(owner: Result) -> None:
+    for finding in _records(owner.get("findings")):
+        if "kind" in finding:
+            continue
+        finding["needs_review"] = "The saved plan did not show this" in str(finding.get("remedy"))
+        if note := _RELEASE_NOTE.fullmatch(str(finding.get("message"))):
+            finding.update(kind=RELEASE_NOTE, subjects=[note[1]])
+
+
+# Journals.
+
+
+def versions_in(detail: str) -> list[str]:
+    """Return the source and the target in the detail of an entry that starts a phase."""
+    return detail.split(" to ")

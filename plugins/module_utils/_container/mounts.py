@@ -38,7 +38,7 @@ def describe(engine, container):
     # type: (Engine, Dict[str, Any]) -> List[Dict[str, Any]]
     """Return the volumes and bind mounts of a container, sorted by target.
 
-    Each has source, target, is_writable, outside (the path beside which snapshots may go) and problem (or "").
+    Each has source, target, is_writable, is_anonymous, outside (the path beside which snapshots may go) and problem (or "").
     """
     file_systems = procfs.mounts()
     mounts = []
@@ -72,7 +72,14 @@ def _describe_mount(engine, container, mount, file_systems):
     problem = _storage_problem(mount, volume_type, _file_system_of(source, file_systems))
     if not problem and _was_replaced(source, target, pid_of(container)):
         problem = "a directory that is no longer at {0}, so a new container would not get it".format(source)
-    return {"source": source, "target": target, "is_writable": mount["RW"], "outside": outside, "problem": problem}
+    return {
+        "source": source,
+        "target": target,
+        "is_writable": mount["RW"],
+        "outside": outside,
+        "problem": problem,
+        "is_anonymous": bool(ANONYMOUS.match(mount.get("Name", ""))),
+    }
 
 
 def _file_system_of(path, file_systems):

@@ -553,6 +553,7 @@ def judge(before, after, announced, is_edit, accept, same=operator.eq, client_ki
         "compared": _common_kinds(before, after),
         "not_compared": one_sided_kinds + _one_sided_requests(before, after) + before.get("errors", []),
         "not_checked": sorted(set(unchecked)),
+        "awaiting_run": after.get("awaiting_run", []),
         "changes": changes,
         "findings": findings,
         "objection": _objection(findings),

@@ -12,7 +12,7 @@ from typing import Any
 from .._engine.outcome import passes_gate
 from .._engine.waves import is_ready
 from .._records import Facts, HostVars
-from .._records.change import Outcome
+from .._records.change import DEADLINE, Outcome
 from .._records.plan import PlanRecord
 
 
@@ -24,7 +24,12 @@ def not_ready(hosts: Sequence[str], hostvars: HostVars) -> list[str]:
 def held(entry: Facts, hostvars: HostVars, late: bool = False) -> Outcome:
     """Return the outcome of a node that may not start, or {}. late: its wave would start after the deadline."""
     if late:
-        return {"status": "later", "phase": "gate", "reason": "Not started, because fleet_deadline was reached."}
+        return {
+            "status": "later",
+            "phase": "gate",
+            "reason": "Not started, because fleet_deadline was reached.",
+            "reason_kind": DEADLINE,
+        }
     blocking = [host for host in entry["after"] if not passes_gate(hostvars[host])]
     if not blocking:
         return {}

@@ -85,7 +85,7 @@ def _storage_problems(layout: Layout, kept: StartNeeds) -> dict[str, str]:
         if not problem:
             continue
         # For a file that is only read, only an anonymous volume counts.
-        if path in written_paths or "anonymous" in problem:
+        if path in written_paths or mount.get("is_anonymous"):
             place = mount["target"] if mount else layout.server_path(path)
             problems[place] = problem
     return problems

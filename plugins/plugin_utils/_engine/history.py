@@ -20,6 +20,7 @@ from ...module_utils._host.journal import NAME
 from .._records import Facts
 from .._records.node import Change
 from .._records.packages import PlanPackage
+from .._stored_wording import versions_in
 from .._versions import revisions_of, same
 
 _RELEVANT = '"event": "started", "phase": "(backup|upgrade|rollback)"|"status": "(failed|ok)"'
@@ -85,7 +86,10 @@ def _add(entry: Facts, attempt: Attempt) -> None:
     if entry["status"] == "ok":
         return
     if entry["event"] == "started":
-        attempt.source, attempt.target = entry["detail"].split(" to ")
+        if "source" in entry["data"]:
+            attempt.source = entry["data"]["source"]
+        else:
+            attempt.source, attempt.target = versions_in(entry["detail"])
         if entry["phase"] == "upgrade":
             attempt.has_installed = True
     elif not attempt.failed_phase:

@@ -64,6 +64,18 @@ def _is_comparison_due(facts: Facts) -> bool:
     return not node.get("compared_with_cluster")  # that happens after the cluster's last node
 
 
+def acceptable_ids(facts: Facts) -> list[str]:
+    """Return the ids with which fleet_accept would excuse what has failed on this host."""
+    ids = set(facts.get("fleet_acceptable") or ())
+    service = _service(facts)
+    if service.get("objection"):
+        ids.update(finding["id"] for finding in service.get("findings", ()))
+    record = comparison(facts)
+    if coverage(record) == "partly" and objection(record):
+        ids.add(ACCEPT_PARTIAL)
+    return sorted(ids)
+
+
 def passes_gate(facts: Facts) -> bool:
     """Return whether the nodes that wait for this host may start."""
     return _status(facts) in ("done", "nothing") and not node_objection(facts)

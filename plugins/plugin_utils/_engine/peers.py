@@ -148,4 +148,5 @@ def peer_gate(findings: Sequence[Finding], accept: Any) -> Outcome:
     if not blockers:
         return {}
     causes = " ".join(f"{blocker['message']} ({blocker['id']}). {blocker['remedy']}." for blocker in blockers)
-    return {"status": "held", "phase": "gate", "reason": f"Not started: {causes}"}
+    acceptable = [blocker["id"] for blocker in blockers if blocker["severity"] == "blocker"]
+    return {"status": "held", "phase": "gate", "reason": f"Not started: {causes}", "acceptable": acceptable}

@@ -26,9 +26,9 @@ from .._records.packages import RollbackPackage
 from .._records.plan import PlanEntry, PlanRecord, Versions
 from .._records.run import HostSettings
 from .._report.fold import is_large
-from .._report.status import stops
+from .._report.status import FAILURES, stops
 from .hooks import is_lost_in_hooks
-from .outcome import accepted_ids, comparison
+from .outcome import acceptable_ids, accepted_ids, comparison
 from .rollout import State, not_started
 from .waves import is_verified, nothing_to_do, state_of
 
@@ -141,6 +141,8 @@ def _report_node(host: str, facts: Facts, plan_entry: PlanEntry) -> NodeResults:
         if "clients" in service:
             node["clients"] = service["clients"]
 
+    if node.get("outcome", {}).get("status") in FAILURES:
+        node["outcome"] = {**node["outcome"], "acceptable": acceptable_ids(facts)}
     if is_lost_in_hooks(facts):
         node["outcome"] = {**node["outcome"], "status": "unreachable", "reason": LOST_IN_HOOKS}
     if "outcome" not in node:

@@ -20,7 +20,7 @@ from .._plan.amounts import count_of
 from .._plan.model import FORWARD, RECOVER, release_of
 from .._plan.skipping import left_out_with
 from .._plan.verdict import names
-from .._records.change import Outcome
+from .._records.change import CLUSTER_REFUSED, DEADLINE, Outcome
 from .._records.plan import PlanRecord
 from .._report.status import stops
 
@@ -145,9 +145,15 @@ class Rollout:
                 decisions[name] = not_started("held", stop_reason)
             elif cluster in refused_member:
                 reason = left_out_with(refused_member[cluster])
-                decisions[name] = {"status": "refused", "phase": "gate", "reason": reason}
+                decisions[name] = {
+                    "status": "refused",
+                    "phase": "gate",
+                    "reason": reason,
+                    "reason_kind": CLUSTER_REFUSED,
+                }
             elif is_late:
                 decisions[name] = not_started("later", "its wave could not begin before fleet_deadline")
+                decisions[name]["reason_kind"] = DEADLINE
             else:
                 awaited = [other for other in self.after[name] if self.cluster_of[other] not in refused_member]
                 decisions[name] = _awaiting(list(dict.fromkeys([*awaited, *canaries])), states)

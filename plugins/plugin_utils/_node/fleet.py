@@ -131,6 +131,7 @@ class Fleet(Scope):
     request = Fact[HostSettings]({})
     reviewed = Fact[dict[str, list[PlanFinding]]]({})  # the node's blockers in the saved plan, by id
     withheld = Fact[list[str]]([])  # the ids that the saved plan does not let fleet_accept accept on this node
+    acceptable = Fact[list[str]]([])  # the ids with which fleet_accept would excuse a failed step
     settings_error = Fact("")  # why they could not be collected
     role = Fact("")
     machine = Fact("")

@@ -10,13 +10,13 @@ import time
 from collections.abc import Callable, Sequence
 
 from ...module_utils._errors import FleetError, problem_of
-from ...module_utils._verdict import objection
+from ...module_utils._verdict import ACCEPT_PARTIAL, objection
 from .._ansible import console
 from .._records import Facts, Finding, HostVars, Result
 from .._records.change import Swap
 from .._records.plan import PlanEntry, PlanRecord
 from .._steps.host import Host
-from .checks import blocker_messages
+from .checks import blocker_messages, blocking_findings
 from .fleet import Fleet
 
 _FIRST_SHOWN_RETRY = 2
@@ -48,12 +48,16 @@ def poll(host: Host, query: Callable[[], Result], error_of: Callable[[Result], s
 
 def require_no_blockers(fleet: Fleet, findings: Sequence[Finding]) -> None:
     """Require that the findings have no error, and no blocker that is not accepted."""
+    for finding in blocking_findings(findings, fleet.accept):
+        if finding["severity"] == "blocker":
+            fleet.acceptable += [finding["id"]]
     fail_on("; ".join(blocker_messages(findings, fleet.accept)))
 
 
 def require_complete(fleet: Fleet, fingerprint: Facts) -> None:
     """Require that a baseline left nothing out, unless that is accepted."""
-    if fingerprint["skipped"]:
+    if fingerprint["skipped"] and ACCEPT_PARTIAL not in fleet.accept:
+        fleet.acceptable += [ACCEPT_PARTIAL]
         fail_on(objection({"skipped": fingerprint["skipped"]}, fleet.accept))
 
 

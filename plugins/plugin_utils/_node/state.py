@@ -77,6 +77,7 @@ def node_state(
         remedy=state.remedy,
         is_sound=state.is_sound,
         undo=state.undo,
+        has_containers=bool(node.get("containers")),
         installed=installed,
         running=running,
         latest=changes[-1]["id"] if changes else "",
@@ -164,7 +165,7 @@ def with_state(findings: list[Finding], state: NodeState, direction: str) -> lis
     name = state["name"]
     ids = {finding["id"] for finding in findings}
     # These two findings name the variable for another service.
-    if name == "foreign" and "container" not in state["message"] and ids & {"service-unknown", "process-foreign"}:
+    if name == "foreign" and not state.get("has_containers") and ids & {"service-unknown", "process-foreign"}:
         return findings
 
     others = [finding for finding in findings if finding["id"] != "package-mismatch"]

@@ -349,6 +349,7 @@ class PlannedNode:
     hooks: tuple[Hook, ...] = ()
     footprint: tuple[str, ...] = ()
     hold: str = ""  # held or due, if fleet_hold applies
+    reason_kind: str = ""
 
     @property
     def image(self) -> str:
@@ -371,6 +372,7 @@ class PlannedNode:
             "role": self.role,
             "state": self.state,
             "reason": self.reason,
+            "reason_kind": self.reason_kind,
             "wave": self.wave or None,
             "after": list(self.after),
             "steps": steps,
@@ -430,6 +432,7 @@ def _read_planned_node(data: Reader) -> PlannedNode:
         role=data.text("role"),
         state=data.one_of("state", STATES),
         reason=data.text("reason"),
+        reason_kind=data.text("reason_kind"),
         wave=data.number("wave"),
         after=tuple(data.texts("after")),
         steps=tuple(Step(step.text("name"), step.flag("reversible")) for step in data.parts("steps")),
@@ -466,6 +469,8 @@ class Plan:
     skip_refused: str = "0"
     rollback_run: tuple[str, ...] = ()
     canaries: tuple[str, ...] | None = None  # None in a plan from before 0.6.0
+    release_notes: tuple[str, ...] = ()  # the notes that hold for every server between two versions
+    routine_notes: tuple[str, ...] = field(default=(), compare=False)  # only for the terminal
 
     def to_dict(self) -> PlanRecord:
         """Write the plan for JSON."""
@@ -481,6 +486,7 @@ class Plan:
             "verify_only": list(self.verify_only),
             "findings": [finding.to_dict() for finding in self.findings],
             "notes": list(self.notes),
+            "release_notes": list(self.release_notes),
             "verdict": self.verdict,
             "verdict_reason": self.verdict_reason,
             "wave_sizes": list(self.wave_sizes),
@@ -513,6 +519,7 @@ def read_plan(entry: Any) -> Plan:
         verify_only=tuple(data.texts("verify_only")),
         findings=tuple(_read_saved_finding(finding) for finding in data.parts("findings")),
         notes=tuple(data.texts("notes")),
+        release_notes=tuple(data.texts("release_notes")),
         verdict=data.one_of("verdict", VERDICTS),
         verdict_reason=data.text("verdict_reason"),
         **_read_rollout(data),

@@ -21,7 +21,6 @@ from typing import Any, NamedTuple
 
 from ...module_utils._container.reference import NOT_PULLED
 from ...module_utils._release import number
-from .._report import release_notes
 from .._versions import revision_tag, revisions_of
 from .ahead import keep_later_versions
 from .checks import (
@@ -75,7 +74,7 @@ from .schedule import (
     schedule,
 )
 from .skipping import skip_refused, weigh_relapses
-from .unknowns import unknowns
+from .unknowns import staging_notes, unknowns
 from .verdict import decide, names
 
 
@@ -133,6 +132,8 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
         verify_only=tuple(node.name for node in planned if node.state == NOTHING),
         findings=tuple(findings),
         notes=_notes(planned, fleet, findings, settings, paths),
+        release_notes=_release_notes(planned, settings, paths),
+        routine_notes=tuple(staging_notes(planned, paths)),
         verdict=decision.verdict,
         verdict_reason=decision.reason,
         wave_sizes=settings.wave_sizes,
@@ -293,10 +294,18 @@ def _path_notes(planned: Sequence[PlannedNode], paths: Sequence[Path]) -> list[s
         if not node.path:
             continue
         path = paths_by_id[node.path]
-        cautions = [note.text for note in path.notes if note.is_caution]
-        for text in path.notes_for(node.from_version, node.to_version, is_image=bool(node.image)):
-            notes.append(text if text in cautions else release_notes.PREFIX + text)
+        notes += path.notes_for(node.from_version, node.to_version, is_image=bool(node.image))
     return list(dict.fromkeys(notes))
+
+
+def _release_notes(planned: Sequence[PlannedNode], options: Options, paths: Sequence[Path]) -> tuple[str, ...]:
+    """Return the notes of the nodes' paths that are no cautions."""
+    if options.direction != FORWARD:
+        return ()
+    cautions: set[str] = set()
+    for path in paths:
+        cautions.update(note.text for note in path.notes if note.is_caution)
+    return tuple(text for text in _path_notes(planned, paths) if text not in cautions)
 
 
 def _hook_notes(planned: Sequence[PlannedNode], with_pending_hooks: set[str]) -> Iterable[str]:

@@ -13,7 +13,6 @@ from dataclasses import replace
 
 from ...module_utils._evidence import NOT_CHECKED
 from .model import UPGRADE, Finding, Plan, PlannedNode
-from .unknowns import STAGING_NOTE
 
 _ROUTINE_FINDINGS = ("clients-seen", "format-former")
 # How the side effects start that name the run's own files and processes, or what only a failure leads to. What it edits,
@@ -29,7 +28,7 @@ def without_routine(plan: Plan) -> Plan:
     kept_nodes = tuple(_without_side_effects(node, side_effects) for node in plan.nodes)
     refused = {finding.node for finding in plan.findings if finding.severity == "error"}
     kept_findings = tuple(finding for finding in plan.findings if not _is_routine(finding, refused))
-    kept_notes = tuple(note for note in plan.notes if not note.startswith(STAGING_NOTE))
+    kept_notes = tuple(note for note in plan.notes if note not in plan.routine_notes)
     return replace(plan, nodes=kept_nodes, findings=kept_findings, notes=kept_notes)
 
 

@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ...module_utils._evidence import ROLLOUT_BLOCKERS
-from .._report.status import LEFT_OUT
+from .._records.change import CLUSTER_REFUSED
 from .._versions import same
 from .amounts import count_of
 from .model import FORWARD, REFUSED, UPGRADE, Finding, Options, PlannedNode
@@ -22,7 +22,7 @@ from .model import FORWARD, REFUSED, UPGRADE, Finding, Options, PlannedNode
 
 def left_out_with(refused: str) -> str:
     """Return the reason of a node whose cluster has a refused member."""
-    return f"{LEFT_OUT}: {refused} was refused"
+    return f"Left out with its cluster: {refused} was refused"
 
 
 def weigh_relapses(planned: Sequence[PlannedNode], findings: Sequence[Finding]) -> list[Finding]:
@@ -60,7 +60,8 @@ def skip_refused(planned: Sequence[PlannedNode], findings: Sequence[Finding], op
         if node.name in reasons:
             entries.append(replace(node, state=REFUSED, reason=reasons[node.name]))
         elif node.state == UPGRADE and node.cluster in refused_member:
-            entries.append(replace(node, state=REFUSED, reason=left_out_with(refused_member[node.cluster])))
+            reason = left_out_with(refused_member[node.cluster])
+            entries.append(replace(node, state=REFUSED, reason=reason, reason_kind=CLUSTER_REFUSED))
         else:
             entries.append(node)
     return entries

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from ...module_utils._evidence import is_gap, noted_difference
+from ...module_utils._evidence import RELEASE_NOTE, is_gap
 from ...module_utils._text import plural
 from .._report import fold, not_checked, release_notes
 from .._report.formatting import cluster, image_label, snapshot_space, wave_sizes, wave_span
@@ -69,7 +69,7 @@ def table(
     The findings that refuse a plan come last, where the reader of a terminal starts.
     """
     is_folded = may_fold and fold.is_large(plan.nodes)
-    differences = release_notes.texts([finding.to_dict() for finding in plan.findings], plan.notes)
+    differences = release_notes.texts([finding.to_dict() for finding in plan.findings], plan.release_notes)
     omitted = []
     if differences and may_fold:
         omitted.append(plural(len(differences), "release note"))
@@ -100,7 +100,7 @@ def table(
         else:
             lines += section
     lines += _side_effect_lines(plan.nodes, is_folded)
-    if notes := release_notes.other_notes(plan.notes):
+    if notes := release_notes.other_notes(plan.notes, plan.release_notes):
         lines += ["", "Notes", *_bullets(notes)]
     if differences and not may_fold:
         lines += ["", release_notes.TITLE, *_bullets(differences)]
@@ -122,7 +122,7 @@ def _findings_by_title(plan: Plan) -> dict[str, list[Finding]]:
     sections: dict[str, list[Finding]] = {title: [] for title in titles.values()}
     sections[not_checked.TITLE] = []
     for finding in plan.findings:
-        if noted_difference(finding.message):
+        if finding.kind == RELEASE_NOTE:
             continue
         if finding.severity == "info" and is_gap(finding.to_dict()):
             sections[not_checked.TITLE].append(finding)

@@ -49,7 +49,6 @@ PREREQUISITES = (
     "meta-unreached",
 )
 
-STAGING_NOTE = "Only staging shows"
 # What only staging shows, by role.
 _SHOWN_BY_STAGING = {
     "influxdb": "how the staged version treats the settings and the data",
@@ -74,9 +73,12 @@ def unknowns(planned: Sequence[PlannedNode], findings: Sequence[Finding], paths:
     if ids:
         verb = "is" if len(ids) == 1 else "are"
         yield f"Further checks can run only after {names(ids)} {verb} fixed."
+    yield from staging_notes(planned, paths)
 
+
+def staging_notes(planned: Sequence[PlannedNode], paths: Sequence[Path]) -> Iterator[str]:
     used_paths = {node.path for node in planned if node.state != NOTHING}
     roles = [path.role for path in paths if path.id in used_paths]
     subjects = [_SHOWN_BY_STAGING[role] for role in roles if role in _SHOWN_BY_STAGING]
     for subject in dict.fromkeys(subjects):
-        yield f"{STAGING_NOTE} {subject}; it can still refuse the run."
+        yield f"Only staging shows {subject}; it can still refuse the run."

@@ -151,6 +151,7 @@ class Service(ModuleResult, total=False):
     compared: list[str]
     not_compared: list[str]
     not_checked: list[str]
+    awaiting_run: list[str]
 
 
 class ScheduledWork(TypedDict, total=False):
@@ -210,12 +211,19 @@ class Verification(TypedDict, total=False):
     differences_accepted: bool
 
 
+DEADLINE = "deadline"
+CLUSTER_REFUSED = "cluster-refused"
+"""The kinds of reasons that have their own next step: fleet_deadline, and the refusal of another member."""
+
+
 class Outcome(TypedDict, total=False):
     """fleet_outcome and fleet_failure: how the run ended for a node."""
 
     status: str  # docs/report.md lists the values
     phase: str
     reason: str
+    reason_kind: str
+    acceptable: list[str]  # the ids with which fleet_accept would excuse the failure
     source: str  # the version before a change that an earlier run made, and this run only verified
     downtime: float | None  # seconds; None if unknown
     downtime_at_least: bool  # its start is unknown, or it has not ended

@@ -93,6 +93,7 @@ class PlanEntry(Versions, total=False):  # pylint: disable=inherit-non-class
     role: str
     state: str
     reason: str
+    reason_kind: str  # as in an Outcome
     wave: int | None
     after: list[str]
     steps: list[PlanStep]
@@ -135,6 +136,7 @@ class PlanRecord(TypedDict, total=False):
     pause_after: int
     verify_only: list[str]
     notes: list[str]
+    release_notes: list[str]
     wave_sizes: list[str]
     max_failures: str
     skip_refused: str

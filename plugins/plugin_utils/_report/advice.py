@@ -19,6 +19,7 @@ from collections.abc import Callable, Sequence
 
 from ...module_utils._evidence import REJECTED
 from ...module_utils._verdict import ACCEPT_PARTIAL
+from .._records.change import CLUSTER_REFUSED
 from . import fold, interruptions, out_of_service, status
 from . import formatting as fmt
 from .handback import TITLE, handback
@@ -348,7 +349,7 @@ def _refused(node: NodeReport, context: _Context) -> list[str]:
     remedies = _remedies(node["findings"])
     if remedies:
         return [*remedies, AGAIN]
-    if (node["reason"] or "").startswith(status.LEFT_OUT):
+    if node["reason_kind"] == CLUSTER_REFUSED:
         return ["Not changed, because another node of its cluster was refused. Fix that node.", AGAIN]
     return ["Not changed. Fix the cause.", AGAIN]
 

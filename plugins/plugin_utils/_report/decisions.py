@@ -15,8 +15,6 @@ from . import interruptions
 from .records import NodeReport, Report
 from .status import is_dry, stops
 
-NOT_REVIEWED = "The saved plan did not show this"
-"""In the remedy of a blocker that fleet_accept alone cannot accept."""
 _MAX_ENTRIES = 12
 """The number of ID@HOST entries that an option may have."""
 
@@ -53,8 +51,8 @@ def _accepted_elsewhere(report: Report, ids: set[str]) -> Iterator[tuple[str, st
     A saved plan keeps that id from the node, unless the entry names the node. The module that failed cannot know that.
     """
     for node in report["nodes"]:
-        for finding_id in ids:
-            if f" {finding_id} to fleet_accept" in (node["reason"] or ""):
+        if node["outcome"]:
+            for finding_id in ids.intersection(node["outcome"]["acceptable"]):
                 yield finding_id, node["name"]
 
 
@@ -107,7 +105,7 @@ def _ids(entries: set[str]) -> set[str]:
 
 def _needs_new_plan(report: Report) -> bool:
     for node in report["nodes"]:
-        if any(NOT_REVIEWED in (finding["remedy"] or "") for finding in node["findings"]):
+        if any(finding["needs_review"] for finding in node["findings"]):
             return True
     return False
 

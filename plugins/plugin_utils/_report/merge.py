@@ -99,14 +99,16 @@ def _with_outcome(node: NodeReport, may_be_planned: bool) -> NodeReport:
         return {**node, "outcome": _outcome("unknown", None, "It was planned, but no job reported its upgrade")}
     if node["outcome"]:
         return node
-    return {**node, "outcome": _outcome(node["status"], node["phase"], node["reason"])}
+    return {**node, "outcome": _outcome(node["status"], node["phase"], node["reason"], node["reason_kind"])}
 
 
-def _outcome(status: str, phase: str | None, reason: str | None) -> NodeOutcome:
+def _outcome(status: str, phase: str | None, reason: str | None, reason_kind: str | None = None) -> NodeOutcome:
     return {
         "status": status,
         "phase": phase,
         "reason": reason,
+        "reason_kind": reason_kind,
+        "acceptable": [],
         "downtime": None,
         "downtime_at_least": False,
         "upgrade_seconds": None,
@@ -163,10 +165,12 @@ def _merged_plan(plans: Sequence[PlanReport]) -> PlanReport | None:
     entries = []
     findings = []
     notes = []
+    release_notes = []
     for plan in plans:
         entries += plan["nodes"]
         findings += plan["findings"]
         notes += plan["notes"]
+        release_notes += plan["release_notes"]
     return {
         **plans[0],
         "nodes": entries,
@@ -174,6 +178,7 @@ def _merged_plan(plans: Sequence[PlanReport]) -> PlanReport | None:
         "path": _joined(plan["path"] for plan in plans),
         "waves": _merged_waves(plans),
         "notes": list(dict.fromkeys(notes)),
+        "release_notes": list(dict.fromkeys(release_notes)),
         "verdict": _merged_verdict(plans),
         "verdict_reason": " ".join(plan["verdict_reason"] or "" for plan in plans),
     }

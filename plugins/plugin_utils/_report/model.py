@@ -18,6 +18,7 @@ from collections.abc import Mapping, Sequence
 
 from ...module_utils._errors import FleetError
 from ...module_utils._verdict import coverage
+from .._stored_wording import add_report_fields
 from .._versions import revisions_of
 from . import accepted_loss, normalize, not_checked
 from .advice import advice
@@ -84,6 +85,7 @@ def load(text: str, origin: str) -> Report:
         raise _not_a_report(origin, type(saved).__name__)
     if saved.get("schema") != SCHEMA:
         raise _not_a_report(origin, saved.get("schema"))
+    add_report_fields(saved)
     return build(saved.get("run"), saved.get("plan"), saved.get("nodes"))
 
 
@@ -187,6 +189,7 @@ def _node_report(node: Evidence, planned: PlanEntryReport, run: RunDetails, plan
         "status": result.status,
         "phase": _phase(node, result.status),
         "reason": result.reason,
+        "reason_kind": result.reason_kind,
         "downtime": _downtime(node),
         "data": coverage(node["fingerprint"]),
         "accepted_loss": loss,
@@ -255,6 +258,10 @@ def _without_node(finding: NodeFinding) -> NodeFinding:
         "message": finding["message"],
         "remedy": finding["remedy"],
         "accepted": finding["accepted"],
+        "kind": finding["kind"],
+        "subjects": finding["subjects"],
+        "amount": finding["amount"],
+        "needs_review": finding["needs_review"],
     }
 
 

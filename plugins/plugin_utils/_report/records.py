@@ -23,6 +23,10 @@ class NodeFinding(TypedDict):
     message: str | None
     remedy: str | None
     accepted: bool
+    kind: str | None
+    subjects: list[str]
+    amount: int | None
+    needs_review: bool
 
 
 class NodeOutcome(TypedDict):
@@ -31,9 +35,11 @@ class NodeOutcome(TypedDict):
     status: str | None
     phase: str | None
     reason: str | None
+    reason_kind: str | None
     downtime: float | None
     downtime_at_least: bool
     upgrade_seconds: float | None
+    acceptable: list[str]
 
 
 class DataComparison(TypedDict):
@@ -188,6 +194,7 @@ class NodeReport(Evidence):  # pylint: disable=inherit-non-class
     status: str
     phase: str | None
     reason: str | None
+    reason_kind: str | None
     downtime: float | None
     data: str
     accepted_loss: list[str]
@@ -205,6 +212,10 @@ class PlanFindingReport(TypedDict):
     message: str | None
     remedy: str | None
     accepted: bool
+    kind: str | None
+    subjects: list[str]
+    amount: int | None
+    needs_review: bool
 
 
 class PlanStepReport(TypedDict):
@@ -232,6 +243,7 @@ PlanEntryReport = TypedDict(
         "role": str | None,
         "state": str | None,
         "reason": str | None,
+        "reason_kind": str | None,
         "wave": int | None,
         "steps": list[PlanStepReport],
         "one_way": bool,
@@ -255,6 +267,7 @@ class PlanReport(TypedDict):
     waves: list[list[str]]
     findings: list[PlanFindingReport]
     notes: list[str]
+    release_notes: list[str]
     verdict: str | None
     verdict_reason: str | None
 

@@ -19,6 +19,7 @@ from typing import NamedTuple
 
 from ...module_utils._evidence import INTERRUPTED
 from ...module_utils._verdict import coverage, depth, objection
+from .._records.change import DEADLINE
 from .records import AnyFinding, Evidence, NodeReport, Phase, PlanEntryReport, PlanReport, RunDetails
 
 GOOD = ("done", "nothing")
@@ -42,9 +43,6 @@ FAILURES = tuple(status for status in BAD if status != "held")
 # A node with one of these took no part in its wave.
 NOT_STARTED = ("refused", "held", "planned", "later")
 
-LEFT_OUT = "Left out with its cluster"
-"""How the reason starts if another member of the cluster was refused."""
-
 # A node that entered one of these phases counts as changed.
 _CHANGING_PHASES = ("upgrade", "verify", "rollback")
 
@@ -54,6 +52,7 @@ class Result(NamedTuple):
 
     status: str
     reason: str | None
+    reason_kind: str | None = None
 
 
 def is_dry(run: RunDetails) -> bool:
@@ -80,7 +79,7 @@ def is_provisional(plan: PlanReport | None, nodes: Sequence[NodeReport]) -> bool
 
 def missed_deadline(node: NodeReport) -> bool:
     """Return whether fleet_deadline postponed a node, and not a pause or the replacement of a canary."""
-    return node["status"] == "later" and "fleet_deadline" in (node["reason"] or "")
+    return node["status"] == "later" and node["reason_kind"] == DEADLINE
 
 
 def is_restored(node: NodeReport, in_rollback: bool) -> bool:
@@ -167,7 +166,7 @@ def derive_status(node: Evidence, planned: PlanEntryReport, plan: PlanReport | N
         overruled = _require_comparison(node, status, planned, plan)
     if overruled is not None:
         return overruled
-    return Result(status, outcome["reason"] or planned["reason"])
+    return Result(status, outcome["reason"] or planned["reason"], outcome["reason_kind"] or planned["reason_kind"])
 
 
 def _check_comparison(node: Evidence, status: str, plan: PlanReport | None) -> Result | None:
@@ -228,7 +227,7 @@ def _without_outcome(node: Evidence, planned: PlanEntryReport, plan: PlanReport 
     """Derive the status of a node without an outcome from the plan and its timeline."""
     state = planned["state"]
     if state in ("refused", "later"):
-        return Result(state, planned["reason"])
+        return Result(state, planned["reason"], planned["reason_kind"])
     if was_changed(node):
         return Result("unknown", f"No result was reported after it entered the phase {last_phase(node)}")
     if plan is None or is_refused(plan):

@@ -61,7 +61,7 @@ class Service:
         target = {"version": version, "defaults": defaults, "package": None}
         result = baseline.predict(Observer, self.params | {"target": target}, False)
         self.params["announced"] = result["announced"]
-        differences = [noted_difference(one["message"]) for one in result["findings"]]
+        differences = [noted_difference(one) for one in result["findings"]]
         self.release_notes = [difference for difference in differences if difference]
         return messages(result)
 
@@ -76,7 +76,7 @@ class Service:
 
 
 def messages(result):
-    return {one["id"]: one["message"] for one in result["findings"] if not noted_difference(one["message"])}
+    return {one["id"]: one["message"] for one in result["findings"] if not noted_difference(one)}
 
 
 def default_ini(version):

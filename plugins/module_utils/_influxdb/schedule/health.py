@@ -51,6 +51,10 @@ class NoEvidence(Exception):
     """Nothing shows whether a task works. The message says why."""
 
 
+class NoRunYet(NoEvidence):
+    """The task's next run will show whether it works."""
+
+
 class TaskHealth(object):
     """Observes the tasks of a running server. started: when its process began.
 
@@ -116,6 +120,7 @@ class TaskHealth(object):
         dry_runs = self._dry_runs(moments)
         jobs = dict(baseline["jobs"])
         names_by_cause = collections.defaultdict(list)  # type: Dict[str, List[str]]
+        temporary_causes = set()
         for task_id, recorded in sorted(baseline["tasks"].items()):
             name = recorded["name"]
             if jobs[name] != RUNS:
@@ -124,11 +129,14 @@ class TaskHealth(object):
                 error = self._error(tasks.get(task_id), recorded, dry_runs)
             except NoEvidence as no_evidence:
                 names_by_cause[str(no_evidence)].append(name)
+                if isinstance(no_evidence, NoRunYet):
+                    temporary_causes.add(str(no_evidence))
                 continue
             if error:
                 jobs[name] = FAILS + error
         unchecked = [_sentence(name_list(names), cause) for cause, names in sorted(names_by_cause.items())]
-        return {"jobs": jobs, "unchecked": unchecked}
+        awaiting_run = [_sentence(name_list(names_by_cause[cause]), cause) for cause in sorted(temporary_causes)]
+        return {"jobs": jobs, "unchecked": unchecked, "awaiting_run": awaiting_run}
 
     def _has_succeeded(self, task):
         # type: (Task) -> bool
@@ -155,8 +163,8 @@ class TaskHealth(object):
             if run.is_manual and run.succeeded and run.started >= self._started:
                 return ""
         if dry_run.has_passed:
-            raise NoEvidence(NO_RUN_YET + ", and a dry run leaves out what is sent")
-        raise NoEvidence(NO_RUN_YET + ", and no dry run was possible")
+            raise NoRunYet(NO_RUN_YET + ", and a dry run leaves out what is sent")
+        raise NoRunYet(NO_RUN_YET + ", and no dry run was possible")
 
     def _runs(self, task):
         # type: (Task) -> List[Run]

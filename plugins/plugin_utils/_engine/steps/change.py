@@ -30,7 +30,7 @@ from .journal import announce, journal, journal_failure
 from .locks import lock_gate
 from .rounds import join_batch
 
-_HOOK_FAILED = "The after_node hook failed"
+_HOOK_FAILED = "hook-failed"
 
 
 def enter(fleet: Fleet) -> None:
@@ -103,15 +103,17 @@ def _require_hooks_succeeded(fleet: Fleet) -> None:
     if not any(fleet.host.hostvars[name]["fleet_hooks_failed"] for name in together):
         return
     if fleet.hooks_failed:
-        raise FleetError(_HOOK_FAILED)
-    raise FleetError(f"{_HOOK_FAILED} on another node of the cluster")
+        raise FleetError("The after_node hook failed", reason=_HOOK_FAILED)
+    raise FleetError("The after_node hook failed on another node of the cluster", reason=_HOOK_FAILED)
 
 
 def record_failure(fleet: Fleet) -> None:
     """Record why the upgrade failed. Leave the outcome empty if the node is to be rolled back."""
-    error = _interruption(fleet) or reason(fleet.variables["ansible_failed_result"])
+    result = fleet.variables["ansible_failed_result"]
+    error = _interruption(fleet) or reason(result)
     failed = failure(fleet.variables, error)
-    if _HOOK_FAILED in failed["reason"]:  # the last phase has ended successfully
+    has_hook_failed = "after_node" in fleet.hooks_failed or result.get("reason") == _HOOK_FAILED
+    if has_hook_failed:  # the last phase has ended successfully
         failed["phase"] = "after_node"
     fleet.failure = failed
     if _is_rollback_due(fleet, failed):

@@ -59,7 +59,12 @@ def _attempt(fleet: Fleet, phase: str) -> Facts:
         return {"verifies": fleet.earlier_upgrade["run_id"]}
     if fleet.direction != "upgrade" or not entry.get("backup_id"):
         return {}
-    return {"change": entry["backup_id"], "target": entry["to"], "package": package_id(entry.get("package"))}
+    return {
+        "change": entry["backup_id"],
+        "source": entry["from"],
+        "target": entry["to"],
+        "package": package_id(entry.get("package")),
+    }
 
 
 def journal_failure(fleet: Fleet, phase: str, detail: str) -> None:

@@ -137,7 +137,7 @@ def _show_late_findings(fleet: Fleet) -> None:
     """Print what staging has found and the run passes, because the plan is already printed."""
     in_plan = fleet.findings[: fleet.findings_in_plan]
     for finding in fleet.findings:
-        if finding in in_plan or noted_difference(finding["message"]):
+        if finding in in_plan or noted_difference(finding):
             continue
         is_minor_gap = is_gap(finding) and finding["severity"] == "info"
         if is_minor_gap or blocker_messages([finding], fleet.accept):  # the summary has it

@@ -163,6 +163,7 @@ def verdict(batch: Facts, old: Facts, new: Facts, accept: str | Sequence[str]) -
         outcome += f" with {plural(len(accepted), 'accepted exception')}"
     return {
         "record": record,
+        "acceptable": sorted({problem.id for problem in blocking} - {LOSS, LATE}),
         "objection": _difference_message(blocking_differences) if blocking_differences else objection(record),
         "detail": "; ".join([record["sentence"], *_at_most(remarks, SHOWN_IN_MESSAGE)]),
         "headline": f"{plural(len(entries), 'database')} {outcome} in the new cluster",

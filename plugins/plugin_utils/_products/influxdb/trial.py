@@ -54,6 +54,7 @@ SERVED_KEYS = {"differences", "skipped", "lost_shards", "sentence"}
 """The keys of a complete comparison with the live server."""
 GAPS_SHOWN = 3
 
+TRIAL_MISSING = "trial-missing"
 QUESTION = "the restart on a clone of the data, with the service's limits, continuous queries, subscriptions and logins"
 LIMIT_REMEDY = (
     "raise the limit where it is set, or for a unit in a drop-in (systemctl edit), and run again."
@@ -188,7 +189,7 @@ def _change_outcome(result: Facts, target: str, policy: str) -> dict[str, Any]:
 def missing_trial(cause: str) -> Finding:
     """Return the line of the report for a change that continues without the result of a trial."""
     gap: Finding = not_checked(QUESTION, cause.rstrip("."))
-    return gap
+    return {**gap, "kind": TRIAL_MISSING}
 
 
 def _findings(result: Facts, target: str) -> list[Finding]:

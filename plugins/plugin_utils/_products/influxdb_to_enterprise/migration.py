@@ -210,6 +210,11 @@ def transfer_summary(transfer: Facts) -> str:
     return ", ".join(parts)
 
 
+def acceptable_ids(result: Facts) -> list[str]:
+    """Return the ids that accept the differences in a result of influxdb_compare."""
+    return [f"values-{kind}" for kind in ("different", "extra", "unsent") if result.get(f"{kind}_values")]
+
+
 def comparison_failure(result: Facts, accept: Any) -> str:
     """Return why a result of influxdb_compare fails, with the remedy for each kind of difference."""
     problem = objection(result["comparison"], accept)

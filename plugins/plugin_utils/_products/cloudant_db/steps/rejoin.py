@@ -127,6 +127,7 @@ def _fail_on_differences(db: CloudantDb, differences: Sequence[Facts]) -> None:
     if differences:
         messages = [difference["message"] for difference in differences]
         db.fleet.fingerprint = {"level": "copies", "differences": messages}
+        db.fleet.acceptable += [difference["id"] for difference in differences]
         _reject(db, difference_message(differences))
 
 
@@ -242,6 +243,7 @@ def require_same_security(db: CloudantDb) -> None:
     # repair by majority may replace it.
     remaining = _sync_security(db, wait=db.maintenance_wait, disputed=differing)["differences"]
     if remaining and "security-changed" not in db.fleet.accept:
+        db.fleet.acceptable += ["security-changed"]
         raise FleetError(difference_message(remaining))
 
 

@@ -38,6 +38,7 @@ def require_verified(db: Migration) -> None:
     verdict = results.verdict(batch, old, new, fleet.accept)
     fleet.fingerprint = verdict["record"]
     fleet.phase_detail = verdict["detail"]
+    db.fleet.acceptable += verdict["acceptable"]
     fail_on(verdict["objection"])
     if not batch["finish"]:
         fleet.waiting = (

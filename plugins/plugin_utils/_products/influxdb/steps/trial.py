@@ -21,7 +21,7 @@ from ...._node.checks import blocker_messages
 from ...._records import Facts, Result
 from ...._versions import release
 from ..scope import InfluxDB
-from ..trial import QUESTION, missing_trial, trial_outcome, trial_refusal
+from ..trial import TRIAL_MISSING, missing_trial, trial_outcome, trial_refusal
 from ..trial_queries import input_findings, not_run
 from .data import query_deferred
 
@@ -93,7 +93,7 @@ def note_missing_trial(db: InfluxDB) -> None:
     """End a preflight: if the node will change without a trial, list that under "Not checked", once."""
     if db.tries:
         return
-    is_noted = any(QUESTION in entry["message"] for entry in db.fleet.findings)
+    is_noted = any(entry.get("kind") == TRIAL_MISSING for entry in db.fleet.findings)
     if not is_noted and _will_change(db):
         db.fleet.findings += [missing_trial(_why_no_trial(db))]
 

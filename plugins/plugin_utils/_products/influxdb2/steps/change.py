@@ -17,7 +17,6 @@ from __future__ import annotations
 import posixpath
 
 from .....module_utils._errors import FleetError, name_list
-from .....module_utils._influxdb.schedule.health import NO_RUN_YET
 from .....module_utils._version_rules.influxdb import V1_PREFIX
 from ...._node import outage, packages
 from ...._node.gates import fail_on, require_swapped
@@ -188,8 +187,7 @@ def make_up_tasks(db: InfluxDB2) -> None:
     result = catch_up(db, bolt_path=db.node["settings"]["bolt_path"], token=db.token or None)
 
     # The runs are new evidence about the tasks.
-    awaits_a_run = any(NO_RUN_YET in note for note in fleet.service.get("not_checked", []))
-    has_awaited_run = awaits_a_run and result.get("made_up")
+    has_awaited_run = fleet.service.get("awaiting_run") and result.get("made_up")
     has_new_evidence = result.get("has_failures") or has_awaited_run
     if has_new_evidence and fleet.plan_node["state"] == "upgrade":
         _compare_service_again(db)
@@ -210,7 +208,7 @@ def _compare_service_again(db: InfluxDB2) -> None:
     first_comparison = fleet.service
     observe_service(db, "compared", fleet.backup_dir, clients=None)
     # Only the first comparison has the notes on the clients.
-    notes = {note for note in first_comparison.get("not_checked", []) if NO_RUN_YET not in note}
+    notes = set(first_comparison.get("not_checked", ())) - set(first_comparison.get("awaiting_run", ()))
     notes.update(fleet.service.get("not_checked", ()))
     fleet.service = {**first_comparison, **fleet.service, "not_checked": sorted(notes)}
 

@@ -111,6 +111,7 @@ def compare(db: ToEnterprise) -> None:
     fleet.fingerprint = result["comparison"]
     fleet.phase_detail = f"{fleet.fingerprint['sentence']} on every data node ({len(db.move['data_nodes'])})"
     if objection(fleet.fingerprint, fleet.accept):
+        fleet.acceptable += migration.acceptable_ids(result)
         raise FleetError(migration.comparison_failure(result, fleet.accept))
 
 

@@ -76,7 +76,7 @@ def test_rejected_clients_hold_the_further_waves_of_an_upgrade(role, variables, 
         fleet_role=role,
         fleet_outcome={"status": "done"},
         fleet_health_options={"service": "db"},
-        fleet_plan_node={"backup_id": "change", "to": "1.4.3"},
+        fleet_plan_node={"backup_id": "change", "from": "1.3.9", "to": "1.4.3"},
         **variables,
     )
     health.check_health(fleet)

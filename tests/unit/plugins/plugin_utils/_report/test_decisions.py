@@ -55,7 +55,7 @@ def test_skipping_is_offered_if_it_frees_another_cluster():
 
 
 def test_a_failure_that_a_bare_id_did_not_excuse_gets_the_entry_that_does():
-    outcome = {"status": "unverified", "reason": "Fix it, or add verification-partial to fleet_accept."}
+    outcome = {"status": "unverified", "reason": "Fix it.", "acceptable": ["verification-partial"]}
     report = build({}, plan(node("b")).to_dict(), [{"name": "b", "outcome": outcome}])
     assert list(decisions(report, ["verification-partial"]))[-1].endswith(",verification-partial@b")
 

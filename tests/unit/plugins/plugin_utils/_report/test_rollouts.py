@@ -29,7 +29,7 @@ OUTCOMES = {
     "nothing": {"phase": "verify"},
     "refused": {"phase": "stage", "reason": "The disk is full."},
     "unstaged": {"status": "failed", "phase": "stage"},
-    "mate": {"status": "refused", "phase": "stage", "reason": "Left out with its cluster: n2 was refused."},
+    "mate": {"status": "refused", "phase": "stage", "reason": "n2 was refused.", "reason_kind": "cluster-refused"},
 }
 
 

@@ -65,4 +65,4 @@ def test_only_defaults_that_refuse_requests_warn_and_an_empty_value_is_no_change
     new["effects"] = defaults.effects(old["defaults"], new["defaults"])
     warning, note = rule.forecast(old, new)["findings"]
     assert "off -> enforce (after five failed" in warning["message"] and "1000 (larger requests" in warning["message"]
-    assert noted_difference(note["message"]) == "New default for [chttpd] backlog: 1 -> 2"
+    assert noted_difference(note) == "New default for [chttpd] backlog: 1 -> 2"

@@ -210,5 +210,5 @@ def test_a_new_cluster_needs_the_search_services_in_use(product, before, after, 
 def test_the_roles_of_a_proxy_concern_only_a_server_that_trusts_one(handler):
     settings = files(f"[chttpd]\nauthentication_handlers = {{chttpd_auth, {handler}_authentication_handler}}")
     found = client_findings(new_usage(gaps=["no log"]), settings, "3.2.2", "3.3.1")
-    [message] = [finding["message"] for finding in found if "X-Auth-CouchDB-Roles" in finding["message"]]
-    assert bool(noted_difference(message)) == (handler == "cookie")
+    [note] = [finding for finding in found if "X-Auth-CouchDB-Roles" in finding["message"]]
+    assert bool(noted_difference(note)) == (handler == "cookie")

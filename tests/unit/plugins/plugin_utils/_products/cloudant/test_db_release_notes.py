@@ -39,7 +39,7 @@ def test_another_engine_is_a_warning_only_for_code_at_risk(design, engine, check
     package = {"relations": {"Depends": "libmozjs-78-0"}}
     (found,) = compatibility.engine_findings(server, [], package, "3.5.2", survey.result(), checks_views)
     assert ("shop/_design/app" in found["message"]) == is_named
-    assert bool(noted_difference(found["message"])) != is_named
+    assert bool(noted_difference(found)) != is_named
     (unknown,) = compatibility.engine_findings(server, [], package, "3.5.2")
     assert unknown["severity"] == "warning"
 
@@ -47,7 +47,7 @@ def test_another_engine_is_a_warning_only_for_code_at_risk(design, engine, check
 def test_a_default_is_named_once_and_the_number_of_shards_is_a_release_note():
     warning, note, *_removed = compatibility.behavior_findings([], "2.3.1", "3.3.1", ["[couchdb] max_document_size"])
     assert "1 GiB" in warning["message"] and "8 MB" not in warning["message"]
-    assert "2 shards" in noted_difference(note["message"])
+    assert "2 shards" in noted_difference(note)
 
 
 @pytest.mark.parametrize(
@@ -69,4 +69,4 @@ def test_a_new_lockout_is_named_if_the_log_cannot_rule_it_out(source, level, gap
 def test_a_build_without_a_working_weatherreport_is_a_release_note(stream):
     output = "Runtime terminating during boot ({'cannot get bootfile','no_dot_erlang.boot'})"
     (note,) = weatherreport.weatherreport_gaps({"rc": 1, stream: output})
-    assert is_gap(note) and noted_difference(note["message"])
+    assert is_gap(note) and noted_difference(note)

@@ -347,7 +347,7 @@ def test_accepting_a_statement_that_fails_does_not_accept_one_that_silently_dele
 def test_the_limit_on_strings_is_a_release_note_only_for_a_server_without_any(server, affected, severity, is_general):
     findings = server.plan(Move("1.8.10", "1.12.4", "u", affected=affected))
     [note] = [finding for finding in findings if "1 MiB" in finding["message"]]
-    assert (note["severity"], bool(noted_difference(note["message"]))) == (severity, is_general)
+    assert (note["severity"], bool(noted_difference(note))) == (severity, is_general)
     assert ("picture" in note["message"]) == (severity == "warning")
     assert is_gap(note) and "skip-field-size-validation = true" in note["remedy"]
 

@@ -6,7 +6,6 @@
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.health import NO_RUN_YET
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb2.steps import change
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._products.influxdb2.test_steps import (
     WORK,
@@ -14,7 +13,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._produc
     inspected,
 )
 
-TASK = f"Could not check task a: {NO_RUN_YET}, and no dry run was possible"
+TASK = "Could not check task a"
 CLIENTS = "Could not check whether clients are served"
 
 
@@ -29,6 +28,10 @@ CLIENTS = "Could not check whether clients are served"
 )
 def test_a_task_that_has_run_meanwhile_is_checked_and_other_notes_stay(not_checked, work, expected):
     results = {"influxdb_catch_up": work, "node_service": {"not_checked": ["new"]}}
-    db, _modules = detected(inspected("2.9.1"), results, fleet_service={"not_checked": not_checked})
+    db, _modules = detected(
+        inspected("2.9.1"),
+        results,
+        fleet_service={"not_checked": not_checked, "awaiting_run": [TASK] if TASK in not_checked else []},
+    )
     change.make_up_tasks(db)
     assert db.fleet.service["not_checked"] == expected

@@ -126,7 +126,7 @@ def test_users_that_change_are_a_warning_and_short_passwords_work_before_2_7_6()
 
 def test_the_limits_of_the_primary_user_are_a_release_note():
     [found] = conversion.user_findings({**observed(administrators=["admin"]), "grants": {}}, "admin")
-    assert noted_difference(found["message"])
+    assert noted_difference(found)
 
 
 @pytest.mark.parametrize(("needed", "displaced"), [([], []), (["chronograf"], ["influxdb"])])
