@@ -12,6 +12,12 @@
         dest: /var/backups/influxdb-metastore
       register: metastore
 
+    - name: Check that the restore is possible, before the server stops
+      dbfleet.upgrade.influxdb_metastore_restore:
+        backup: /var/backups/influxdb-metastore
+      check_mode: true
+      changed_when: false
+
     - name: Stop the old version, unless a new shard or user has outdated the backup
       when: not metastore.migrated
       block:

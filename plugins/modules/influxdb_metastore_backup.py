@@ -9,30 +9,41 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_metastore_backup
-short_description: Back up and verify the metastore of InfluxDB 0.10 or 0.11
+short_description: Back up and verify the metastore of InfluxDB 0.10 to 1.x
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
+  - The metastore holds the users with their passwords and grants, the databases, retention policies, continuous queries and
+    subscriptions, and the list of shards. It holds no points; for those, use M(dbfleet.upgrade.influxdb_backup).
   - Runs C(influxd backup) against the running server. Each attempt gets a new directory below O(dest).
   - The backup must be fully readable, and list every shard in O(data_dir) and O(wal_dir) except those of C(_internal). If a shard were
     missing, the new version would reuse its id for other data. It must also match O(expect) and O(shards), if they are given.
-    On a node without shards, only O(expect) shows that O(host) is the right server.
-  - If C(raft.db) changes during the backup, the backup is repeated. Unverified backups are removed, and C(verified.json) in O(dest)
-    names the verified one.
-  - A verified backup is reused while C(raft.db) is unchanged.
-  - Does nothing on a node whose metastore is already migrated, and warns if O(dest) has no earlier backup.
-    Use M(dbfleet.upgrade.influxdb_backup) there.
-  - Needs root. The service's user needs no access to O(dest).
+    From 0.12, it must equal C(meta.db). On an older node without shards, only O(expect) shows that O(host) is the right server.
+  - If the metadata changes during the backup, the backup is repeated. Unverified backups are removed, and C(verified.json) in O(dest)
+    names the last verified one. Earlier ones stay.
+  - A verified backup is reused while the metadata is unchanged.
+  - Runs on the InfluxDB host, as root. The service's user needs no access to O(dest).
 attributes:
   check_mode:
     support: full
     description: Reports whether a backup would be taken, without running influxd.
+  diff_mode:
+    support: full
+    description: Shows the directories of the last backup and of the new one.
 options:
   dest:
     description: Directory for the backups, created with mode 0700.
     type: path
     required: true
+  any_version:
+    description:
+      - Whether to back up the metastore of 0.12 to 1.x too.
+      - By default, the module does nothing there, so that a playbook for the upgrade of 0.11 can run again. It then warns unless
+        O(dest) has the backup of that upgrade.
+    type: bool
+    default: false
+    version_added: 0.6.0
   expect:
     description: The server's current RV(dbfleet.upgrade.influxdb_info#module:metadata), to compare the backup with.
     type: dict
@@ -62,14 +73,18 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Back up the metastore
+- name: Back up the users, grants, retention policies, continuous queries and subscriptions
+  become: true
   dbfleet.upgrade.influxdb_metastore_backup:
     dest: /var/backups/influxdb-metastore
+    any_version: true
 """
 
 RETURN = r"""
 migrated:
-  description: Whether C(meta.db) has already replaced C(raft.db). The other results then describe an earlier backup in O(dest), if any.
+  description:
+    - Whether C(meta.db) has already replaced C(raft.db).
+    - Without O(any_version), the other results then describe an earlier backup in O(dest), if any.
   returned: success
   type: bool
   version_added: 0.2.0
@@ -83,7 +98,7 @@ sha256:
   returned: success
   type: str
 raft_sha256:
-  description: SHA-256 of C(raft.db) at the time of the backup. The backup is current while this is unchanged.
+  description: SHA-256 of C(raft.db) at the time of the backup. The backup is current while this is unchanged. Null from 0.12.
   returned: success
   type: str
 taken_at:
@@ -106,7 +121,7 @@ differences:
   elements: str
 on_disk:
   description: The databases and retention policies that have directories on disk.
-  returned: failure, if there is no C(raft.db)
+  returned: failure, if the metastore is missing
   type: dict
   sample: {metrics: [default, one_week]}
 """
@@ -126,6 +141,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 ARGUMENTS = dict(
     DIRECTORY_OPTIONS,
     dest={"type": "path", "required": True},
+    any_version={"type": "bool", "default": False},
     expect={"type": "dict"},
     shards={"type": "list", "elements": "dict"},
     program={"type": "path", "default": "/usr/bin/influxd"},

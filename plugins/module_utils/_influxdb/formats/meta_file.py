@@ -42,6 +42,7 @@ PASSWORD_DIGEST_LENGTH = 16
 
 # The numbers of the fields that are also picked from undecoded messages.
 DATABASES_FIELD, USERS_FIELD = 5, 6  # of the metastore
+MAX_GROUP_ID_FIELD, MAX_SHARD_ID_FIELD = 8, 9  # of the metastore
 POLICIES_FIELD, QUERIES_FIELD = 3, 4  # of a database
 SUBSCRIPTIONS_FIELD, FUTURE_LIMIT_FIELD, PAST_LIMIT_FIELD = 6, 7, 8  # of a retention policy
 
@@ -127,6 +128,32 @@ def metastore_in(content):
     """Extract the bare metastore from a backup that parse() has accepted."""
     message, _node_json = _split_backup(content)
     return message
+
+
+def as_backup(message):
+    # type: (bytes) -> bytes
+    """Return the backup that 0.12 and later write for a bare metastore."""
+    node_json = b"null\n"
+    return LENGTH.pack(MAGIC) + LENGTH.pack(len(message)) + message + LENGTH.pack(len(node_json)) + node_json
+
+
+def with_highest_ids(message, group_id, shard_id):
+    # type: (bytes, int, int) -> bytes
+    """Return a bare metastore whose next shard group and shard get the ids after these."""
+    rest = without_fields(message, (MAX_GROUP_ID_FIELD, MAX_SHARD_ID_FIELD))
+    return rest + encode(MAX_GROUP_ID_FIELD, group_id) + encode(MAX_SHARD_ID_FIELD, shard_id)
+
+
+def differing_parts(first, second):
+    # type: (bytes, bytes) -> List[str]
+    """Name the parts in which two valid bare metastores differ. The index and the nodes do not survive a restore."""
+    one = parse_metastore(first)
+    other = parse_metastore(second)
+    parts = ("cluster_id", "databases", "users", "max_shard_id", "max_shard_group_id")
+    differing = [part for part in parts if one[part] != other[part]]
+    if not same_passwords(first, second):
+        differing.append("passwords")
+    return differing
 
 
 def same_passwords(first, second):
@@ -479,8 +506,8 @@ METASTORE = _message_type(
     (3, "cluster_id", NUMBER, REQUIRED),
     (DATABASES_FIELD, "databases", DATABASE, REPEATED),
     (USERS_FIELD, "users", USER, REPEATED),
-    (8, "max_shard_group_id", NUMBER, REQUIRED),
-    (9, "max_shard_id", NUMBER, REQUIRED),
+    (MAX_GROUP_ID_FIELD, "max_shard_group_id", NUMBER, REQUIRED),
+    (MAX_SHARD_ID_FIELD, "max_shard_id", NUMBER, REQUIRED),
     (10, "data_nodes", NODE, REPEATED),
     (11, "meta_nodes", NODE, REPEATED),
 )

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Backs up the metastore of a running 0.10 or 0.11, and verifies that the backup is complete and current.
+"""Backs up the metastore of a running 0.10 to 1.x, and verifies that the backup is complete and current.
 
 Only metadata changes modify raft.db; writes, backups and a clean stop do not (observed with 0.11.1). A backup is
 therefore current while the digest of raft.db is unchanged, and an attempt during which it changes is repeated.
@@ -10,6 +10,8 @@ therefore current while the digest of raft.db is unchanged, and an attempt durin
 A backup is recorded only if it can be parsed and lists every shard on disk. It is compared with the server's metadata
 and shards only if the options expect and shards are set. An attempt that fails is removed. The recorded backup is used
 again while it is current, and verified each time. The server's own files are only read.
+
+From 0.12, meta.db takes the place of raft.db, and the backup must also equal it.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -19,14 +21,17 @@ __metaclass__ = type
 import hashlib
 import os
 import re
+import socket
 
 from ..._errors import FleetError
 from ..._host.files import digest_of, remove_entry, sync_tree
-from ..._host.paths import os_path, path_text
+from ..._host.paths import list_dir, os_path, path_text
 from ..._host.store import make_dir, read_json, write_json
-from ..formats.meta_file import content_of, counts, load, parse, shards_of
+from ..formats.meta_file import content_of, counts, differing_parts, load, metastore_in, parse, shards_of
+from ..formats.shards import CLIENT_FILE
 from ..storage.backup import MARKER, execute, expected_shards
 from .completeness import differences, named_on_disk, shards_on_disk, unknown_on_disk, unknown_to_backup
+from .effects import is_blank
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
@@ -38,13 +43,15 @@ RAFT = "raft.db"
 META_DB = "meta.db"
 """The metastore of 0.12 and later."""
 ATTEMPT = re.compile(r"^attempt-(\d+)$")
-LOST = ", or restore the directory from a backup. No other file holds the users, durations and queries"
+LOST = ", or restore a backup with influxdb_metastore_restore. No other file holds the users, durations and queries"
 NOT_SERVING = (
     "check host and program. 0.10 or 0.11 must be running; if a later version is installed, reinstall the old one first"
 )
 NOTHING_WRITTEN = (
-    "No backup was taken, because this node has the metastore of 0.12 or later. Use influxdb_backup for it."
+    "No backup was taken, because this node has the metastore of 0.12 or later. To back it up, set any_version: true"
 )
+NOT_LISTENING = "start the server, or set host to the top-level bind-address of its configuration"
+CONNECT_TIMEOUT = 10
 MAX_LISTED = 5
 """The most differences that a message lists. The result has all of them."""
 EMPTY_RESULT = {"path": None, "sha256": None, "raft_sha256": None, "taken_at": None, "attempts": 0, "counts": None}
@@ -54,23 +61,60 @@ EMPTY_RESULT = {"path": None, "sha256": None, "raft_sha256": None, "taken_at": N
 def backup(params, run_command, clock, check_mode):
     # type: (Dict[str, Any], Callable[[List[str]], Any], Callable[[], float], bool) -> Dict[str, Any]
     """Return the result of influxdb_metastore_backup. clock returns seconds since 1970."""
+    refuse_other_host(os_path(params["meta_dir"]))
     destination = Backup(params, run_command, clock)
-    if is_migrated(os_path(params["meta_dir"]), destination.shard_dirs):
+    migrated = destination.is_migrated
+    if migrated and not params["any_version"]:
         result = dict(destination.recorded(), changed=False, migrated=True)
-        if not result["path"]:
+        if not result["raft_sha256"]:
             result["warnings"] = [NOTHING_WRITTEN]
         return result
     current = destination.current()
     if current:
-        return dict(current, changed=False, migrated=False)
+        return dict(current, changed=False, migrated=migrated)
+
+    diff = destination.diff()
     if check_mode:
-        return dict(EMPTY_RESULT, changed=True, migrated=False)
-    return dict(destination.take(), changed=True, migrated=False)
+        return dict(EMPTY_RESULT, changed=True, migrated=migrated, diff=diff)
+    if migrated:
+        _refuse_closed_port(params["host"])
+    try:
+        return dict(destination.take(), changed=True, migrated=migrated, diff=diff)
+    except EnvironmentError as error:
+        raise FleetError("The backup failed: {0}".format(error), remedy="correct dest, and check its free disk space")
+
+
+def refuse_other_host(meta_dir, further_remedy=""):
+    # type: (str, str) -> None
+    """Fail unless this process can read the meta directory of a standalone server."""
+    try:
+        names = os.listdir(meta_dir)
+    except EnvironmentError as error:
+        raise FleetError(
+            "{0} cannot be read on {1}: {2}".format(path_text(meta_dir), socket.gethostname(), error.strerror),
+            "a task that runs on the InfluxDB host as root",
+            "remove delegate_to and set become, or correct meta_dir" + further_remedy,
+        )
+    if CLIENT_FILE in names and META_DB not in names:
+        raise FleetError(
+            "{0} belongs to a cluster's data node, which has no metastore".format(path_text(meta_dir)),
+            remedy="use influxdb_cluster_backup and influxdb_cluster_restore on a meta node",
+        )
+
+
+def _refuse_closed_port(address):
+    # type: (str) -> None
+    """Fail at once where influxd backup of 1.5 and later would retry for four minutes."""
+    host, _colon, port = address.rpartition(":")
+    try:
+        socket.create_connection((host.strip("[]") or "localhost", int(port)), CONNECT_TIMEOUT).close()
+    except (EnvironmentError, ValueError, OverflowError) as error:
+        raise FleetError("No backup service answers at {0}: {1}".format(address, error), "HOST:PORT", NOT_LISTENING)
 
 
 def is_migrated(meta_dir, shard_dirs=()):
     # type: (str, Sequence[str]) -> bool
-    """Return whether meta.db has replaced raft.db. If shard_dirs hold shards, it must know at least one of them."""
+    """Return whether meta.db has replaced raft.db. It must account for the shards in shard_dirs."""
     meta_db = os.path.join(meta_dir, META_DB)
     if os.path.exists(os.path.join(meta_dir, RAFT)) or not os.path.isfile(meta_db):
         return False
@@ -78,7 +122,11 @@ def is_migrated(meta_dir, shard_dirs=()):
     if not on_disk:
         return True
     # A server that starts without either file creates a meta.db that knows none of its data.
-    return not on_disk.isdisjoint(shards_of(load(meta_db), deleted=True))
+    metastore = load(meta_db)
+    if not on_disk.isdisjoint(shards_of(metastore, deleted=True)):
+        return True
+    # Otherwise, a restore may have dropped them all.
+    return not is_blank(metastore) and all(shard[2] <= metastore["max_shard_id"] for shard in on_disk)
 
 
 class Backup(object):
@@ -90,15 +138,24 @@ class Backup(object):
         self.run_command = run_command
         self.clock = clock
         self.dest = os_path(params["dest"])
-        self.raft = os.path.join(os_path(params["meta_dir"]), RAFT)
         self.data_dir = os_path(params["data_dir"])
         self.shard_dirs = [self.data_dir, os_path(params["wal_dir"])]
+        meta_dir = os_path(params["meta_dir"])
+        self.is_migrated = is_migrated(meta_dir, self.shard_dirs)
+        self._live_file = os.path.join(meta_dir, META_DB if self.is_migrated else RAFT)
+        self._digest_key = "meta_db_sha256" if self.is_migrated else "raft_sha256"
         self._record_path = os.path.join(self.dest, MARKER)
+        self._record = read_json(self._record_path)
+        if self._record and "attempt" not in self._record:
+            raise FleetError(
+                "{0} holds a backup of another kind".format(path_text(self.dest)),
+                remedy="set dest to another directory",
+            )
 
     def recorded(self):
         # type: () -> Dict[str, Any]
         """Describe the existing backup, if any, without comparing it with the server."""
-        record = read_json(self._record_path)
+        record = self._record
         if not record:
             return EMPTY_RESULT
         path = self._backup_path(record)
@@ -106,10 +163,12 @@ class Backup(object):
 
     def current(self):
         # type: () -> Optional[Dict[str, Any]]
-        """Verify and describe the existing backup. Return None if there is none, or if raft.db has changed since."""
-        raft_digest = self._raft_digest()
-        record = read_json(self._record_path)
-        if record.get("raft_sha256") != raft_digest:
+        """Verify and describe the existing backup. Return None if there is none, or if it is no longer current."""
+        # Listed first, because a new shard changes the metastore before it has files.
+        on_disk = shards_on_disk(self.shard_dirs)
+        live_digest = self._live_digest()
+        record = self._record
+        if record.get(self._digest_key) != live_digest:
             return None
         path = self._backup_path(record)
         content = content_of(path)
@@ -119,8 +178,16 @@ class Backup(object):
                 "sha256 " + record["sha256"],
                 "move {0} away and run again to take a new backup".format(path_text(self.dest)),
             )
-        metastore = self._verified(path, content, shards_on_disk(self.shard_dirs))
+        metastore = self._verified(path, content, on_disk)
         return self._result(record, metastore)
+
+    def diff(self):
+        # type: () -> Dict[str, Any]
+        """Return Ansible's diff for a new backup."""
+        before = {}
+        if self._record:
+            before["backup"] = path_text(os.path.join(self.dest, self._record["attempt"]))
+        return {"before": before, "after": {"backup": path_text(self._next_directory())}}
 
     def take(self):
         # type: () -> Dict[str, Any]
@@ -139,19 +206,25 @@ class Backup(object):
         # type: (int) -> Optional[Dict[str, Any]]
         """Take one backup in a new directory, and describe it. Return None if the metadata changed meanwhile."""
         started = self.clock()
-        raft_digest = self._raft_digest()
-        directory = self._new_directory()
+        live_digest = self._live_digest()
+        make_dir(self.dest)
+        directory = self._next_directory()
+        os.mkdir(directory, 0o700)
         try:
             # Without -database, influxd backs up the metastore alone.
             argv = [self.params["program"], "backup", "-host", self.params["host"], directory]
-            execute(argv, self.params["timeout"], self.run_command, remedy=NOT_SERVING)
+            remedy = "check host and program, and that the server answers" if self.is_migrated else NOT_SERVING
+            execute(argv, self.params["timeout"], self.run_command, remedy=remedy)
             path = single_backup(directory)
             content = content_of(path)
             on_disk = shards_on_disk(self.shard_dirs)
-            if self._raft_digest() != raft_digest:
+            live_content = content_of(self._live_file)
+            if hashlib.sha256(live_content).hexdigest() != live_digest:
                 remove_entry(directory)
                 return None
             metastore = self._verified(path, content, on_disk)
+            if self.is_migrated:
+                self._refuse_other_server(content, live_content)
         except Exception:  # never leave files that could pass for a backup
             remove_entry(directory)
             raise
@@ -159,39 +232,58 @@ class Backup(object):
             "attempt": os.path.basename(directory),
             "file": os.path.basename(path),
             "sha256": hashlib.sha256(content).hexdigest(),
-            "raft_sha256": raft_digest,
+            self._digest_key: live_digest,
             "taken_at": int(started),
             "attempts": attempt,
+            "earlier": self._earlier_checksums(),
         }
+        for option in ("meta_dir", "data_dir", "wal_dir"):
+            record[option] = os.path.normpath(self.params[option])
         sync_tree(directory)
         write_json(self._record_path, record, durable=True)
         return self._result(record, metastore)
 
-    def _new_directory(self):
+    def _refuse_other_server(self, content, meta_db):
+        # type: (bytes, bytes) -> None
+        differing = differing_parts(metastore_in(content), meta_db)
+        if differing:
+            problem = "The metastore of the server at {0} differs from {1} in {2}"
+            raise FleetError(
+                problem.format(self.params["host"], path_text(self._live_file), ", ".join(differing)),
+                remedy="check that host and meta_dir belong to one server",
+                differences=differing,
+            )
+
+    def _earlier_checksums(self):
+        # type: () -> Dict[str, str]
+        """Return the checksum of each verified attempt that still exists."""
+        checksums = dict(self._record.get("earlier", {}))
+        if self._record:
+            checksums[self._record["attempt"]] = self._record["sha256"]
+        return {name: checksums[name] for name in list_dir(self.dest) if name in checksums}
+
+    def _next_directory(self):
         # type: () -> str
-        """Create the next attempt's directory. In a used one, a restore would pick up an interrupted attempt."""
-        make_dir(self.dest)
+        """Return an unused directory. In a used one, a restore would pick up an interrupted attempt."""
         highest = 0
-        for name in os.listdir(self.dest):
+        for name in list_dir(self.dest):
             match = ATTEMPT.match(name)
             if match:
                 highest = max(highest, int(match.group(1)))
-        directory = os.path.join(self.dest, "attempt-{0}".format(highest + 1))
-        os.mkdir(directory, 0o700)
-        return directory
+        return os.path.join(self.dest, "attempt-{0}".format(highest + 1))
 
-    def _raft_digest(self):
+    def _live_digest(self):
         # type: () -> str
-        """Return the digest of raft.db. Raises FleetError if it or the data directory is missing."""
+        """Return the digest of raft.db or meta.db. Raises FleetError if it or the data directory is missing."""
         if not os.path.isdir(self.data_dir):
             raise FleetError(
                 "There is no directory {0}".format(path_text(self.data_dir)),
                 "the server's data directory",
                 "correct data_dir",
             )
-        if not os.path.isfile(self.raft):
-            raise no_raft(self.raft, self.shard_dirs)
-        return digest_of(self.raft)
+        if not os.path.isfile(self._live_file):
+            raise no_raft(self._live_file, self.shard_dirs)
+        return digest_of(self._live_file)
 
     def _verified(self, path, content, on_disk):
         # type: (str, bytes, Set[Tuple[str, str, int]]) -> Dict[str, Any]
@@ -202,6 +294,9 @@ class Backup(object):
         if self.params["expect"] is not None:
             problems += differences(self.params["expect"], metastore)
         problems += unknown_to_backup(expected, metastore)
+        if self.is_migrated:
+            # A restore leaves the files of the shards that it drops. Their ids are not used again.
+            on_disk = {shard for shard in on_disk if shard[2] > metastore["max_shard_id"]}
         problems += unknown_on_disk(on_disk, metastore)
         if problems:
             listed = "; ".join(problems[:MAX_LISTED])
@@ -220,7 +315,7 @@ class Backup(object):
 
     def _result(self, record, metastore):
         # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
-        result = {key: record[key] for key in ("sha256", "raft_sha256", "taken_at", "attempts")}
+        result = {key: record.get(key) for key in ("sha256", "raft_sha256", "taken_at", "attempts")}
         return dict(result, path=path_text(self._backup_path(record)), counts=counts(metastore))
 
 
@@ -246,7 +341,7 @@ def no_raft(raft, shard_dirs):
     """Return the error for a missing raft.db. The startup error of newer versions suggests deleting that file."""
     on_disk = sorted(named_on_disk(shard_dirs).items())
     listed = "; ".join("{0} ({1})".format(database, ", ".join(policies)) for database, policies in on_disk)
-    problem = "There is no {0}, so there is no metastore of 0.10 or 0.11 to back up. Databases (policies) on disk: {1}"
+    problem = "There is no {0}, and no meta.db that knows this server's data. Databases (policies) on disk: {1}"
     remedy = "correct meta_dir"
     if os.path.exists(os.path.join(os.path.dirname(raft), META_DB)):  # a newer version has started without it
         remedy += LOST

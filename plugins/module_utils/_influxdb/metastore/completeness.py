@@ -58,13 +58,13 @@ def differences(shown, metastore):
 
     sentences = []
     for key in sorted(set(server) - set(backup)):
-        sentences.append("{0} is missing".format(_name_of(key)))
+        sentences.append("{0} is missing".format(object_name(key)))
     for key in sorted(set(backup) - set(server)):
         # The server creates _internal by itself, which may happen after its metadata was read.
         if not _is_internal(key):
-            sentences.append("{0} is not on the server".format(_name_of(key)))
+            sentences.append("{0} is not on the server".format(object_name(key)))
     for key in sorted(set(server) & set(backup)):
-        sentences.extend(_different_properties(_name_of(key), server[key], backup[key]))
+        sentences.extend(_different_properties(object_name(key), server[key], backup[key]))
     return sentences
 
 
@@ -75,7 +75,7 @@ def _is_internal(key):
     return kind in ("database", "policy") and database == INTERNAL
 
 
-def _name_of(key):
+def object_name(key):
     # type: (Tuple[str, ...]) -> str
     """Return an object's name in messages, such as: policy "telegraf"."autogen"."""
     kind = key[0]
@@ -179,17 +179,31 @@ def nanoseconds(text):
 # Shards on disk
 
 
-def shards_on_disk(directories):
-    # type: (Sequence[str]) -> Set[Shard]
-    """List the shards of any format in the data and WAL directories, except those of _internal."""
-    shards = set()
+def shard_paths(directories):
+    # type: (Sequence[str]) -> Dict[Shard, List[str]]
+    """Return the paths of each shard of any format in the data and WAL directories."""
+    paths = {}  # type: Dict[Shard, List[str]]
     for directory in directories:
         for database in subdirectories(directory):
             for policy in subdirectories(os.path.join(directory, database)):
-                for name in list_dir(os.path.join(directory, database, policy)):
-                    if name.isdigit() and database != INTERNAL:
-                        shards.add((path_text(database), path_text(policy), int(name)))
-    return shards
+                policy_dir = os.path.join(directory, database, policy)
+                for name in list_dir(policy_dir):
+                    if name.isdigit():
+                        shard = (path_text(database), path_text(policy), int(name))
+                        paths.setdefault(shard, []).append(os.path.join(policy_dir, name))
+    return paths
+
+
+def shards_on_disk(directories):
+    # type: (Sequence[str]) -> Set[Shard]
+    """List the shards in the data and WAL directories, except those of _internal."""
+    return {shard for shard in shard_paths(directories) if shard[0] != INTERNAL}
+
+
+def shard_name(shard):
+    # type: (Shard) -> str
+    database, policy, shard_id = shard
+    return 'shard {0} of "{1}"."{2}"'.format(shard_id, database, policy)
 
 
 def named_on_disk(directories):
@@ -207,14 +221,11 @@ def unknown_on_disk(on_disk, metastore):
     # type: (Set[Shard], Dict[str, Any]) -> List[str]
     """List the shards on disk that the metastore lacks. Its deleted shards count as known."""
     missing = on_disk - shards_of(metastore, deleted=True)
-    return [
-        "shard {0[2]} of \"{0[0]}\".\"{0[1]}\" is on disk, but missing from the backup".format(shard)
-        for shard in sorted(missing)
-    ]
+    return [shard_name(shard) + " is on disk, but missing from the backup" for shard in sorted(missing)]
 
 
 def unknown_to_backup(expected, metastore):
     # type: (Set[Shard], Dict[str, Any]) -> List[str]
     """List the server's shards that the metastore lacks. One that it marks as deleted has expired since."""
     missing = expected - shards_of(metastore, deleted=True)
-    return ["shard {0[2]} of \"{0[0]}\".\"{0[1]}\" is missing".format(shard) for shard in sorted(missing)]
+    return [shard_name(shard) + " is missing" for shard in sorted(missing)]

@@ -2,149 +2,100 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Restores a verified metastore backup with the new binary while the server is stopped.
+"""Migrates raft.db to meta.db: restores a current backup with the new binary while the server is stopped.
 
 It is refused if a server uses the meta directory, if that has a meta.db already, or if raft.db has changed since the
 backup. Afterwards meta.db must equal the backup, including the passwords. After a failure the original directory is put
 back, and after a kill the next call does that first. Shards are neither read nor changed.
-
-The keep directory serves one restore. former/ is the original meta directory; it appears atomically and never changes.
-restore.json holds the step: "changing" means that former/ must be put back first, and "restored" records the result.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import grp
 import os
-import pwd
-import stat
 
-from ..._errors import FleetError
+from ..._errors import FleetError, name_list
 from ..._host import files, links
-from ..._host.error_output import failure_text
 from ..._host.files import digest_of
-from ..._host.paths import os_path, path_text
-from ..._host.store import make_dir, read_json, write_json
-from ..formats.meta_file import content_of, counts, load, metastore_in, parse, same_passwords
-from .backup import META_DB, RAFT, single_backup
+from ..._host.paths import matches, os_path, path_text
+from ..formats.meta_file import load
+from .backup import META_DB, RAFT
+from .influxd_restore import owner_of, run_restore, staged, verify_restore
+from .original import CHANGING, KEEP_SUFFIX, RESTORED, OriginalCopy, refuse_nested
 from .process import refuse_running
+from .raft_log import TAKE_ANOTHER, refuse_other_state
+from .source import LEGACY_NAME, Source  # noqa: F401 (read by type comments)
 
 try:
-    from typing import Any, Callable, Dict, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 NODE_JSON = "node.json"
-CHANGING = "changing"
-RESTORED = "restored"
-RESTORED_PARTS = ("cluster_id", "databases", "users", "max_shard_id", "max_shard_group_id")
-"""The parts that must be equal in meta.db and its backup."""
-
-
-class OriginalCopy(object):
-    """The copy of the original meta directory, and the progress of the restore."""
-
-    def __init__(self, directory):
-        # type: (str) -> None
-        self.directory = directory
-        self.former = os.path.join(directory, "former")
-        self._progress_path = os.path.join(directory, "restore.json")
-
-    def progress(self):
-        # type: () -> Dict[str, Any]
-        """Return the content of restore.json, or {}."""
-        return read_json(self._progress_path)
-
-    def save_progress(self, **progress):
-        # type: (**Any) -> None
-        write_json(self._progress_path, progress, durable=True)
-
-    def is_interrupted(self):
-        # type: () -> bool
-        return self.progress().get("step") == CHANGING
-
-    def refuse_other(self, meta):
-        # type: (str) -> None
-        """Fail if an existing copy differs from the current directory. The copy is never replaced."""
-        if not os.path.isdir(self.former) or self.is_interrupted():
-            return
-        if files.tree_listing(self.former) != files.tree_listing(meta):
-            raise FleetError(
-                "{0} is a copy of an earlier state of {1}".format(path_text(self.former), path_text(meta)),
-                "a new directory, or a copy of the current state",
-                "set keep to another directory",
-            )
-
-    def take(self, meta):
-        # type: (str) -> None
-        """Copy the meta directory and verify the copy, unless one exists."""
-        if os.path.isdir(self.former):
-            return
-        make_dir(self.directory)
-        partial = self.former + ".partial"
-        files.remove_entry(partial)
-        files.copy_entry(meta, partial)
-        copy_times(meta, partial)
-        if files.tree_listing(partial) != files.tree_listing(meta):
-            raise FleetError(
-                "The copy {0} differs from {1}".format(path_text(partial), path_text(meta)),
-                "an equal copy",
-                "check both disks",
-            )
-        files.sync_tree(partial)
-        os.rename(partial, self.former)
-
-    def put_back(self, meta):
-        # type: (str) -> None
-        """Restore the copy. This is resumable, because the progress file is removed last."""
-        if self.progress():
-            self.save_progress(step=CHANGING)
-        files.mirror_entry(self.former, meta)
-        copy_times(self.former, meta)
-        files.sync_tree(meta)
-        files.remove_file(self._progress_path)
 
 
 class Restore(object):
-    """One restore. The methods are in the order in which they are called."""
+    """One migration. The methods are in the order in which they are called."""
 
-    def __init__(self, params, run_command, clock):
-        # type: (Dict[str, Any], Callable[..., Any], Callable[[], float]) -> None
+    def __init__(self, params, source, run_command, clock):
+        # type: (Dict[str, Any], Source, Callable[..., Any], Callable[[], float]) -> None
         self.params = params
+        self.source = source
         self.run_command = run_command
         self.clock = clock
         self.meta = links.resolve(os_path(params["meta_dir"]))
         self.raft = os.path.join(self.meta, RAFT)
         self.meta_db = os.path.join(self.meta, META_DB)
-        self.original = OriginalCopy(os.path.realpath(os_path(params["keep"])))
-        self.owner = owner_of(params["owner"], params["group"])
-        self.content = expected_backup(os_path(params["backup"]), params["sha256"])
-        self.metastore = parse(self.content, path_text(params["backup"]))
+        self.raft_digest = params["raft_sha256"] or source.record.get("raft_sha256")
+        self.original = OriginalCopy(links.resolve(self._keep()))
+        self.owner = owner_of(params, self.meta)
+
+    def _keep(self):
+        # type: () -> str
+        if self.params["keep"]:
+            return os_path(self.params["keep"])
+        if self.raft_digest:
+            return os.path.dirname(self.source.path) + "-original"
+        # The vendor's steps put the backup in /tmp.
+        return os.path.join(self.meta + KEEP_SUFFIX, "raft-{0}".format(self.source.metastore["index"]))
 
     def is_restored(self):
         # type: () -> bool
-        """Return whether meta.db came from this backup. Its index may have grown since."""
+        """Return whether this migration made meta.db. The server may have changed that since."""
         progress = self.original.progress()
-        if progress.get("step") != RESTORED or progress["backup"] != self.params["sha256"]:
+        if progress.get("backup") != self.source.sha256:
             return False
-        if os.path.exists(self.raft) or not os.path.exists(self.meta_db):
-            return False
-        current = load(self.meta_db)
-        return current["cluster_id"] == self.metastore["cluster_id"] and current["index"] >= progress["index"]
+        if progress["step"] == RESTORED:
+            return self.has_reached(progress["index"])
+        # influxd restore adds one to the index. More is the work of a server, which putting back the copy would lose.
+        return self.has_reached(self.source.metastore["index"] + 2)
 
-    def refuse(self, proc):
+    def has_reached(self, index):
+        # type: (int) -> bool
+        """Return whether raft.db is gone, and meta.db is of the backup's server and has at least an index."""
+        if os.path.exists(self.raft):
+            return False
+        try:
+            current = load(self.meta_db)
+        except FleetError:  # lost or damaged
+            return False
+        return bool(current["cluster_id"] == self.source.metastore["cluster_id"] and current["index"] >= index)
+
+    def refuse(self, proc="/proc"):
         # type: (str) -> None
         """Raise FleetError unless the restore is safe. proc: the path of /proc."""
         # influxd does not check for a running server or existing metadata (cmd/influxd/restore/restore.go).
         refuse_nested(self.meta, self.original.directory)
-        refuse_running(self.meta, self.raft, proc)
         # After an interruption, the restore begins from the copy.
         starting_dir = self.original.former if self.original.is_interrupted() else self.meta
         refuse_meta_db(os.path.join(starting_dir, META_DB))
-        refuse_stale(os.path.join(starting_dir, RAFT), self.params["raft_sha256"])
+        if self.raft_digest:
+            refuse_stale(os.path.join(starting_dir, RAFT), self.raft_digest)
+        else:
+            refuse_other_state(os.path.join(starting_dir, RAFT), self.source.metastore)
         self.original.refuse_other(self.meta)
+        refuse_running(self.meta, self.raft, proc)
 
     def perform(self):
         # type: () -> None
@@ -152,11 +103,11 @@ class Restore(object):
         if self.original.is_interrupted():
             self.original.put_back(self.meta)
         self.original.take(self.meta)
-        backup_digest = self.params["sha256"]
+        backup_digest = self.source.sha256
         self.original.save_progress(step=CHANGING, backup=backup_digest)
         try:
             self._run_influxd()
-            index = self._verify()
+            index = verify_restore(self.meta, self.source.message)
             self._prepare_for_start()
         except Exception as error:  # after any failure, the old version must be able to start
             self._undo(error)
@@ -165,37 +116,13 @@ class Restore(object):
 
     def _run_influxd(self):
         # type: () -> None
-        directory = os.path.dirname(os_path(self.params["backup"]))
-        argv = [self.params["program"], "restore", "-metadir=" + self.meta, directory]
-        result = self.run_command(["timeout", "-k", "10", str(self.params["timeout"])] + argv)
-        if result.rc == 0:
+        directory, name = os.path.split(self.source.path)
+        # A restore takes the last meta.*, complete or not (restore.go, unpackMeta).
+        if LEGACY_NAME.match(name) and matches(directory, "meta.*") == [self.source.path]:
+            run_restore(self.params, self.run_command, directory, self.meta)
             return
-        raise FleetError(
-            "{0} failed (exit code {1}): {2}".format(path_text(" ".join(argv)), result.rc, failure_text(result)),
-            "a restored metastore",
-            "check that the binary is 0.12 or later; the meta directory is unchanged",
-        )
-
-    def _verify(self):
-        # type: () -> int
-        """Check that meta.db equals the backup and that raft.db is gone. Return the metastore's index."""
-        if os.path.exists(self.raft):
-            raise FleetError(
-                "{0} still exists".format(path_text(self.raft)),
-                "that the restore removes it, as that of 0.12 and later does",
-                "install the new version first; the meta directory is unchanged",
-            )
-        restored = load(self.meta_db)
-        differing = [part for part in RESTORED_PARTS if restored[part] != self.metastore[part]]
-        if not same_passwords(metastore_in(self.content), content_of(self.meta_db)):
-            differing.append("passwords")
-        if differing:
-            raise FleetError(
-                "{0} differs from the backup in {1}".format(path_text(self.meta_db), ", ".join(differing)),
-                "what {0} holds".format(path_text(self.params["backup"])),
-                "check that no other process uses the meta directory, which is unchanged",
-            )
-        return int(restored["index"])
+        with staged(self.source.message) as directory:
+            run_restore(self.params, self.run_command, directory, self.meta)
 
     def _prepare_for_start(self):
         # type: () -> None
@@ -215,49 +142,31 @@ class Restore(object):
             remedy = "run again, which restores it first, or copy {0} to {1}"
             raise FleetError(problem, remedy=remedy.format(path_text(self.original.former), path_text(self.meta)))
 
-    def result(self, changed, started):
-        # type: (bool, float) -> Dict[str, Any]
-        """Return the module's result. started: when the module began, by the clock."""
-        is_restored = self.is_restored()
-        return {
-            "changed": changed,
-            "path": path_text(self.meta_db),
-            "sha256": digest_of(self.meta_db) if is_restored else None,
-            "kept": path_text(self.original.former),
-            "counts": counts(self.metastore),
-            "restored_at": self.original.progress()["restored_at"] if is_restored else None,
-            "seconds": round(self.clock() - started, 3),
-        }
+    def result(self):
+        # type: () -> Dict[str, Any]
+        """Return the fields of the module's result that describe this migration."""
+        result = {"kept": path_text(self.original.former)}  # type: Dict[str, Any]
+        if self.is_restored():
+            result["sha256"] = digest_of(self.meta_db)
+            result["restored_at"] = self.original.progress().get("restored_at")
+        return result
 
 
 # Preconditions
 
 
-def expected_backup(path, digest):
-    # type: (str, str) -> bytes
-    """Read the backup, which must be the only one in its directory and have the verified checksum."""
-    if os.path.basename(single_backup(os.path.dirname(path))) != os.path.basename(path):
-        raise FleetError(
-            "{0} is not the backup in its directory".format(path_text(path)), "the path of a meta.NN", "correct backup"
-        )
-    if digest_of(path) != digest:
-        raise FleetError(
-            "{0} has the SHA-256 {1}".format(path_text(path), digest_of(path)),
-            digest + ", as when it was verified",
-            "take a new backup with the old version",
-        )
-    return content_of(path)
-
-
-def refuse_nested(meta, keep):
-    # type: (str, str) -> None
-    """Fail if the two directories are the same, or one is inside the other."""
-    if (keep + os.sep).startswith(meta + os.sep) or (meta + os.sep).startswith(keep + os.sep):
-        raise FleetError(
-            "{0} and {1} overlap".format(path_text(keep), path_text(meta)),
-            "separate directories",
-            "set keep to another directory",
-        )
+def refuse_cluster(metastore):
+    # type: (Dict[str, Any]) -> None
+    """Refuse the member of a cluster, because the new version would serve only its own shards."""
+    for kind in ("data_nodes", "meta_nodes"):
+        members = [node["tcp_host"] or node["host"] for node in metastore[kind]]
+        if len(members) > 1:
+            raise FleetError(
+                "The node belongs to a cluster of {0} ({1})".format(len(members), name_list(members)),
+                "a standalone server",
+                "move the cluster's data to a new server by export and import",
+                reason="metastore-cluster",
+            )
 
 
 def refuse_meta_db(path):
@@ -285,39 +194,6 @@ def refuse_stale(raft, digest):
         raise FleetError(
             problem.format(path_text(raft), current_digest),
             digest,
-            "start the old version and take a new backup. Restoring a stale one mixes up databases",
+            TAKE_ANOTHER,
             reason="metastore-stale",
         )
-
-
-def owner_of(owner, group):
-    # type: (str, str) -> Tuple[int, int]
-    """Resolve a user and a group, given as names or ids."""
-    try:
-        uid = int(owner) if owner.isdigit() else pwd.getpwnam(owner).pw_uid
-        gid = int(group) if group.isdigit() else grp.getgrnam(group).gr_gid
-    except KeyError as error:
-        raise FleetError(
-            "Unknown user or group: {0}".format(str(error).strip("'\"")),
-            "the user and group of the service",
-            "correct owner and group",
-        )
-    return uid, gid
-
-
-# Directory trees
-
-
-def copy_times(source, target):
-    # type: (str, str) -> None
-    """Copy the timestamps of a tree, contents first. Python 2.7 lacks nanosecond precision."""
-    info = os.lstat(source)
-    if stat.S_ISLNK(info.st_mode) or not os.path.lexists(target):
-        return
-    if stat.S_ISDIR(info.st_mode):
-        for name in os.listdir(source):
-            copy_times(os.path.join(source, name), os.path.join(target, name))
-    if hasattr(info, "st_mtime_ns"):
-        os.utime(target, ns=(info.st_atime_ns, info.st_mtime_ns))
-    else:
-        os.utime(target, (info.st_atime, info.st_mtime))

@@ -2,9 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The module influxdb_metastore_restore: completes its options from the backup's record, and predicts in check mode.
+"""The module influxdb_metastore_restore: chooses between the migration of raft.db and the replacement of meta.db.
 
-Without a verified backup, a node that is already migrated is left as it is, and any other is refused.
+A playbook for 0.11 may run again, or on a server that never had raft.db. Without the option force, it changes nothing
+there and does not fail.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -13,109 +14,198 @@ __metaclass__ = type
 
 import os
 
-from ..._errors import FleetError, problem_of
+from ..._errors import FleetError, name_list, problem_of
+from ..._host.files import digest_of
 from ..._host.paths import os_path, path_text
-from ..._host.store import read_json
-from ..storage.backup import MARKER
-from .backup import META_DB, RAFT, is_migrated
-from .restore import Restore
+from ..formats.meta_file import counts
+from .backup import META_DB, RAFT, is_migrated, refuse_other_host
+from .completeness import shard_name, shard_paths, shards_on_disk, unknown_on_disk
+from .process import refuse_running
+from .replacement import Replacement
+from .restore import Restore, refuse_cluster
+from .source import Source, find_source  # noqa: F401 (read by type comments)
 
 try:
     from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-
 PENDING = ("no-backup", "running", "metastore-stale")
 """The refusals that the earlier tasks of a playbook remove, but not in check mode."""
+MIGRATION_DIFF = {"before": {"metastore": RAFT}, "after": {"metastore": META_DB}}
+ALREADY_MIGRATED = (
+    "Nothing was restored, because this server's metastore is already migrated and may be newer than the backup. "
+    "To replace it, set force: true"
+)
 
 
 def restore(params, run_command, clock, check_mode=False, proc="/proc"):
     # type: (Dict[str, Any], Callable[..., Any], Callable[[], float], bool, str) -> Dict[str, Any]
     """Return the module's result. On a FleetError, the meta directory is unchanged."""
     started = clock()
-    meta = os_path(params["meta_dir"])
-    if not os.path.isdir(meta):
-        raise FleetError("There is no directory {0}".format(path_text(meta)), remedy="correct meta_dir")
-    options = _completed(params, meta)
-    if options is None and is_migrated(meta):
-        return _result_without_restore(meta, changed=False)
-
+    refuse_other_host(os_path(params["meta_dir"]), ", or create it for the service's user if it is lost")
+    source = find_source(params["backup"] or "", params["sha256"])
+    task = _Task(_with_directories(params, source), run_command, clock, check_mode, proc)
     try:
-        if options is None:
-            raise _no_backup(params["backup"] or "The option backup")
-        operation = Restore(options, run_command, clock)
-        if operation.is_restored():
-            return operation.result(changed=False, started=started)
-        operation.refuse(proc)
-    except FleetError as error:
-        if not check_mode or not _is_pending(error, meta):
-            raise
-        warning = problem_of(error) + ". Check mode assumes that an earlier task changes that"
-        return dict(_result_without_restore(meta, changed=True), warnings=[warning])
-
-    if not check_mode:
-        operation.perform()
-    return operation.result(changed=True, started=started)
+        if source:
+            task.restore(source)
+        else:
+            task.without_backup()
+    except EnvironmentError as error:
+        raise FleetError("The restore failed: {0}".format(error), remedy="run as root, and check the free disk space")
+    return dict(task.result, seconds=round(clock() - started, 3))
 
 
-def _is_pending(error, meta):
-    # type: (FleetError, str) -> bool
-    """Return whether an earlier task would remove a refusal, on a node that still has its raft.db."""
-    return error.facts.get("reason") in PENDING and os.path.isfile(os.path.join(meta, RAFT))
+def _with_directories(params, source):
+    # type: (Dict[str, Any], Optional[Source]) -> Dict[str, Any]
+    """Complete data_dir and wal_dir: as recorded with a backup of this meta directory, or else beside that."""
+    meta_dir = os.path.normpath(params["meta_dir"])
+    recorded = {}  # type: Dict[str, str]
+    if source and source.record.get("meta_dir") == meta_dir:
+        recorded = source.record
+    completed = dict(params)
+    for name in ("data", "wal"):
+        option = name + "_dir"
+        completed[option] = params[option] or recorded.get(option) or os.path.join(os.path.dirname(meta_dir), name)
+    return completed
 
 
-def _result_without_restore(meta, changed):
-    # type: (str, bool) -> Dict[str, Any]
-    return {
-        "sha256": None,
-        "kept": None,
-        "counts": None,
-        "restored_at": None,
-        "path": path_text(os.path.join(meta, META_DB)),
-        "seconds": 0.0,
-        "changed": changed,
-    }
+class _Task(object):
+    """One call of the module, which fills in result."""
 
+    def __init__(self, params, run_command, clock, check_mode, proc):
+        # type: (Dict[str, Any], Callable[..., Any], Callable[[], float], bool, str) -> None
+        self.params = params
+        self.run_command = run_command
+        self.clock = clock
+        self.check_mode = check_mode
+        self.proc = proc
+        self.meta = os_path(params["meta_dir"])
+        self.raft = os.path.join(self.meta, RAFT)
+        self.meta_db = os.path.join(self.meta, META_DB)
+        self.shard_dirs = [os_path(params["data_dir"]), os_path(params["wal_dir"])]
+        self.result = {
+            "changed": False,
+            "path": path_text(os.path.realpath(self.meta_db)),
+            "sha256": None,
+            "kept": None,
+            "counts": None,
+            "restored_at": None,
+            "dropped": {"users": [], "shards": []},
+            "warnings": [],
+        }  # type: Dict[str, Any]
 
-def _completed(params, meta):
-    # type: (Dict[str, Any], str) -> Optional[Dict[str, Any]]
-    """Return the options with their defaults, or None if there is no verified backup.
+    def without_backup(self):
+        # type: () -> None
+        problem = "{0} holds no backup of the metastore".format(path_text(self.params["backup"] or "The option backup"))
+        error = FleetError(
+            problem,
+            "a directory on this host that influxdb_metastore_backup or influxd backup wrote",
+            "correct backup, or take one while the server runs",
+            reason="no-backup",
+        )
+        if os.path.exists(self.raft):
+            self._refuse_bolt_shards()
+            self._raise_unless_pending(error)
+            self.result.update(changed=True, diff=MIGRATION_DIFF)
+        elif not self.params["force"] and is_migrated(self.meta, self.shard_dirs):
+            self.result["warnings"].append(problem + ", so nothing was restored. The server keeps its meta.db")
+        else:
+            raise error
 
-    The option backup is either the dest of influxdb_metastore_backup, or the file in one of its attempts.
-    """
-    path = os_path(params["backup"] or "")
-    if os.path.isfile(path):  # DEST/attempt-N/meta.NN
-        dest = os.path.dirname(os.path.dirname(path))
-    else:
-        dest = path
-    record = {}  # type: Dict[str, Any]
-    if os.path.isdir(dest):
-        record = read_json(os.path.join(dest, MARKER))
-    if record and dest == path:
-        path = os.path.join(dest, record["attempt"], record["file"])
-    if not os.path.isfile(path):
-        return None
+    def restore(self, source):
+        # type: (Source) -> None
+        self.result["counts"] = counts(source.metastore)
+        migration = Restore(self.params, source, self.run_command, self.clock)
+        is_restored = migration.is_restored()
+        is_interrupted = migration.original.is_interrupted() and not is_restored
+        if os.path.exists(self.raft) or (is_interrupted and source.is_of_raft()):
+            self._migrate(migration)
+        elif self.params["force"]:
+            self._replace(source)
+        elif is_restored:
+            self.result.update(migration.result())
+        elif source.is_of_raft() and migration.has_reached(source.metastore["index"]):
+            self.result["warnings"].append(ALREADY_MIGRATED)
+        else:
+            self._replace(source)
 
-    owner = os.stat(meta)
-    defaults = {
-        "sha256": record.get("sha256"),
-        "raft_sha256": record.get("raft_sha256"),
-        "keep": os.path.dirname(path) + "-original",
-        "owner": str(owner.st_uid),
-        "group": str(owner.st_gid),
-    }
-    completed = {name: params[name] or default for name, default in defaults.items()}
-    if not all(completed.values()):  # neither the options nor a record have the digests
-        return None
-    return dict(params, backup=path_text(path), **completed)
+    def _migrate(self, migration):
+        # type: (Restore) -> None
+        source = migration.source
+        if not source.is_of_raft():
+            raise FleetError(
+                "{0} is a backup of 0.12 or later, but this server has a raft.db".format(path_text(source.path)),
+                "a backup that was taken while 0.10 or 0.11 served",
+                "correct backup or meta_dir",
+            )
+        refuse_cluster(source.metastore)
+        self._refuse_bolt_shards()
+        try:
+            migration.refuse(self.proc)
+            self._refuse_unknown_shards(source)
+        except FleetError as error:
+            self._raise_unless_pending(error)
+        if not self.check_mode:
+            migration.perform()
+        diff = dict(MIGRATION_DIFF, after=dict(self.result["counts"], metastore=META_DB))
+        self.result.update(migration.result(), changed=True, diff=diff)
 
+    def _replace(self, source):
+        # type: (Source) -> None
+        replacement = Replacement(self.params, source, self.clock())
+        if not replacement.is_needed():
+            self.result["sha256"] = digest_of(self.meta_db)
+            return
+        if source.is_of_raft():
+            refuse_cluster(source.metastore)
+            self._refuse_bolt_shards()
+        replacement.refuse()
+        try:
+            refuse_running(self.meta, self.raft, self.proc)
+        except FleetError as error:
+            self._raise_unless_pending(error)
 
-def _no_backup(path):
-    # type: (str) -> FleetError
-    return FleetError(
-        "{0} holds no verified backup".format(path_text(path)),
-        "the dest of influxdb_metastore_backup, whose record shows that the backup is current",
-        "correct backup, or run that module while the old version serves",
-        reason="no-backup",
-    )
+        self.result.update(
+            changed=True,
+            kept=path_text(replacement.original().former),
+            dropped=replacement.dropped(),
+            diff=dict(
+                replacement.effects.diff(), before_header=self.result["path"], after_header=path_text(source.path)
+            ),
+        )
+        self.result["warnings"] += replacement.losses()
+        if not self.check_mode:
+            replacement.perform(self.run_command, self.proc)
+            self.result.update(sha256=digest_of(self.meta_db), restored_at=int(self.clock()))
+
+    def _raise_unless_pending(self, error):
+        # type: (FleetError) -> None
+        if not self.check_mode or error.facts.get("reason") not in PENDING:
+            raise error
+        self.result["warnings"].append(problem_of(error) + ". Check mode assumes that another task changes that")
+
+    def _refuse_bolt_shards(self):
+        # type: () -> None
+        """Refuse shards in the formats b1 and bz1, which are single files. The new version would skip them."""
+        paths = shard_paths(self.shard_dirs[:1])
+        shards = sorted(shard for shard in shards_on_disk(self.shard_dirs[:1]) if os.path.isfile(paths[shard][0]))
+        shard_ids = sorted(shard_id for _database, _policy, shard_id in shards)
+        if not set(shard_ids) <= set(self.params["drop_shards"]):
+            names = name_list([shard_name(shard) for shard in shards])
+            raise FleetError(
+                "The new version cannot read the formats b1 and bz1, so it would hide the points in " + names,
+                remedy="convert them first with influx_tsm, or set drop_shards: {0}".format(shard_ids),
+                reason="drops-shards",
+            )
+
+    def _refuse_unknown_shards(self, source):
+        # type: (Source) -> None
+        """Refuse shards whose ids the new version would reuse. influxd backup does not look for them."""
+        highest = source.metastore["max_shard_id"]
+        newer = {shard for shard in shards_on_disk(self.shard_dirs) if shard[2] > highest}
+        if newer:
+            raise FleetError(
+                "The new version would reuse the ids of shards: " + name_list(unknown_on_disk(newer, source.metastore)),
+                remedy="correct data_dir and wal_dir, or move these shards away",
+            )

@@ -489,14 +489,22 @@ def unpack_meta(path, size):
     if not os.path.isfile(path):
         raise broken(path, "it is missing")
     with open(path, "rb") as stream:
-        content = stream.read()
+        message = portable_metastore(path, stream.read())
+    if len(message) != size:
+        raise broken(path, "it does not hold {0} bytes of metadata, as the manifest says".format(size))
+    return parse_metastore(message, path_text(path))
+
+
+def portable_metastore(path, content):
+    # type: (str, bytes) -> bytes
+    """Return the bare metastore in the content of a .meta file."""
     try:
         metastores = [value for number, kind, value in fields(content) if number == METASTORE_FIELD and kind == BYTES]
     except ValueError as error:
         raise broken(path, str(error))
-    if len(metastores) != 1 or len(metastores[0]) != size:
-        raise broken(path, "it does not hold {0} bytes of metadata, as the manifest says".format(size))
-    return parse_metastore(metastores[0], path_text(path))
+    if len(metastores) != 1:
+        raise broken(path, "it does not hold one metastore")
+    return bytes(metastores[0])
 
 
 def read_archive(path, size):

@@ -17,15 +17,14 @@ __metaclass__ = type
 
 import os
 
-from ..._errors import FleetError, name_list
 from ..._host.paths import move_aside, os_path, path_text
 from ..._swap.data import DataChange
 from ..._text import plural
 from ..formats.meta_file import load, shards_of
 from ..metastore.backup import META_DB, RAFT
 from ..metastore.completeness import shards_on_disk
-from ..metastore.restore import refuse_stale
-from ..metastore.restore_task import restore
+from ..metastore.restore import Restore, refuse_cluster, refuse_stale
+from ..metastore.source import Source
 from ..storage.shard_conversion import Conversion
 
 try:
@@ -137,18 +136,8 @@ class Metastore(DataChange):
 
     def refuse(self):
         # type: () -> None
-        """Refuse the member of a cluster, because the new version would serve only its own shards."""
         # The cluster may have formed since preflight.
-        metastore = self._old_metastore()
-        for kind in ("data_nodes", "meta_nodes"):
-            members = [node["tcp_host"] or node["host"] for node in metastore[kind]]
-            if len(members) > 1:
-                raise FleetError(
-                    "The node belongs to a cluster of {0} ({1})".format(len(members), name_list(members)),
-                    "a standalone server",
-                    "move the cluster's data to a new server by export and import",
-                    reason="metastore-cluster",
-                )
+        refuse_cluster(self._old_metastore())
 
     def refuse_stale(self):
         # type: () -> None
@@ -159,7 +148,13 @@ class Metastore(DataChange):
         # type: (Callable[[str], None]) -> bool
         keep = os.path.join(self.directory, "metastore")
         params = dict(self.params, keep=keep, timeout=RESTORE_LIMIT)
-        return bool(restore(params, self.run_command, self.clock)["changed"])
+        source = Source(os_path(params["backup"]), params["sha256"])
+        migration = Restore(params, source, self.run_command, self.clock)
+        if migration.is_restored():
+            return False
+        migration.refuse()
+        migration.perform()
+        return True
 
     def undo(self, note):
         # type: (Callable[[str], None]) -> bool

@@ -9,6 +9,7 @@ __metaclass__ = type
 import hashlib
 import os
 import shutil
+import socket
 import stat
 
 import pytest
@@ -18,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.meta_file import metastore_in
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import backup as metastore_backup
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.source import find_source
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import metastore_files as files
 
 DONE = Result(0, "", "2026/11/21 01:16:14 backing up metastore to DIR/meta.00\n2026/11/21 01:16:14 backup complete\n")
@@ -63,6 +65,7 @@ def params(tmp_path):
         "program": "/usr/bin/influxd",
         "host": "127.0.0.1:8088",
         "attempts": 3,
+        "any_version": False,
         "timeout": 60,
     }
 
@@ -96,6 +99,7 @@ def test_a_backup_is_taken_and_verified(params):
     assert result == {
         "changed": True,
         "migrated": False,
+        "diff": {"before": {}, "after": {"backup": folder}},
         "path": os.path.join(folder, "meta.00"),
         "sha256": hashlib.sha256(files.meta_00()).hexdigest(),
         "raft_sha256": digest_of(raft(params)),
@@ -116,6 +120,7 @@ def test_a_backup_is_taken_and_verified(params):
 
 def test_a_verified_backup_is_used_again_while_the_metadata_is_the_same(params):
     first = run(params, Program())
+    del first["diff"]
     for check_mode in (False, True):
         assert run(params, never, check_mode) == dict(first, changed=False)
 
@@ -128,6 +133,7 @@ def test_a_new_backup_is_taken_once_the_metadata_changed(params):
     assert (second["changed"], os.path.dirname(second["path"])) == (True, os.path.join(params["dest"], "attempt-2"))
     assert second["raft_sha256"] != first["raft_sha256"]
     assert os.path.exists(first["path"])
+    assert second.pop("diff")["before"] == {"backup": os.path.dirname(first["path"])}
     assert run(params, never) == dict(second, changed=False)
 
 
@@ -147,6 +153,7 @@ def test_a_kept_backup_that_changed_is_neither_used_nor_replaced(params):
 
 def test_check_mode_predicts_and_writes_nothing(params):
     result = run(params, never, check_mode=True)
+    assert result.pop("diff")["after"]["backup"].endswith("attempt-1")
     assert result == dict(metastore_backup.EMPTY_RESULT, changed=True, migrated=False)
     assert not os.path.exists(os.path.dirname(params["dest"]))
 
@@ -270,17 +277,46 @@ def test_a_directory_that_is_missing_holds_no_backup(tmp_path):
 
 def test_a_backup_needs_nothing_from_the_server_and_a_migrated_node_needs_no_backup(params):
     first = run(params, Program(), expect=None, shards=None)
+    del first["diff"]
     os.remove(raft(params))
     meta_db = os.path.join(params["meta_dir"], "meta.db")
     with open(meta_db, "wb") as stream:
         stream.write(metastore_in(files.meta_00()))
     assert run(params, never) == dict(first, changed=False, migrated=True)
     nothing = run(params, never, dest=params["dest"] + "-new")
-    assert nothing["path"] is None and "Use influxdb_backup" in nothing["warnings"][0]
+    assert nothing["path"] is None and "any_version: true" in nothing["warnings"][0]
     with open(meta_db, "wb") as stream:
         stream.write(files.metastore())
-    assert "restore the directory from a backup" in str(refused(params, never))
+    assert "influxdb_metastore_restore" in str(refused(params, never))
 
 
 def test_a_wrong_directory_is_only_to_be_corrected(params):
     assert str(refused(params, never, meta_dir=params["data_dir"])).endswith("What to do: correct meta_dir.")
+
+
+def test_a_delegated_task_is_told_where_to_run(params):
+    assert "remove delegate_to" in str(refused(params, never, meta_dir="/nosuch/meta", data_dir="/nosuch/data"))
+
+
+def test_an_earlier_backup_keeps_its_checksum(params):
+    first = run(params, Program())
+    change_metadata(params)
+    run(params, Program())
+    assert find_source(first["path"]).record["data_dir"] == params["data_dir"]
+    shutil.copy(os.path.join(files.DAMAGED, "onebyte.meta.00"), first["path"])
+    with pytest.raises(FleetError, match="as when it was verified"):
+        find_source(first["path"])
+
+
+def test_a_backup_of_meta_db_needs_the_server_that_has_this_file(request, params):
+    os.remove(raft(params))
+    with open(os.path.join(params["meta_dir"], "meta.db"), "wb") as stream:
+        stream.write(metastore_in(files.meta_00()).replace(b"$2a$10$", b"$2a$11$"))
+    listener = socket.socket()
+    request.addfinalizer(listener.close)
+    listener.bind(("127.0.0.1", 0))
+    params.update(any_version=True, host="{0}:{1}".format(*listener.getsockname()))
+    assert "start the server" in str(refused(params, never))
+    listener.listen(1)
+    assert refused(params, Program()).facts["differences"] == ["passwords"]
+    assert os.listdir(params["dest"]) == []

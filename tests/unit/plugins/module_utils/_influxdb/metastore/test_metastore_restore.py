@@ -16,15 +16,19 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of, remove_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.meta_file import (
     content_of,
     fields,
     metastore_in,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import restore as metastore_restore
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import restore_task
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.protobuf import encode, without_fields
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import (
+    influxd_restore,
+    original,
+    restore_task,
+)
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import metastore_files as files
 
 
@@ -52,9 +56,10 @@ class Program(object):
         self.ran.append(argv)
         meta = argv[-2].split("=", 1)[1]
         backup = content_of(os.path.join(argv[-1], "meta.00"))
+        make_dir(meta)
         write(os.path.join(meta, "meta.db"), metastore_in(backup))
         for name in ("raft.db", "node.json"):
-            os.remove(os.path.join(meta, name))
+            remove_file(os.path.join(meta, name))
         self.after(meta)
         return self.result
 
@@ -87,6 +92,10 @@ def site(tmp_path):
         "meta_dir": meta,
         "program": "/usr/bin/influxd",
         "timeout": 60,
+        "force": False,
+        "drop_shards": [],
+        "data_dir": None,
+        "wal_dir": None,
     }
 
 
@@ -112,9 +121,9 @@ def refused(site, program=never, **changes):
     before = picture(os.path.dirname(os.path.dirname(site["meta_dir"])))
     with pytest.raises(FleetError) as caught:
         run(site, program, **changes)
-    if caught.value.facts.get("reason") in restore_task.PENDING and os.path.exists(
-        os.path.join(site["meta_dir"], "raft.db")
-    ):
+    reason = caught.value.facts.get("reason")
+    has_raft = os.path.exists(os.path.join(site["meta_dir"], "raft.db"))
+    if reason == "running" or (reason in restore_task.PENDING and has_raft):
         assert problem_of(caught.value) in run(site, program, True, **changes)["warnings"][0]
     else:
         with pytest.raises(FleetError):
@@ -129,7 +138,10 @@ def test_the_metastore_is_restored(site):
     result = run(site, program)
     argv = ["/usr/bin/influxd", "restore", "-metadir=" + site["meta_dir"], os.path.dirname(site["backup"])]
     assert program.ran == [["timeout", "-k", "10", "60"] + argv]
+    assert result.pop("diff")["after"] == dict(result["counts"], metastore="meta.db")
     assert result == {
+        "warnings": [],
+        "dropped": {"users": [], "shards": []},
         "changed": True,
         "path": os.path.join(site["meta_dir"], "meta.db"),
         "sha256": digest_of(os.path.join(site["meta_dir"], "meta.db")),
@@ -152,6 +164,7 @@ def test_the_metastore_is_restored(site):
 
 def test_restore_is_idempotent(site):
     first = run(site, Program())
+    del first["diff"]
     for check_mode in (True, False):
         assert run(site, never, check_mode) == dict(first, changed=False)
 
@@ -169,8 +182,8 @@ def test_later_metastore_changes_are_kept(site):
 
 def test_an_older_metastore_is_not_the_one_that_was_restored(site):
     result = run(site, Program())
-    write(result["path"], later(content_of(result["path"]), 43))
-    assert "not restored from this backup" in refused(site)
+    write(result["path"], without_fields(later(content_of(result["path"]), 43), [6]))
+    assert "differs from the backup" in refused(site)
 
 
 def test_check_mode_predicts_and_writes_nothing(site):
@@ -193,8 +206,8 @@ def test_the_whole_directory_is_given_to_the_service(site):
 
 
 def test_owners_are_names_or_numbers(site):
-    assert metastore_restore.owner_of("root", "root") == (0, 0)
-    assert metastore_restore.owner_of("12", "34") == (12, 34)
+    assert influxd_restore.owner_of({"owner": "root", "group": "root"}, "/") == (0, 0)
+    assert influxd_restore.owner_of({"owner": "12", "group": "34"}, "/") == (12, 34)
     assert "Unknown user or group" in refused(site, owner="no such user")
     assert "Unknown user or group" in refused(site, group="no such group")
 
@@ -213,20 +226,12 @@ def test_peers_json_and_strange_files_stay(site):
 # Refusals
 
 
-def test_another_file_beside_the_backup(site):
-    for name in ("meta.00.pending", "meta.01"):
-        path = os.path.join(os.path.dirname(site["backup"]), name)
-        write(path, b"")
-        assert name in refused(site)
-        os.remove(path)
-
-
 def test_a_backup_that_is_not_the_verified_one(site):
     shutil.copy(os.path.join(files.DAMAGED, "onebyte.meta.00"), site["backup"])
     assert "as when it was verified" in refused(site)
-    assert "holds no verified backup" in refused(site, backup=site["backup"][:-1] + "1")
+    assert "holds no backup" in refused(site, backup=site["backup"][:-1] + "1")
     os.remove(site["backup"])
-    assert "holds no verified backup" in refused(site)
+    assert "holds no backup" in refused(site)
 
 
 @pytest.mark.parametrize("name", sorted(set(os.listdir(files.DAMAGED)) - {"onebyte.meta.00"}))
@@ -242,7 +247,9 @@ def test_metadata_that_changed_since_the_backup(site):
 
 def test_a_deleted_raft_db(site):
     os.remove(os.path.join(site["meta_dir"], "raft.db"))
-    assert "correct meta_dir" in refused(site)
+    assert "None of the backup's shards" in refused(site, data_dir=site["keep"], wal_dir=site["keep"])
+    assert run(site, Program(), drop_shards=list(range(30)))["changed"]
+    assert "meta.db" in os.listdir(site["meta_dir"])
 
 
 def test_a_meta_db_of_other_origin(site):
@@ -251,7 +258,7 @@ def test_a_meta_db_of_other_origin(site):
 
 
 def test_a_meta_directory_that_is_missing(site):
-    assert "There is no" in refused(site, meta_dir=site["meta_dir"] + "-nosuch")
+    assert "remove delegate_to" in refused(site, meta_dir=site["meta_dir"] + "-nosuch")
 
 
 @pytest.mark.parametrize("keep", ["{0}", "{0}/keep", "{0}/.."])
@@ -261,7 +268,7 @@ def test_a_copy_inside_the_directory_itself(site, keep):
 
 def test_a_copy_of_another_state_is_not_replaced(site):
     run(site, Program())
-    metastore_restore.OriginalCopy(site["keep"]).put_back(site["meta_dir"])
+    original.OriginalCopy(site["keep"]).put_back(site["meta_dir"])
     write(os.path.join(site["meta_dir"], "raft.db"), b"the old release went on")
     digest = digest_of(os.path.join(site["meta_dir"], "raft.db"))
     assert "earlier state" in refused(site, raft_sha256=digest)
@@ -402,7 +409,7 @@ def test_an_interrupted_undo_resumes(site, tmp_path):
     shutil.rmtree(site["meta_dir"])
     os.mkdir(site["meta_dir"], 0o700)
     write(os.path.join(site["meta_dir"], "raft.db.dbfleet-new"), b"half")
-    metastore_restore.OriginalCopy(site["keep"]).put_back(site["meta_dir"])
+    original.OriginalCopy(site["keep"]).put_back(site["meta_dir"])
     assert picture(site["meta_dir"]) == before
     assert os.listdir(site["keep"]) == ["former"]
 
@@ -425,7 +432,7 @@ def test_undo_after_the_new_version_has_served(site):
     result = run(site, Program())
     write(result["path"], b"changed by the new release")
     for _again in range(2):
-        metastore_restore.OriginalCopy(site["keep"]).put_back(site["meta_dir"])
+        original.OriginalCopy(site["keep"]).put_back(site["meta_dir"])
         assert picture(site["meta_dir"]) == before
     assert run(site, Program())["changed"] is True
 
@@ -450,7 +457,7 @@ DEFAULTS = dict.fromkeys(("sha256", "raft_sha256", "keep", "owner", "group"))
 def test_the_directory_of_a_backup_is_enough(site, tmp_path):
     dest = tmp_path / "dest"
     shutil.copytree(str(tmp_path / "backup"), str(dest / "attempt-1"))
-    assert "holds no verified backup" in refused(site, backup=str(dest), **DEFAULTS)
+    assert "holds no backup" in refused(site, backup=str(dest), **DEFAULTS)
     write_json(str(dest / "verified.json"), dict(site, attempt="attempt-1", file="meta.00"))
     assert [run(site, program, backup=str(dest), **DEFAULTS)["changed"] for program in (Program(), never)] == [
         True,
@@ -458,12 +465,74 @@ def test_the_directory_of_a_backup_is_enough(site, tmp_path):
     ]
     assert os.path.isfile(str(dest / "attempt-1-original" / "former" / "raft.db"))
     shutil.rmtree(str(dest))
-    assert not run(site, never, backup=str(dest), **DEFAULTS)["changed"]
+    result = run(site, never, backup=str(dest), **DEFAULTS)
+    assert not result["changed"]
+    assert "nothing was restored" in result["warnings"][0]
+    assert "holds no backup" in refused(site, backup=str(dest), force=True, **DEFAULTS)
+
+
+def test_a_backup_by_the_vendors_steps_is_restored_beside_an_unfinished_one(site, tmp_path):
+    write(site["backup"] + ".pending", b"")
+    program = Program(lambda _meta: offered.extend(os.listdir(program.ran[0][-1])))
+    offered = []
+    result = run(site, program, backup=str(tmp_path / "backup"), **DEFAULTS)
+    assert offered == ["meta.00"]
+    assert result["kept"] == site["meta_dir"] + ".dbfleet-original/raft-44/former"
+    again = run(site, never, backup=str(tmp_path / "backup"), **DEFAULTS)
+    assert (again["changed"], again["warnings"]) == (False, [])
+
+
+@pytest.mark.parametrize(
+    ("number", "value", "expected"),
+    [(2, 43, "is at change 44, and the backup at 43"), (3, 123456789012, "of another server")],
+)
+def test_a_backup_without_a_record_must_be_the_state_of_the_log(site, number, value, expected):
+    message = without_fields(metastore_in(files.meta_00()), [number]) + encode(number, value)
+    write(site["backup"], files.backup(message))
+    assert expected in refused(site, force=True, **DEFAULTS)
+
+
+def test_a_later_backup_does_not_replace_raft_db(site):
+    write(site["backup"], files.backup(without_fields(metastore_in(files.meta_00()), [10, 11])))
+    assert "0.12 or later" in refused(site, **DEFAULTS)
+
+
+def test_a_member_of_a_cluster_is_not_migrated(site):
+    shutil.copy(os.path.join(files.METASTORE, "meta-0.11.1-cluster.00"), site["backup"])
+    assert "belongs to a cluster" in refused(site, sha256=None)
+
+
+def test_b1_shards_are_not_hidden(site, tmp_path):
+    shard = sorted((tmp_path / "influxdb" / "data" / "metrics" / "forever").iterdir())[0]
+    shutil.rmtree(str(shard))
+    shard.write_bytes(b"bolt")
+    assert "drop_shards: [{0}]".format(shard.name) in refused(site)
+    assert run(site, Program(), drop_shards=[int(shard.name)])["changed"]
+
+
+def test_a_migration_does_not_reuse_the_id_of_a_shard_on_disk(site, tmp_path):
+    (tmp_path / "influxdb" / "data" / "metrics" / "forever" / "22").mkdir()
+    assert "shard 22" in refused(site)
+
+
+def test_a_server_that_was_migrated_by_hand_stays_as_it_is(site):
+    Program()(["-metadir=" + site["meta_dir"], os.path.dirname(site["backup"])])
+    result = run(site, never)
+    assert (result["changed"], result["warnings"]) == (False, [restore_task.ALREADY_MIGRATED])
+
+
+def test_changes_by_a_server_after_a_killed_migration_are_kept(site):
+    with pytest.raises(Killed):
+        run(site, Program(kill))
+    meta_db = os.path.join(site["meta_dir"], "meta.db")
+    served = later(content_of(meta_db), 46)
+    write(meta_db, served)
+    assert not run(site, never)["changed"]
+    assert content_of(meta_db) == served
 
 
 def test_check_mode_predicts_a_restore_after_a_predicted_backup(site):
     assert run(site, never, True, backup=None, **DEFAULTS)["changed"]
-    assert refused(site, meta_dir=site["meta_dir"] + "x").endswith("What to do: correct meta_dir.")
 
 
 def test_the_old_binary_is_named_as_the_cause(site):

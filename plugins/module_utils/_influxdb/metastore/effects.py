@@ -1,0 +1,196 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Compares a backup with the metastore that it would replace, and with the shards on disk.
+
+The server finds a point by the time range of its shard in the metastore, and a shard on disk by its id alone. So a
+restore hides a shard that the backup lacks or gives another range. A shorter retention policy makes the server delete
+shards. And an id that is on disk under another name makes one database serve the points of another.
+
+The database _internal counts only for its ids, because the server refills it.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+
+from ansible.module_utils.common.text.converters import container_to_text
+
+from ..api.metadata import INTERNAL
+from ..api.timestamps import BILLION
+from ..formats.meta_file import parse_metastore, password_hashes, shards_of
+from .completeness import object_name, shard_name
+from .stored_metadata import to_api_metadata
+
+try:
+    from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+
+    Shard = Tuple[str, str, int]
+    Key = Tuple[str, ...]
+    """The kind and the names of an object."""
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+Span = collections.namedtuple("Span", ["time_range", "is_expired"])
+Definition = collections.namedtuple("Definition", ["shown", "secret"])
+"""The properties of an object that a diff may show, and those that it must not."""
+
+
+class Effects(object):
+    """What a restore changes. Both metastores are bare, and current is None if it is lost. now: seconds since 1970.
+
+    hidden: the shards with data that the server would no longer serve.
+    expiring: those that it would delete.
+    returning: the shards that only the backup has.
+    colliding: the shards on disk whose ids mean other shards in the backup.
+    finds_files: whether any of the backup's shards is on disk.
+    """
+
+    def __init__(self, current, backup, on_disk, now):
+        # type: (Optional[bytes], bytes, Set[Shard], float) -> None
+        self._before = _definitions(current) if current else {}
+        self._after = _definitions(backup)
+        served = _spans(current, now) if current else {}
+        restored = _spans(backup, now)
+        known = shards_of(parse_metastore(backup), deleted=True)
+
+        if current:
+            with_data = _with_data(served, on_disk)
+        else:
+            deleted = known - set(restored)
+            with_data = {shard for shard in on_disk - deleted if shard[0] != INTERNAL}
+
+        self.hidden = []  # type: List[Shard]
+        self.expiring = []  # type: List[Shard]
+        for shard in sorted(with_data):
+            has_moved = shard in served and shard in restored and served[shard].time_range != restored[shard].time_range
+            if shard not in restored or has_moved:
+                self.hidden.append(shard)
+            elif restored[shard].is_expired:
+                self.expiring.append(shard)
+
+        self.returning = sorted(shard for shard in set(restored) - set(served) if not restored[shard].is_expired)
+        used_ids = {shard_id for _database, _policy, shard_id in known}
+        self.colliding = sorted(shard for shard in on_disk - known if shard[2] in used_ids)
+        self.finds_files = not on_disk.isdisjoint(restored)
+
+    def are_none(self):
+        # type: () -> bool
+        return self._before == self._after and not (self.hidden or self.expiring or self.returning)
+
+    def dropped_users(self):
+        # type: () -> List[str]
+        return [key[1] for key in sorted(set(self._before) - set(self._after)) if key[0] == "user"]
+
+    def dropped_objects(self):
+        # type: () -> List[str]
+        """Name what the backup lacks, except shards. Users come first, because a message lists only a few."""
+        keys = sorted(set(self._before) - set(self._after), key=lambda key: (key[0] != "user", key))
+        return [_label(key) for key in keys]
+
+    def diff(self):
+        # type: () -> Dict[str, Any]
+        """Return the objects that differ, for Ansible's diff."""
+        before = {}  # type: Dict[str, Any]
+        after = {}  # type: Dict[str, Any]
+        for key in set(self._before) | set(self._after):
+            old = self._before.get(key)
+            new = self._after.get(key)
+            if old == new:
+                continue
+            if old:
+                before[_label(key)] = old.shown
+            if new:
+                after[_label(key)] = new.shown
+            if old and new and old.secret != new.secret:
+                after[_label(key)] = dict(new.shown, credentials="those of the backup")
+        for shard in self.hidden + self.expiring:
+            before[shard_name(shard)] = "listed"
+        for shard in self.expiring:
+            after[shard_name(shard)] = "expired"
+        for shard in self.returning:
+            after[shard_name(shard)] = "listed"
+        return {"before": before, "after": after}
+
+
+def _label(key):
+    # type: (Key) -> str
+    return object_name(container_to_text(key))
+
+
+def _with_data(served, on_disk):
+    # type: (Dict[Shard, Span], Set[Shard]) -> Set[Shard]
+    """Return the shards that may hold unexpired data. The server lists a shard before its time range begins."""
+    unexpired = {shard for shard, span in served.items() if not span.is_expired}
+    if on_disk.isdisjoint(served):  # the data is elsewhere, so missing files prove nothing
+        return unexpired
+    return unexpired & on_disk
+
+
+def _spans(message, now):
+    # type: (bytes, float) -> Dict[Shard, Span]
+    """Describe each shard that is not deleted."""
+    now_ns = now * BILLION
+    spans = {}
+    for database in _user_databases(parse_metastore(message)):
+        for policy in database["retention_policies"]:
+            for group in policy["shard_groups"]:
+                if group["deleted_ns"] is not None:
+                    continue
+                # services/meta/data.go, ExpiredShardGroups
+                is_expired = policy["duration_ns"] != 0 and group["end_ns"] + policy["duration_ns"] < now_ns
+                span = Span((group["start_ns"], group["end_ns"]), is_expired)
+                for shard_id in group["shards"]:
+                    spans[database["name"], policy["name"], shard_id] = span
+    return spans
+
+
+def _definitions(message):
+    # type: (bytes) -> Dict[Key, Definition]
+    """Return everything in a metastore that a user has defined."""
+    metastore = parse_metastore(message)
+    shown = to_api_metadata(metastore)
+    destinations = _destinations(metastore)
+    definitions = {}  # type: Dict[Key, Definition]
+    for database in _user_databases(shown):
+        name = database["name"]
+        definitions["database", name] = Definition({}, None)
+        for policy in database["retention_policies"]:
+            definitions["policy", name, policy["name"]] = Definition(policy, None)
+    for database in shown["databases"]:
+        name = database["name"]
+        for query in database["continuous_queries"]:
+            definitions["continuous query", name, query["name"]] = Definition(query, None)
+        for subscription in database["subscriptions"]:
+            key = ("subscription", name, subscription["policy"], subscription["name"])
+            definitions[key] = Definition(subscription, destinations[key])
+    hashes = password_hashes(message)
+    for user in shown["users"]:
+        definitions["user", user["name"]] = Definition(user, hashes[user["name"]])
+    return definitions
+
+
+def _destinations(metastore):
+    # type: (Dict[str, Any]) -> Dict[Key, List[str]]
+    """Return the URLs of each subscription, with their secrets."""
+    destinations = {}  # type: Dict[Key, List[str]]
+    for database in metastore["databases"]:
+        for policy in database["retention_policies"]:
+            for subscription in policy["subscriptions"]:
+                key = ("subscription", database["name"], policy["name"], subscription["name"])
+                destinations[key] = subscription["destinations"]
+    return destinations
+
+
+def is_blank(metastore):
+    # type: (Dict[str, Any]) -> bool
+    """Return whether a metastore has only what a server creates at its first start."""
+    return not metastore["users"] and not _user_databases(metastore)
+
+
+def _user_databases(metastore):
+    # type: (Dict[str, Any]) -> List[Dict[str, Any]]
+    return [database for database in metastore["databases"] if database["name"] != INTERNAL]

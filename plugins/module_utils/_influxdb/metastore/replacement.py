@@ -1,0 +1,201 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Restores a backup in place of a meta.db, which is live, damaged or lost, while the server is stopped.
+
+influxd restores into a scratch directory. The verified file then replaces meta.db in one rename, with its owner, so a
+failure or a kill leaves the old metastore or the new one. The old directory is copied first.
+
+No shard is moved or deleted. Instead, the new metastore continues after the highest id in use. With the backup's own
+counter, the server would write a new shard's points into the files of a dropped one.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import io
+import os
+import stat
+
+from ..._errors import FleetError, name_list
+from ..._host import files, links
+from ..._host.paths import os_path, path_text
+from ..formats.meta_file import content_of, parse_metastore, with_highest_ids
+from .backup import META_DB, RAFT
+from .completeness import shard_name, shard_paths
+from .effects import Effects, is_blank
+from .influxd_restore import owner_of, run_restore, staged, verify_restore
+from .original import KEEP_SUFFIX, OriginalCopy, refuse_nested
+from .process import refuse_running
+from .source import Source  # noqa: F401 (read by type comments)
+
+try:
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+NEW_FILE_MODE = 0o644
+"""As the server creates meta.db."""
+
+
+class Replacement(object):
+    """One replacement. current is the bare metastore in use, or None if that is lost or damaged."""
+
+    def __init__(self, params, source, now):
+        # type: (Dict[str, Any], Source, float) -> None
+        self.params = params
+        self.source = source
+        self.meta = links.resolve(os_path(params["meta_dir"]))
+        self.meta_db = os.path.join(self.meta, META_DB)
+        self.found = self._read()
+        self.is_damaged = False
+        self.current = None  # type: Optional[bytes]
+        if self.found:  # an empty file holds nothing to lose
+            self._classify(self.found)
+        self.on_disk = shard_paths([os_path(params["data_dir"]), os_path(params["wal_dir"])])
+        self.effects = Effects(self.current, source.message, set(self.on_disk), now)
+        self.keep = links.resolve(os_path(params["keep"] or self.meta + KEEP_SUFFIX))
+        self.owner = owner_of(params, self.meta if self.found is None else self.meta_db)
+
+    def _read(self):
+        # type: () -> Optional[bytes]
+        return content_of(self.meta_db) if os.path.exists(self.meta_db) else None
+
+    def _classify(self, found):
+        # type: (bytes) -> None
+        try:
+            metastore = parse_metastore(found)
+        except FleetError:
+            self.is_damaged = True
+            return
+        # A server that starts without its metastore creates a blank one, with a new id.
+        if not is_blank(metastore) or not self._is_foreign(found):
+            self.current = found
+
+    def _is_foreign(self, message):
+        # type: (bytes) -> bool
+        return bool(parse_metastore(message)["cluster_id"] != self.source.metastore["cluster_id"])
+
+    def is_needed(self):
+        # type: () -> bool
+        return self.current is None or not self.effects.are_none()
+
+    def dropped(self):
+        # type: () -> Dict[str, Any]
+        """Return the module's result of that name."""
+        shards = []
+        for database, policy, shard_id in self.effects.hidden + self.effects.expiring:
+            shards.append({"database": database, "policy": policy, "id": shard_id})
+        return {"users": self.effects.dropped_users(), "shards": shards}
+
+    def losses(self):
+        # type: () -> List[str]
+        """Return a sentence for each kind of loss."""
+        losses = []
+        objects = self.effects.dropped_objects()
+        if objects:
+            losses.append("The restore drops {0}".format(name_list(objects)))
+        if self.effects.hidden:
+            names = name_list([shard_name(shard) for shard in self.effects.hidden])
+            losses.append("The restore hides the points in {0}; the files stay on disk".format(names))
+        if self.effects.expiring:
+            names = name_list([shard_name(shard) for shard in self.effects.expiring])
+            losses.append("The backup's retention policies make the server delete {0}".format(names))
+        return losses
+
+    def refuse(self):
+        # type: () -> None
+        """Raise FleetError unless the options allow all effects."""
+        refuse_nested(self.meta, self.keep)
+        problems = []
+        settings = []
+        doubt = self._doubt()
+        if doubt and not self.params["force"]:
+            problems.append(doubt)
+            settings.append("force: true")
+        shard_ids = sorted(shard["id"] for shard in self.dropped()["shards"])
+        if not set(shard_ids) <= set(self.params["drop_shards"]):
+            settings.append("drop_shards: {0}".format(shard_ids))
+        if settings:
+            losses = self.losses() or ["The restore drops no shard and no user"]
+            raise FleetError(
+                ". ".join(problems + losses),
+                remedy="to restore this backup, set {0}. Preview that with --check --diff".format(
+                    " and ".join(settings)
+                ),
+                reason="needs-force" if problems else "drops-shards",
+                dropped=self.dropped(),
+            )
+        self._refuse_collisions()
+
+    def _doubt(self):
+        # type: () -> str
+        """Return why the restore needs the option force, or ""."""
+        meta_db = path_text(self.meta_db)
+        if self.is_damaged:
+            return "{0} is damaged, so its users are unknown".format(meta_db)
+        if self.current and self._is_foreign(self.current):
+            return "{0} is a live metastore, and the backup is of another one".format(meta_db)
+        if self.current:
+            return "{0} is a live metastore, and differs from the backup".format(meta_db)
+        if self.effects.returning and not self.effects.finds_files:
+            doubt = "None of the backup's shards is in {0}, so data_dir or meta_dir may be wrong"
+            return doubt.format(path_text(self.params["data_dir"]))
+        return ""
+
+    def _refuse_collisions(self):
+        # type: () -> None
+        paths = []
+        for shard in self.effects.colliding:
+            paths += [path_text(path) for path in self.on_disk[shard]]
+        if paths:
+            raise FleetError(
+                "The backup gives the ids of these shards to others, which mixes up databases: " + name_list(paths),
+                "a backup of this server",
+                "correct backup, or move these directories out of the data and WAL directories",
+            )
+
+    def original(self):
+        # type: () -> OriginalCopy
+        """Return the place for a copy of the current directory. Earlier copies stay."""
+        number = 1
+        while True:
+            original = OriginalCopy(os.path.join(self.keep, "replaced-{0}".format(number)))
+            if not original.is_other(self.meta):
+                return original
+            number += 1
+
+    def perform(self, run_command, proc):
+        # type: (Callable[..., Any], str) -> None
+        message = self._with_unused_ids()
+        with staged(message) as directory:
+            scratch = os.path.join(directory, "restored")
+            run_restore(self.params, run_command, directory, scratch)
+            verify_restore(scratch, message)
+            restored = content_of(os.path.join(scratch, META_DB))
+
+        self.original().take(self.meta)
+        # A watchdog may have started the server meanwhile.
+        refuse_running(self.meta, os.path.join(self.meta, RAFT), proc)
+        if self._read() != self.found:
+            raise FleetError("{0} changed during the restore".format(path_text(self.meta_db)), remedy="run again")
+
+        mode = NEW_FILE_MODE if self.found is None else stat.S_IMODE(os.stat(self.meta_db).st_mode)
+        uid, gid = self.owner
+        if self.params["owner"] or self.params["group"]:
+            links.chown_tree(self.meta, uid, gid)
+        files.write_file(io.BytesIO(restored), self.meta_db, (uid, gid, mode))
+        files.sync_path(self.meta)
+
+    def _with_unused_ids(self):
+        # type: () -> bytes
+        """Return the backup's metastore, whose next ids neither the current one nor a shard on disk has."""
+        metastores = [self.source.metastore]
+        if self.current:
+            metastores.append(parse_metastore(self.current))
+        group_ids = [metastore["max_shard_group_id"] for metastore in metastores]
+        shard_ids = [metastore["max_shard_id"] for metastore in metastores]
+        shard_ids += [shard_id for _database, _policy, shard_id in self.on_disk]
+        return with_highest_ids(self.source.message, max(group_ids), max(shard_ids))
