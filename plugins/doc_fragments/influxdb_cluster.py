@@ -12,10 +12,10 @@ class ModuleDocFragment:
 options:
   meta_nodes:
     description:
-      - The address of every meta node of the cluster.
+      - The address of every meta node of the cluster, as C(HOST), C(HOST:PORT) or a dictionary.
       - A single one is enough while it is up, if the module's host can reach the others by their cluster addresses.
     type: list
-    elements: dict
+    elements: raw
     default: [{host: localhost}]
     suboptions:
       host:
@@ -58,7 +58,7 @@ options:
     description:
       - Where the module reaches the HTTP API of data nodes.
       - A node that is not listed is reached at the host of its cluster address, with the port and scheme that the meta nodes report.
-        For a node that has not joined yet, the default port is 8086.
+        For a node that has not joined yet, the port is the one that it reports, or else 8086.
     type: list
     elements: dict
     default: []
@@ -81,7 +81,7 @@ options:
     description: Password of O(username), an administrator, on the data nodes. Defaults to O(password); needed with O(shared_secret).
     type: str
 requirements:
-  - requests >= 2.20.0 (Python library), on the host on which the module runs
+  - requests >= 2.20.0 (Python library), only on the controller
 """
 
     CHANGES = r"""
@@ -99,7 +99,7 @@ options:
     type: path
     default: /usr/bin/influxd-ctl
 requirements:
-  - influxdb >= 5.3.0 (Python library), to read replicas
+  - influxdb >= 5.3.0 (Python library), only on the controller, to read replicas
 """
 
     REMOVAL = r"""

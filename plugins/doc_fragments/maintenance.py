@@ -43,9 +43,9 @@ options:
         description: Its port; O(port) if not given.
         type: int
   observers:
-    description: Peers that must see the node's flag.
+    description: Peers that must see the node's flag, each as C(HOST), C(HOST:PORT) or a dictionary.
     type: list
-    elements: dict
+    elements: raw
     default: []
     suboptions:
       host:
@@ -103,6 +103,8 @@ options:
     type: float
     default: 1.0
 notes:
+  - Warns, also in check mode, if another member is out of service too, or if shard ranges are left without a serving replica.
+    The ranges need CouchDB 3.0. Neither is checked with CAST.
   - The flag is written to the last ini file, so it survives a restart unless that file is replaced.
   - If CouchDB cannot write the file, the flag lasts until the next start and RV(persistent) is false.
   - The flag is read from memory, so one set with C(X-Couch-Persist:false) looks like a persistent one.

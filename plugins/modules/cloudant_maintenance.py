@@ -52,24 +52,26 @@ EXAMPLES = r"""
   dbfleet.upgrade.cloudant_maintenance:
     state: enabled
     host: couchdb1.example.com
-    username: admin
-    password: "{{ couchdb_admin_password }}"
-    observers:
-      - host: couchdb2.example.com
+    observers: ["couchdb2.example.com:5984"]
     balancers:
       - stats_url: http://haproxy.example.com/_haproxy_stats
         stats_user: stats
-        stats_password: "{{ haproxy_stats_password }}"
+        stats_password: "{{ lookup('ansible.builtin.env', 'HAPROXY_PASSWORD') }}"
         backend: couchdbs
     server: couchdb1
+    username: admin
+    password: "{{ lookup('ansible.builtin.env', 'COUCHDB_PASSWORD') }}"
   delegate_to: localhost
 
-- name: Disable maintenance mode
-  dbfleet.upgrade.cloudant_maintenance:
-    state: disabled
-    host: couchdb1.example.com
+- name: Wait until the node has caught up, or it would serve stale data
+  dbfleet.upgrade.cloudant_sync:
+    node: couchdb@couchdb1.example.com
+    nodes:
+      - {host: couchdb1.example.com, port: 5984}
+      - {host: couchdb2.example.com, port: 5984}
+      - {host: couchdb3.example.com, port: 5984}
     username: admin
-    password: "{{ couchdb_admin_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'COUCHDB_PASSWORD') }}"
   delegate_to: localhost
 
 - name: Disable maintenance mode through a peer
@@ -77,16 +79,17 @@ EXAMPLES = r"""
     state: disabled
     node: couchdb@couchdb1.example.com
     host: couchdb2.example.com
-    up:
-      host: couchdb1.example.com
+    port: 5984
+    up: {host: couchdb1.example.com, port: 5984}
     username: admin
-    password: "{{ couchdb_admin_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'COUCHDB_PASSWORD') }}"
   delegate_to: localhost
 
 - name: Enable maintenance mode with CAST
   dbfleet.upgrade.cloudant_maintenance:
     state: enabled
     via: cast
+    cast_path: /opt/cloudant/bin/cast
   become: true
 """
 
@@ -156,7 +159,7 @@ reason:
   description:
     - V(no-effect), C(/_up) did not change and the flag was restored; V(not-seen), O(wait) expired; V(check), HAProxy has no HTTP health
       check; V(name), the Erlang name is unknown or another node responds at O(up); V(cast), the command failed.
-    - V(backend) or V(match), HAProxy has no such backend or no unique server for the node.
+    - V(backend) or V(match), HAProxy has no such backend or no unique server for the node; V(address), an entry of O(observers) is malformed.
     - V(credentials), V(tls), V(library), V(unreachable), V(node-down), V(not-found) or V(server), a request failed.
   returned: failure
   type: str

@@ -32,8 +32,28 @@ EXAMPLES = r"""
   dbfleet.upgrade.couchdb_maintenance:
     state: enabled
     host: couchdb1.example.com
+    observers: ["couchdb2.example.com:5984"]
     username: admin
-    password: "{{ couchdb_admin_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'COUCHDB_PASSWORD') }}"
+  delegate_to: localhost
+
+- name: Wait until the node has caught up, or it would serve stale data
+  dbfleet.upgrade.cloudant_sync:
+    node: couchdb@couchdb1.example.com
+    nodes:
+      - {host: couchdb1.example.com, port: 5984}
+      - {host: couchdb2.example.com, port: 5984}
+      - {host: couchdb3.example.com, port: 5984}
+    username: admin
+    password: "{{ lookup('ansible.builtin.env', 'COUCHDB_PASSWORD') }}"
+  delegate_to: localhost
+
+- name: Return the node to service
+  dbfleet.upgrade.couchdb_maintenance:
+    state: disabled
+    host: couchdb1.example.com
+    username: admin
+    password: "{{ lookup('ansible.builtin.env', 'COUCHDB_PASSWORD') }}"
   delegate_to: localhost
 """
 

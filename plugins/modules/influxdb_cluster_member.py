@@ -9,7 +9,7 @@ __metaclass__ = type
 
 DOCUMENTATION = r"""
 module: influxdb_cluster_member
-short_description: Add a meta or data node to an InfluxDB cluster, or remove it
+short_description: Add or remove an InfluxDB cluster node (add-data, add-meta)
 version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
@@ -31,6 +31,9 @@ attributes:
   check_mode:
     support: full
     description: Runs the checks and reports whether the member would be added or removed.
+  diff_mode:
+    support: full
+    description: The addresses of the members of this O(kind).
 options:
   kind:
     description: V(meta) or V(data).
@@ -41,6 +44,7 @@ options:
     description:
       - The member's C(host:port), which all other members must be able to reach. Use C(http-bind-address) of a meta
         node (8091), and C(bind-address) of a data node (8088).
+      - The cluster lists a node under its own C(hostname) setting. Any of its names adds it. A removal needs that name or its IP address.
     type: str
     required: true
   state:
@@ -69,16 +73,21 @@ EXAMPLES = r"""
     address: data3.example.com:8088
   delegate_to: meta1.example.com
 
+- name: Add a data node from the controller, with a login
+  dbfleet.upgrade.influxdb_cluster_member:
+    meta_nodes: [meta1.example.com]
+    address: data4.example.com:8088
+    username: admin
+    password: "{{ lookup('ansible.builtin.env', 'INFLUX_PASSWORD') }}"
+  delegate_to: localhost
+
 - name: Remove a meta node that is permanently lost
   dbfleet.upgrade.influxdb_cluster_member:
-    meta_nodes: "{{ influxdb_meta_addresses }}"
     kind: meta
     address: meta2.example.com:8091
     state: absent
     force: true
-    username: admin
-    password: "{{ influxdb_admin_password }}"
-  delegate_to: localhost
+  delegate_to: meta1.example.com
 """
 
 RETURN = r"""
@@ -89,7 +98,8 @@ member:
   sample: {address: "data3:8088", http_address: "data3:8086", id: 6, kind: data, tcp_address: "data3:8088", version: null}
 reason:
   description:
-    - V(address) means that O(address) has no port, or the HTTP port of a data node.
+    - V(address) means that O(address) has no port, the HTTP port of a data node, or an unlisted name of the member to remove;
+      or that a node lacks a C(hostname) setting.
     - V(last-copy) means that the data node has the only replica of a shard that is on disk.
     - V(last-meta) means that it is the only meta node, V(meta-majority) that too few of the others respond.
     - V(node-not-joined) means that a listed data node does not know the cluster, and must be replaced.

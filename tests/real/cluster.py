@@ -23,7 +23,9 @@ import download  # noqa: E402
 INTEGRATION_TESTS = [
     "test_answers.py::test_a_data_node_without_its_cluster_gives_other_answers",
     "test_cluster_changes.py",
+    "test_cluster_addresses.py",
     "test_cluster_membership.py",
+    "test_member_examples.py",
     "test_join.py::test_a_rollback_ends_the_transfer_of_a_killed_run",
     "test_migration.py",
     "test_migration_files.py",

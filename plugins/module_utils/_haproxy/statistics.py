@@ -26,6 +26,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from .._errors import FleetError
 from .._http import session as http_session
+from .._http.addresses import resolve
 from .._http.connection import LOGIN
 
 try:
@@ -194,16 +195,6 @@ def describe(row):
     if row["weight"] == 0:
         words.append("weight 0")
     return " ".join(words)
-
-
-def resolve(host):
-    # type: (str) -> List[str]
-    """Return the addresses of a name, or none if it does not resolve."""
-    try:
-        endpoints = socket.getaddrinfo(host, None, 0, socket.SOCK_STREAM)
-    except socket.error:
-        return []
-    return [str(socket_address[0]) for _family, _type, _protocol, _name, socket_address in endpoints]
 
 
 def match(rows, host, port=None, names=(), resolve=resolve):

@@ -19,8 +19,10 @@ import ssl
 
 try:
     from http.client import HTTPConnection, HTTPException, HTTPSConnection
-    from urllib.parse import urlsplit
+    from urllib.parse import urlencode, urlsplit
 except ImportError:  # Python 2.7
+    from urllib import urlencode  # type: ignore[attr-defined, no-redef]
+
     from httplib import HTTPConnection, HTTPException, HTTPSConnection  # type: ignore[import-not-found, no-redef]
     from urlparse import urlsplit  # type: ignore[import-not-found, no-redef]
 
@@ -113,8 +115,15 @@ class StdlibSession(object):
             path += "?" + parts.query
         client = HttpClient(params, self._server)
         all_headers = dict(self.headers, **(headers or {}))
+        if isinstance(data, dict):
+            data = to_bytes(urlencode(data))
+            all_headers["Content-Type"] = "application/x-www-form-urlencoded"
         with contextlib.closing(client), client.stream(method, path, data, all_headers) as response:
             return Response(response.status, response.read(), response.msg)
+
+    def close(self):
+        # type: () -> None
+        """Do nothing, because no connection stays open."""
 
 
 def _connection(params):

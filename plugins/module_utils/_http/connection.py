@@ -75,6 +75,8 @@ _contexts = {}  # type: Dict[Tuple[bool, Optional[str]], Any]
 
 ADDRESS = {"host": {"type": "str", "required": True}, "port": {"type": "int"}}
 """The options of one of several servers, see target()."""
+SERVERS = {"type": "list", "elements": "raw", "options": ADDRESS}  # type: Dict[str, Any]
+"""A list of servers, whose entries are read with addresses.parse_server()."""
 
 HOST_ALIASES = ["hostname", "login_host"]
 LOGIN = {

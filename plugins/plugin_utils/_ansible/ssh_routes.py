@@ -37,6 +37,7 @@ from ansible.plugins.loader import connection_loader
 
 from ...module_utils._errors import FleetError, name_list
 from ...module_utils._http import relay, routing
+from ...module_utils._http.addresses import parse_server
 from ...module_utils._http.connection import HOST_ALIASES
 from .._records.container import Container
 from .action import option_variables, templar_for
@@ -288,7 +289,7 @@ def _normalized(address: object) -> str:
 
 
 def hosts_in(value: Any, key: str = "") -> Iterator[str]:
-    """Yield the host of every option host, url or *_url in nested module arguments."""
+    """Yield the host of every option host, url or *_url, and of every listed server, in nested module arguments."""
     if isinstance(value, Mapping):
         for name, item in value.items():
             yield from hosts_in(item, str(name))
@@ -297,6 +298,10 @@ def hosts_in(value: Any, key: str = "") -> Iterator[str]:
             yield from hosts_in(item, key)
     elif value and key in ("host", *HOST_ALIASES):
         yield _normalized(value)
+    elif value and key in ("meta_nodes", "observers"):
+        for entry in str(value).split(","):  # Ansible makes a list of such text
+            with contextlib.suppress(FleetError):  # the module reports a malformed entry
+                yield _normalized(parse_server(entry, key)["host"])
     elif value and key.endswith("url"):
         with contextlib.suppress(ValueError):  # the module reports a malformed URL
             if hostname := urlsplit(str(value)).hostname:

@@ -11,7 +11,7 @@ A flag that takes a node out of service is set only if every observer responds f
 mode nolb before it enters maintenance mode (CAST cannot do that), and gets its former flag back if a load balancer
 keeps it in rotation. If the observers miss the final state, the call fails and the flag stays set.
 
-Peers and load balancers that are not given as options are not seen.
+Only the peers and load balancers in the options are awaited. availability.py warns of the state of all members.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -24,8 +24,10 @@ import re
 from ..._errors import FleetError, problem_of
 from ..._haproxy import statistics as haproxy
 from ..._http import connection
+from ..._http.addresses import parse_server, split_address
 from ..api.client import ARGUMENTS as SERVER
 from ..api.client import connect_locally
+from .availability import TIMEOUT, Availability
 from .flag import VALUES, CastFlag, HttpFlag
 from .node import SECTIONS, erlang_host, own_name
 from .observer import STATUS, Balancer, Node, Observation, Peer, is_effective
@@ -53,7 +55,7 @@ _OPTIONS = {
     "state": {"type": "str", "choices": ["enabled", "disabled", "nolb"], "required": True},
     "node": {"type": "str"},
     "up": {"type": "dict", "options": connection.ADDRESS},
-    "observers": {"type": "list", "elements": "dict", "default": [], "options": connection.ADDRESS},
+    "observers": dict(connection.SERVERS, default=[]),
     "balancers": {"type": "list", "elements": "dict", "default": [], "options": _BALANCER},
     "server": {"type": "list", "elements": "str", "default": []},
     "wait": {"type": "int", "default": 60},
@@ -69,7 +71,6 @@ PERMANENT_REASONS = ("credentials", "tls", "library", "backend", "match")
 """The reasons of errors that a retry cannot fix."""
 
 IP_ADDRESS_OR_EMPTY = re.compile(r"^[0-9.]*$|.*:")
-HOST_AND_PORT = re.compile(r"(?:\[(.+)\]|([^:]+))(?::(\d+))?$")
 
 Server = collections.namedtuple("Server", ["host", "port"])
 """How a load balancer may know the node. host is a name or an address, and port is None if it was not given."""
@@ -81,8 +82,8 @@ Target = collections.namedtuple("Target", ["flag", "name", "client"])
 class Maintenance(object):
     """The maintenance mode of one node. The first observer is the node itself. wait and interval are in seconds."""
 
-    def __init__(self, flag, observers, clock, sleep, wait, interval):
-        # type: (Union[HttpFlag, CastFlag], List[Any], Clock, Sleep, float, float) -> None
+    def __init__(self, flag, observers, clock, sleep, wait, interval, availability=None):
+        # type: (Union[HttpFlag, CastFlag], List[Any], Clock, Sleep, float, float, Optional[Availability]) -> None
         self._flag = flag
         self._node = observers[0]
         self._observers = observers
@@ -90,6 +91,7 @@ class Maintenance(object):
         self._sleep = sleep
         self._wait = wait
         self._interval = interval
+        self._availability = availability
 
     def ensure(self, state, check_mode):
         # type: (str, bool) -> Json
@@ -100,8 +102,36 @@ class Maintenance(object):
         leaves_service = state != "disabled" and bool(methods)
         observations = self._observe_all(state, section=None, tolerates_errors=not leaves_service)
         if check_mode:
-            return _predicted_result(state, before, methods, _seen(observations))
+            return self._with_warnings(state, _predicted_result(state, before, methods, _seen(observations)))
 
+        if self._availability and state == "enabled" and before["status"] == "ok":
+            self._availability.read_shard_maps()  # while the node still serves, because there may be many
+        try:
+            result = self._change(state, before, methods)
+        except FleetError as error:
+            if methods and "changed" not in error.facts:
+                error.facts.update(changed=self._may_have_changed(before, error), before=before)
+            raise
+        return self._with_warnings(state, result)
+
+    def _with_warnings(self, state, result):
+        # type: (str, Json) -> Json
+        if not self._availability:
+            return result
+        return dict(result, warnings=self._availability.warnings(state, result["section"]))
+
+    def _may_have_changed(self, before, error):
+        # type: (Json, FleetError) -> bool
+        """Return whether the flag may differ after an error. A request without a response can still take effect."""
+        if error.facts.get("reason") == "unreachable":
+            return True
+        try:
+            return bool(self._flag.read() != before["flag"])
+        except FleetError:
+            return True
+
+    def _change(self, state, before, methods):
+        # type: (str, Json, List[Method]) -> Json
         start = self._clock()
         deadline = start + self._wait
         if state == "enabled" and before["status"] == "ok":
@@ -332,12 +362,15 @@ def prepare(params, connect, run, clock, sleep):
     node_params = _with_address(params, params["up"])
     if params["via"] == "cast":
         target = _target_by_cast(params, node_params, run)
+        availability = None  # CAST has no login, and peers cannot read the flag of every version
     else:
         target = _target_by_http(params, node_params, connect)
+        impatient = dict(params, timeout=min(params["timeout"], TIMEOUT))
+        availability = Availability(connect(impatient), target.name)
     observers = [Node(target.client)]  # type: List[Any]
     observers += _peers(params, target.name, connect)
     observers += _balancers(params, node_params, target.name)
-    return Maintenance(target.flag, observers, clock, sleep, params["wait"], params["interval"])
+    return Maintenance(target.flag, observers, clock, sleep, params["wait"], params["interval"], availability)
 
 
 def _with_address(params, address):
@@ -397,8 +430,8 @@ def _target_by_cast(params, node_params, run):
 def _peers(params, name, connect):
     # type: (Json, str, Callable[[Json], Any]) -> List[Peer]
     peers = []
-    for address in params["observers"]:
-        peer_params = _with_address(params, address)
+    for entry in params["observers"]:
+        peer_params = _with_address(params, parse_server(entry, "observers"))
         peers.append(Peer(connect(peer_params), name, peer_params["host"], peer_params["port"]))
     return peers
 
@@ -406,7 +439,7 @@ def _peers(params, name, connect):
 def _balancers(params, node_params, name):
     # type: (Json, Json, Optional[str]) -> List[Balancer]
     """Return the balancers. Each finds the node's server by address, or else by a given name or the Erlang host."""
-    servers = [_server(text) for text in params["server"]]
+    servers = [Server(*split_address(text)) for text in params["server"]]
     addresses = [server for server in servers if IP_ADDRESS_OR_EMPTY.match(server.host)]
     address = addresses[0] if addresses else Server(node_params["host"], node_params["port"])
 
@@ -423,17 +456,6 @@ def _balancers(params, node_params, name):
     return [
         Balancer(_statistics_params(balancer, params), balancer["backend"], choose) for balancer in params["balancers"]
     ]
-
-
-def _server(text):
-    # type: (str) -> Server
-    """Parse a name or address, with or without a port: "db1", "10.0.0.1:5984", "[::1]:5984", "::1"."""
-    match = HOST_AND_PORT.match(text)
-    if not match:  # an IPv6 address without brackets
-        return Server(text, None)
-    bracketed_host, plain_host, port = match.groups()
-    host = bracketed_host or plain_host
-    return Server(host, int(port) if port else None)
 
 
 def _statistics_params(balancer, params):

@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._haproxy.statistics import resolve
+from ..._http.addresses import resolve
 from ..._version_rules.couchdb import NODE_API
 from ..api.client import release
 

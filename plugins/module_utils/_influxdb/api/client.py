@@ -99,7 +99,11 @@ class Client(query.QueryReader):
         """Return the version and the build of the server."""
         with _library_errors(self.url):
             response = self._ping()
-        version = response.headers.get("X-Influxdb-Version")
+        return self._version_in(response.headers)
+
+    def _version_in(self, headers):
+        # type: (Any) -> Dict[str, Optional[str]]
+        version = headers.get("X-Influxdb-Version")
         if not version:
             raise FleetError(
                 "{0} responds, but does not report a version".format(self.url),
@@ -107,7 +111,7 @@ class Client(query.QueryReader):
                 "check host and port",
                 reason="server",
             )
-        return {"version": canonical(version), "build": response.headers.get("X-Influxdb-Build")}
+        return {"version": canonical(version), "build": headers.get("X-Influxdb-Build")}
 
     def _ping(self):
         # type: () -> Any
@@ -204,7 +208,7 @@ def _library_errors(url):
         with session.request_errors(url, query.SERVER):
             yield
     except InfluxDBClientError as error:
-        raise _status_error(url, error.code, connection.error_text(error.content))
+        raise status_error(url, error.code, connection.error_text(error.content))
     except InfluxDBServerError as error:
         raise FleetError(
             "{0} returned an error: {1}".format(url, connection.error_text(error.args[0])),
@@ -221,7 +225,7 @@ def _library_errors(url):
         )
 
 
-def _status_error(url, code, text):
+def status_error(url, code, text):
     # type: (str, Optional[int], str) -> FleetError
     """Return the error for a response with an unexpected status."""
     if code in (401, 403):

@@ -12,7 +12,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import contextlib
+import json
 import os
+import re
 
 from ..._errors import FleetError, problem_of
 from ..._host.command import run_command
@@ -22,11 +25,15 @@ from . import data_nodes, meta
 from .influxd_ctl import PROGRAM, command_line
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ADD_PATHS = {"meta": "/join", "data": "/add-data"}
+ADDED = re.compile(r"^Added \w+ node \d+ at (\S+)", re.MULTILINE)
+"""What influxd-ctl prints, also for a node that was a member already."""
+LOST_RESPONSE = re.compile(r"Post \S+ .*(EOF|connection reset|[Tt]imeout)")
+"""How Go's HTTP client reports it."""
 
 
 def spec(**options):
@@ -40,9 +47,16 @@ class AdminMetaNode(meta.MetaNode):
     """A meta node that also takes changes."""
 
     def add(self, kind, address):
-        # type: (str, str) -> None
-        """Add a member of the kind "meta" or "data"."""
-        self._change(["add-" + kind, address], ADD_PATHS[kind], addr=address)
+        # type: (str, str) -> Optional[str]
+        """Add a member of the kind "meta" or "data". Return its own address, if the response has that."""
+        response = self._change(["add-" + kind, address], ADD_PATHS[kind], addr=address)
+        printed = ADDED.search(response)
+        if printed:
+            return printed.group(1)
+        try:
+            return json.loads(response)["addr" if kind == "meta" else "tcpAddr"]
+        except (ValueError, KeyError, TypeError):
+            return None
 
     def remove(self, member, force):
         # type: (Dict[str, Any], bool) -> None
@@ -119,18 +133,48 @@ class AdminMetaNode(meta.MetaNode):
         return any(is_open_cluster(member["version"] or "") for member in self.members())
 
     def _change(self, arguments, path, **form):
-        # type: (List[str], str, str) -> None
-        """Make one change: either POST the form to path, or run influxd-ctl with the arguments."""
+        # type: (List[str], str, str) -> str
+        """Make one change: either POST the form to path, or run influxd-ctl with the arguments. Return the response.
+
+        A request without a response continues on the server, so its error has the fact changed.
+        """
         if self._uses_http():
-            self._send("POST", path, form)
-            return
+            try:
+                return self._send("POST", path, form)
+            except FleetError as error:
+                error.facts["changed"] = error.facts["reason"] == "unreachable"
+                raise
 
         environ = {}
         if self._params["ca_path"]:
             environ["SSL_CERT_FILE"] = self._params["ca_path"]
         argv = command_line(self._params) + arguments
         remedy = "see the logs of the meta nodes"
+        results = []
+
+        def run(command):
+            # type: (List[str]) -> Any
+            results.append(run_command(command, environ))
+            return results[-1]
+
         try:
-            execute(argv, self._params["timeout"], lambda command: run_command(command, environ), "", remedy)
+            return execute(argv, self._params["timeout"], run, "", remedy).out
         except FleetError as error:
-            raise FleetError(str(error), reason="server")
+            raise FleetError(str(error), reason="server", changed=any(_is_cut_off(result) for result in results))
+
+
+def _is_cut_off(result):
+    # type: (Any) -> bool
+    """Return whether a failed influxd-ctl has got no response. It exits with 1 for every error that it sees itself."""
+    return result.rc != 1 or bool(LOST_RESPONSE.search(result.err))
+
+
+@contextlib.contextmanager
+def after_change():
+    # type: () -> Iterator[None]
+    """Let a failure in this context report that the cluster has changed."""
+    try:
+        yield
+    except FleetError as error:
+        error.facts["changed"] = True
+        raise

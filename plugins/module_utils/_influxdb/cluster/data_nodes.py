@@ -8,20 +8,23 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import contextlib
+import json
+
 try:
     from urllib.parse import quote_plus
 except ImportError:  # Python 2.7
     from urllib import quote_plus  # type: ignore[attr-defined, no-redef]
 
-from ansible.module_utils.common.text.converters import to_bytes
+from ansible.module_utils.common.text.converters import to_bytes, to_text
 
 from ..._errors import FleetError
 from ..._http import connection, session
 from ..._release import canonical, is_open_cluster
 from ..api import live, query
-from ..api.client import connect
 from . import backup_service
 from .local_reader import LocalReader
+from .transport import open_session, query_client
 
 try:
     from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
@@ -33,6 +36,9 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 HTTP_PORT = 8086
+SERVER = "a data node"
+PROBE_TIMEOUT = 5
+"""Seconds for a request that a module can do without."""
 LOGIN_REFUSED = (401, 403)
 NO_USERS = "create admin user first"
 """How a server with authentication refuses every query while it knows no user."""
@@ -51,13 +57,48 @@ class DataNodes(object):
         self._params = params
         self._members = {member["address"].lower(): member for member in members if member["kind"] == "data"}
         self._endpoints = {node["address"].lower(): node for node in params.get("data_nodes") or ()}
+        self._http_ports = {}  # type: Dict[str, int]
+
+    def identify(self, address):
+        # type: (str) -> Optional[Dict[str, Any]]
+        """Return the address that a node gives itself and the meta nodes that it has joined, or None if it does not say.
+
+        Later requests use the HTTP port that it reports. InfluxDB Cluster serves this on the cluster port
+        (coordinator/handler.go), whose use of TLS no other setting shows.
+        """
+        target = _anonymous_probe(self._cluster_port(address))
+        for ssl in (False, True):
+            try:
+                status = json.loads(to_text(_get(dict(target, ssl=ssl), "/status").content))
+                own_address = status["tcpAddr"]
+                meta_addresses = status["metaAddrs"] if status["nodeStatus"] == "joined" else []
+                self._http_ports[address.lower()] = _port_of(status["httpAddr"])
+            except (FleetError, ValueError, KeyError, TypeError):
+                continue
+            return {"address": own_address, "meta_addresses": meta_addresses}
+        return None
+
+    def add_alias(self, address, alias):
+        # type: (str, str) -> None
+        """Reach a member as its alias is reached, unless data_nodes lists the member."""
+        host, _colon, _port = alias.rpartition(":")
+        self._endpoints.setdefault(address.lower(), self._endpoints.get(alias.lower(), {"host": host}))
+
+    def requires_login(self, address):
+        # type: (str) -> Optional[bool]
+        """Return whether a node refuses queries without a login, or None if it does not respond."""
+        try:
+            response = _get(_anonymous_probe(self._target(address)), "/query?q=SHOW+DATABASES")
+        except FleetError:
+            return None
+        return response.status_code in LOGIN_REFUSED
 
     def reader(self, address):
         # type: (str) -> LocalReader
         """Return a reader for the values that a member stores itself."""
         if address.lower() not in self._members:
             raise FleetError("{0} is not a data node of the cluster".format(address), reason="server")
-        return LocalReader(connect(self._target(address)), self._members[address.lower()]["id"])
+        return LocalReader(query_client(self._target(address)), self._members[address.lower()]["id"])
 
     def url(self, address):
         # type: (str) -> str
@@ -86,7 +127,7 @@ class DataNodes(object):
         live.admit(text)
         response = self._get(address, "/query?q=" + quote_plus(text))
         if response.status_code in LOGIN_REFUSED:
-            if NO_USERS in response.text:
+            if to_bytes(NO_USERS) in response.content:
                 return []
             return None
         if response.status_code != 200 or not response.content.strip():
@@ -170,9 +211,12 @@ class DataNodes(object):
         response = self._get(address, "/debug/vars")
         if response.status_code != 200:
             reason = "credentials" if response.status_code in LOGIN_REFUSED else "server"
-            raise FleetError("{0} returned status {1}".format(response.url, response.status_code), reason=reason)
+            message = "{0}/debug/vars returned status {1}".format(self.url(address), response.status_code)
+            raise FleetError(message, reason=reason)
         with connection.parsing(address, "GET /debug/vars", "InfluxDB statistics", "check data_nodes"):
-            rows = [row for row in response.json().values() if isinstance(row, dict) and "name" in row]
+            rows = [
+                row for row in json.loads(to_text(response.content)).values() if isinstance(row, dict) and "name" in row
+            ]
             if not rows:
                 raise ValueError("no statistics")
             return [row for row in rows if row["name"] == name]
@@ -180,14 +224,7 @@ class DataNodes(object):
     def _get(self, address, path):
         # type: (str, str) -> Any
         """Send a GET request to a node's HTTP API, and return the response whatever its status."""
-        target = self._target(address)
-        url = connection.base_url(target)
-        auth = None
-        if target["username"]:
-            auth = (to_bytes(target["username"]), to_bytes(target["password"] or ""))
-        with session.new_session() as http, session.request_errors(url, "a data node"):
-            verify = session.verification(target)
-            return http.get(url + path, auth=auth, verify=verify, timeout=target["timeout"], allow_redirects=False)
+        return _get(self._target(address), path)
 
     def _cluster_port(self, address):
         # type: (str) -> Params
@@ -198,15 +235,14 @@ class DataNodes(object):
         # type: (str) -> Params
         """Return the connection parameters for a node's HTTP API: from the option data_nodes, else the metadata."""
         member = self._members.get(address.lower())
+        port = self._http_ports.get(address.lower(), HTTP_PORT)
         if member:
             port = _port_of(member["http_address"])
             ssl = member["https"]
         elif self._members:
             # A new node is assumed to use the members' scheme.
-            port = HTTP_PORT
             ssl = any(other["https"] for other in self._members.values())
         else:
-            port = HTTP_PORT
             ssl = self._params["ssl"]
         host, _colon, _port = address.rpartition(":")
         password = self._params.get("data_password") or self._params["password"]
@@ -217,6 +253,21 @@ class DataNodes(object):
             if value is not None:
                 target[option] = value
         return target
+
+
+def _anonymous_probe(target):
+    # type: (Params) -> Params
+    return dict(target, username=None, timeout=min(target["timeout"], PROBE_TIMEOUT))
+
+
+def _get(target, path):
+    # type: (Params, str) -> Any
+    url = connection.base_url(target)
+    with contextlib.closing(open_session(target, SERVER)) as http, session.request_errors(url, SERVER):
+        if target["username"]:
+            http.auth = (to_bytes(target["username"]), to_bytes(target["password"] or ""))
+        verify = session.verification(target)
+        return http.request("GET", url + path, verify=verify, timeout=target["timeout"], allow_redirects=False)
 
 
 def _port_of(address):

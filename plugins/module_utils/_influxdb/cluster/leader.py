@@ -12,6 +12,7 @@ import collections
 
 from ..._errors import FleetError
 from ..._http import connection
+from ..._http.addresses import parse_server
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -31,7 +32,8 @@ def find_leader(params, connect):
 
     connect makes a MetaNode from the module's parameters and one address.
     """
-    targets = connection.targets(params, "meta_nodes")
+    servers = [parse_server(entry, "meta_nodes") for entry in params["meta_nodes"] or ()]
+    targets = connection.targets(dict(params, meta_nodes=servers), "meta_nodes")
     clients = [connect(target) for target in targets]
     statuses = [connection.query_server(target, client.status) for client, target in zip(clients, targets)]
 

@@ -20,13 +20,16 @@ __metaclass__ = type
 
 import collections
 
-from ..._errors import FleetError, name_list
+from ..._errors import FleetError, name_list, problem_of
 from ..._http import connection
+from ..._http.addresses import resolve, split_address
 from ..._text import plural
 from ..._verdict import ACCEPT_PARTIAL
 from ..api.metadata import INTERNAL
 from .data_nodes import DataNodes
 from .hinted_handoff import read_queues
+from .hostnames import require_reachable_names
+from .identity import Members, listed_member
 from .leader import Leader, find_leader, meta_target  # noqa: F401 (read by type comments)
 from .membership import REATTACH
 from .removal import require_redundant
@@ -45,64 +48,100 @@ except ImportError:  # Python 2.7 on the node has no typing
 POLLS = 20
 PAUSE = 0.5
 """Seconds between polls. A change shows at once, except during a leader election."""
+FAILED_POLLS = 3
+"""Each may take the whole timeout."""
 
 _Change = collections.namedtuple("_Change", ["send", "warnings"])
-"""A change that has passed its checks. send() makes the request."""
+"""A change that has passed its checks. send() makes the request, and may return the address of a new member."""
 
 
-def set_member(params, connect, check_mode, sleep, data_nodes=DataNodes):
-    # type: (Params, Connect, bool, Callable[[float], Any], Any) -> Dict[str, Any]
+def set_member(params, connect, check_mode, sleep, data_nodes=DataNodes, resolve=resolve):
+    # type: (Params, Connect, bool, Callable[[float], Any], Any, Callable[[str], List[str]]) -> Dict[str, Any]
     """Return the result of influxdb_cluster_member. connect makes an AdminMetaNode from the parameters and a host."""
-    leader = find_leader(params, connect)
-    member = _find_member(leader.client, params["kind"], params["address"])
+    kind = params["kind"]
     should_exist = params["state"] == "present"
+    leader = find_leader(params, connect)
+    members = Members(params, connect, _read_members(leader), data_nodes, resolve)
+    member, own_address = members.identify(kind, params["address"], to_remove=not should_exist)
     if should_exist and member:
-        if member["kind"] == "data":
-            _require_joined(leader.client, data_nodes(params, leader.client.members()), member["address"])
+        if kind == "data":
+            _require_joined(leader.client, members.data_nodes, member["address"])
         return {"changed": False, "member": member}
+    if not member and own_address:
+        _require_unlisted(members, kind, params["address"], own_address)
     if not should_exist and not member:
-        return _already_absent(leader.client, params)
+        return _already_absent(members, params)
 
     leader.client.require_changeable()
-    nodes = data_nodes(params, leader.client.members())
     if member:
-        change = _prepare_removal(params, connect, leader, nodes, member)
+        change = _prepare_removal(params, connect, leader, members.data_nodes, member)
     else:
-        change = _prepare_addition(params, connect, leader, nodes, check_mode)
+        change = _prepare_addition(params, connect, leader, members, own_address, check_mode)
+    address = own_address or params["address"]
     if check_mode:
-        return {"changed": True, "member": None, "warnings": change.warnings}
+        return _result(members, params, address, None, change.warnings)
 
+    if member and kind == "meta":
+        params = dict(params, meta_nodes=_remaining_meta_nodes(params, connect, leader, member))
     failure = None
     try:
-        change.send()
+        address = change.send() or address
     except FleetError as error:
         # A failed request may still take effect, as when a stopped data node is removed.
         failure = error
-    member = _await_change(params, connect, member, failure, sleep)
-    return {"changed": True, "member": member, "warnings": change.warnings}
+        failure.facts["warnings"] = change.warnings
+    member = _await_change(dict(params, address=address), connect, failure, sleep)
+    return _result(members, params, address, member, change.warnings)
 
 
-def _find_member(leader, kind, address):
-    # type: (Any, str, str) -> Optional[Member]
-    """Return the member of a kind at an address, whatever its case, or None."""
-    members = leader.members()
+def _result(members, params, address, member, warnings):
+    # type: (Members, Params, str, Optional[Member], List[str]) -> Dict[str, Any]
+    """Return the result of a request. It has changed nothing if only its response showed that the node is a member."""
+    before = set(members.addresses(params["kind"]))
+    if params["state"] == "present":
+        after = before | {address}
+    else:
+        after = before - {address}
+    key = params["kind"] + "_nodes"
+    diff = {"before": {key: sorted(before)}, "after": {key: sorted(after)}}
+    return {"changed": before != after, "member": member, "warnings": warnings, "diff": diff}
+
+
+def _read_members(leader):
+    # type: (Leader) -> List[Member]
+    members = leader.client.members()
     if not members:
         message = "The meta node shows no members, so it has lost its quorum"
         raise FleetError(message, remedy="run again", reason="no-leader")
-    for member in members:
-        if member["kind"] == kind and member["address"].lower() == address.lower():
-            return member
-    return None
+    return members
 
 
-def _already_absent(leader, params):
-    # type: (Any, Params) -> Dict[str, Any]
-    """Return the unchanged result, with a warning if the address is that of a member of the other kind."""
-    other_kind = "meta" if params["kind"] == "data" else "data"
-    if _find_member(leader, other_kind, params["address"]):
-        warning = "{0} is a {1} node. Set kind to {1} to remove it".format(params["address"], other_kind)
-        return {"warnings": [warning], "changed": False, "member": None}
-    return {"changed": False, "member": None}
+def _require_unlisted(members, kind, address, own_address):
+    # type: (Members, str, str, str) -> None
+    """Refuse a node outside the cluster that has a member's name. It would take that member's place without its data."""
+    if listed_member(members.listed, kind, own_address):
+        raise FleetError(
+            "{0} calls itself {1}, as a member does, but is not part of the cluster".format(address, own_address),
+            remedy="give it a hostname of its own. If you mean the member, set address to " + own_address,
+            reason="node-not-joined",
+        )
+
+
+def _already_absent(members, params):
+    # type: (Members, Params) -> Dict[str, Any]
+    """Return the unchanged result, with a warning if the address seems to mean a member."""
+    address = params["address"]
+    unchanged = {"changed": False, "member": None}
+    for member in members.listed:
+        if member["address"].lower() == address.lower():
+            warning = "{0} is a {1} node. Set kind to {1} to remove it".format(address, member["kind"])
+            return dict(unchanged, warnings=[warning])
+        host, _port = split_address(member["address"])
+        near_misses = [text.lower() for text in (host, member["http_address"], member["tcp_address"])]
+        if member["kind"] == params["kind"] and address.lower() in near_misses:
+            warning = "{0} is listed as {1}. Set address to that to remove it".format(address, member["address"])
+            return dict(unchanged, warnings=[warning])
+    return unchanged
 
 
 def _require_joined(leader, nodes, address):
@@ -122,48 +161,63 @@ def _require_joined(leader, nodes, address):
         )
 
 
-def _await_change(params, connect, member, failure, sleep):
-    # type: (Params, Connect, Optional[Member], Optional[FleetError], Callable[[float], Any]) -> Optional[Member]
+def _await_change(params, connect, failure, sleep):
+    # type: (Params, Connect, Optional[FleetError], Callable[[float], Any]) -> Optional[Member]
     """Wait until the metadata shows the change, and return the member, or None after a removal.
 
-    member: as before the change. failure: the request's error. It is raised unless the first poll shows the change.
+    failure: the request's error. If the server has answered with it, the first reading decides.
     """
-    should_exist = member is None
+    should_exist = params["state"] == "present"
+    errors = []
     for _poll in range(POLLS):
         try:
-            leader = find_leader(params, connect).client
-            member = _find_member(leader, params["kind"], params["address"])
+            members = _read_members(find_leader(params, connect))
         except FleetError as error:
             # Removing the leader starts an election.
             if error.facts["reason"] != "no-leader":
-                raise
-        exists = member is not None
-        if exists == should_exist:
-            return member
-        if failure:
-            raise failure
+                errors.append(error)
+            if len(errors) == FAILED_POLLS:
+                break
+        else:
+            member = listed_member(members, params["kind"], params["address"])
+            if bool(member) == should_exist:
+                return member
+            if failure and not failure.facts.get("changed"):
+                raise failure
         sleep(PAUSE)
-    raise FleetError(
-        "The meta nodes accepted the change, but the metadata does not show it",
+    if failure:
+        raise _unconfirmed(params, problem_of(failure), failure.facts["reason"])
+    if errors:
+        raise _unconfirmed(params, problem_of(errors[-1]), errors[-1].facts["reason"])
+    raise _unconfirmed(params, "The meta nodes accepted it, but the metadata does not show it", "server")
+
+
+def _unconfirmed(params, cause, reason):
+    # type: (Params, str, str) -> FleetError
+    return FleetError(
+        "The change was sent, and may still take effect. " + cause,
         "{0} to be {1}".format(params["address"], params["state"]),
-        "see the logs of the meta nodes",
-        reason="server",
+        "see the logs of the meta nodes, and run again",
+        reason=reason,
+        changed=True,
     )
 
 
 # Adding
 
 
-def _prepare_addition(params, connect, leader, nodes, check_mode):
-    # type: (Params, Connect, Leader, DataNodes, bool) -> _Change
-    """Fail unless the node can join."""
+def _prepare_addition(params, connect, leader, members, own_address, check_mode):
+    # type: (Params, Connect, Leader, Members, Optional[str], bool) -> _Change
+    """Fail unless the node can join. own_address: what it calls itself, if that is known."""
+    nodes = members.data_nodes
     _require_cluster_address(params, nodes)
-    warnings = []  # type: List[str]
+    warnings = require_reachable_names(members, leader.status["host"], params["address"], own_address)
     if params["kind"] == "meta":
         # The leader itself refuses a new node that does not respond.
         _require_majority(leader.status, _query_all_meta_nodes(params, connect, leader), without="")
     else:
-        warnings = _require_empty(nodes, params["address"], params["force"], check_mode)
+        warnings += _require_empty(nodes, params["address"], params["force"], check_mode)
+        warnings += _login_warnings(members, params["address"])
 
     # A firewall may treat the leader and this host differently, so this only warns.
     if check_mode and not warnings and not _responds_to_this_host(params, connect, nodes):
@@ -172,6 +226,18 @@ def _prepare_addition(params, connect, leader, nodes, check_mode):
         )
         warnings = [template.format(**params)]
     return _Change(lambda: leader.client.add(params["kind"], params["address"]), warnings)
+
+
+def _login_warnings(members, address):
+    # type: (Members, str) -> List[str]
+    """Warn of a joining data node that would serve without the login that the members require."""
+    nodes = members.data_nodes
+    if nodes.requires_login(address) is not False:
+        return []
+    if not any(nodes.requires_login(other) for other in members.addresses("data")):
+        return []
+    template = "As a member, {0} serves all of the cluster's data without a login. Set auth-enabled in its [http]"
+    return [template.format(address)]
 
 
 def _require_cluster_address(params, nodes):
@@ -224,7 +290,7 @@ def _require_empty(nodes, address, force, check_mode):
         "{0} already has {1}, in {2}".format(nodes.url(address), plural(len(shards), "shard"), name_list(databases)),
         "an empty node, because its shard ids would collide with the cluster's and mix databases",
         "check address and data_nodes, which may lead to a member under another name. A standalone server joins with its data "
-        "through the playbook influxdb_to_enterprise",
+        "through the playbook influxdb_to_enterprise. A member with a new hostname needs influxd-ctl update-data",
         reason="node-not-empty",
     )
 
@@ -317,6 +383,16 @@ def _query_all_meta_nodes(params, connect, leader):
         if member["kind"] == "meta" and _status_of(member, leader.meta_nodes) is None:
             statuses.append(_query_meta_node(params, connect, member["address"]))
     return statuses
+
+
+def _remaining_meta_nodes(params, connect, leader, leaving):
+    # type: (Params, Connect, Leader, Member) -> List[Params]
+    """Return the meta nodes that can confirm a removal. The option meta_nodes may list only the leaving one."""
+    remaining = []
+    for node in _query_all_meta_nodes(params, connect, leader):
+        if node["reached"] and node["raft_address"] != leaving["tcp_address"]:
+            remaining.append({"host": node["host"], "port": node["port"]})
+    return remaining
 
 
 def _query_meta_node(params, connect, address):

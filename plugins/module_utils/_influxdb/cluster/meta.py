@@ -21,6 +21,7 @@ from ..._http import connection
 from ..._http import session as http_session
 from ..._http.client import StdlibSession
 from ..._release import canonical
+from .transport import open_session
 
 try:
     from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
@@ -43,7 +44,7 @@ def spec(**options):
     common = dict(connection.arguments(HTTP_PORT), shared_secret={"type": "str", "no_log": True})
     # meta_nodes replaces it.
     del common["host"]
-    nodes = {"type": "list", "elements": "dict", "default": [{"host": "localhost"}], "options": connection.ADDRESS}
+    nodes = dict(connection.SERVERS, default=[{"host": "localhost"}])
     return {
         "argument_spec": dict(common, meta_nodes=nodes, **options),
         "mutually_exclusive": [["password", "shared_secret"]],
@@ -62,7 +63,7 @@ class MetaNode(object):
         self.url = connection.base_url(params)
         self._params = params
         self._clock = clock
-        self._session = session or http_session.new_session()
+        self._session = session or open_session(params, SERVER)
         self._session.verify = http_session.verification(params)
         if params["username"] and not params["shared_secret"]:
             # As bytes, because requests would send text as Latin-1.
@@ -79,6 +80,13 @@ class MetaNode(object):
                 "peers": sorted(status["peers"] or []),
                 "version": _version(self._version),
             }
+
+    def identify(self):
+        # type: () -> Dict[str, Any]
+        """Return the address that the node gives itself, and the Raft address of its leader or ""."""
+        with self._parsing("/status"):
+            status = self._get("/status")
+            return {"address": status["httpAddr"], "leader": status["leader"]}
 
     def members(self):
         # type: () -> List[Dict[str, Any]]

@@ -115,7 +115,15 @@ class Rebalance(object):
 
     def run(self, check_mode):
         # type: (bool) -> Dict[str, Any]
-        """Return the result of influxdb_cluster_rebalance."""
+        """Return the result of influxdb_cluster_rebalance. A failure says whether this run has changed anything."""
+        try:
+            return self._run(check_mode)
+        except FleetError as error:
+            error.facts["changed"] = self._changed or error.facts.get("changed", False)
+            raise
+
+    def _run(self, check_mode):
+        # type: (bool) -> Dict[str, Any]
         cluster = self._assess_damage()
         truncated = self._truncate(cluster, check_mode)
         self._changed = bool(truncated)
@@ -327,13 +335,9 @@ class Rebalance(object):
 
     def _compare_replicas(self, cluster):
         # type: (Cluster) -> Dict[str, Any]
-        """Compare all replicas, and return the record. A failure says whether this run has changed anything."""
+        """Compare all replicas, and return the record."""
         nodes = self._data_nodes(self._params, cluster["members"])
-        try:
-            return require_equal(nodes, _user_shards(cluster), self._params["accept"], self._sleep)
-        except FleetError as error:
-            error.facts["changed"] = self._changed
-            raise
+        return require_equal(nodes, _user_shards(cluster), self._params["accept"], self._sleep)
 
     def _copy(self, steps):
         # type: (List[Step]) -> Tuple[List[Step], List[FleetError]]

@@ -22,6 +22,7 @@ import collections
 
 from ..._errors import FleetError, name_list
 from ..._verdict import ACCEPT_PARTIAL
+from .changes import after_change
 from .data_nodes import DataNodes  # noqa: F401 (read by type comments)
 from .replicas import ACCEPT_DIFFERENT, MISSED_DELETION, Comparison, Pair
 from .survival import Replica, owners_that_lost, readable, serving_owners
@@ -92,7 +93,9 @@ def remove_replica(leader, shard_id, address):
     """Remove a replica, without any check of its values. Fail if the metadata still lists it."""
     leader.remove_shard(shard_id, address)
     # influxd-ctl may exit with 0 and do nothing.
-    for shard in leader.shards():
+    with after_change():
+        shards = leader.shards()
+    for shard in shards:
         if shard["id"] == shard_id and any(owner["address"] == address for owner in shard["owners"]):
             message = "{0} still owns shard {1}".format(address, shard_id)
             raise FleetError(message, remedy="see the logs of the meta nodes", reason="server")

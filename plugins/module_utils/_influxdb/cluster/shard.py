@@ -18,8 +18,11 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ..._errors import FleetError
+from ..._http.addresses import resolve
+from .changes import after_change
 from .damage import confirmed_losses
 from .data_nodes import DataNodes
+from .identity import Members
 from .leader import find_leader
 from .placement import COPY, Step, is_closed
 from .removal import remove_replica, require_redundant
@@ -35,16 +38,18 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def set_copy(params, connect, check_mode, now, data_nodes=DataNodes):
-    # type: (Params, Callable[[Params], Any], bool, str, Any) -> Dict[str, Any]
+def set_copy(params, connect, check_mode, now, data_nodes=DataNodes, resolve=resolve):
+    # type: (Params, Callable[[Params], Any], bool, str, Any, Any) -> Dict[str, Any]
     """Return the result of influxdb_cluster_shard. now: RFC3339 in UTC."""
     leader = find_leader(params, connect).client
-    nodes = data_nodes(params, leader.members())
+    members = Members(params, connect, leader.members(), data_nodes, resolve)
+    nodes = members.data_nodes
     shard = _find_shard(leader.shards(), params["shard"])
     [shard] = nodes.with_sizes([shard])
 
     should_exist = params["state"] == "present"
-    owner = owner_at(shard, params["address"])
+    address = members.data_address(params["address"], to_remove=not should_exist)
+    owner = owner_at(shard, address)
     if should_exist and owner and _has_lost(nodes, shard, owner):
         owner = None
     exists = owner is not None
@@ -58,10 +63,12 @@ def set_copy(params, connect, check_mode, now, data_nodes=DataNodes):
         if not check_mode:
             remove_replica(leader, shard["id"], owner["address"])
     else:
-        source = _select_source(shard, params["source"], now)
+        source_address = members.data_address(params["source"]) if params["source"] else None
+        source = _select_source(shard, source_address, now)
         if not check_mode:
-            _copy_and_check(leader, nodes, Step(COPY, shard, source, params["address"]))
-    return {"changed": True, "shard": _find_shard(leader.shards(), params["shard"]), "warnings": warnings}
+            _copy_and_check(leader, nodes, Step(COPY, shard, source, address))
+    with after_change():
+        return {"changed": True, "shard": _find_shard(leader.shards(), params["shard"]), "warnings": warnings}
 
 
 def _has_lost(nodes, shard, owner):
@@ -75,10 +82,11 @@ def _has_lost(nodes, shard, owner):
 def _copy_and_check(leader, nodes, step):
     # type: (Any, DataNodes, Step) -> None
     leader.copy_shard(step.shard["id"], step.source["address"], step.destination)
-    shards = nodes.with_sizes(leader.shards())
-    defect = reject_bad_copy(leader, nodes, shards, step)
-    if defect:
-        raise FleetError(defect, "a replica equal to its source", "run again", reason="copy-differs")
+    with after_change():
+        shards = nodes.with_sizes(leader.shards())
+        defect = reject_bad_copy(leader, nodes, shards, step)
+        if defect:
+            raise FleetError(defect, "a replica equal to its source", "run again", reason="copy-differs")
 
 
 def reject_bad_copy(leader, nodes, shards, step):

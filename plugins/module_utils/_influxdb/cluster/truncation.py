@@ -20,6 +20,7 @@ from ..._errors import FleetError, name_list
 from ..api.metadata import INTERNAL
 from ..api.selection import within_limits
 from ..api.timestamps import BILLION, format_time, parse_time
+from .changes import after_change
 from .data_nodes import DataNodes
 from .leader import find_leader
 from .local_reader import whole_shard
@@ -51,7 +52,8 @@ def truncate(params, connect, check_mode, now, data_nodes=DataNodes):
     shard_ids = [shard["id"] for shard in current]
     if not check_mode:
         leader.truncate_shards(params["delay"])
-        _require_truncated(leader, shard_ids)
+        with after_change():
+            _require_truncated(leader, shard_ids)
     return {"changed": True, "shards": shard_ids}
 
 

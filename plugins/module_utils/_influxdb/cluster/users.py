@@ -112,11 +112,16 @@ def copy_users(params, check_mode, connect=UserApi):
     missing = sorted(wanted.difference(existing))
     identical = sorted(name for name in stored if existing.get(name) == to_bytes(hashes[name]))
     if not check_mode:
-        for name in missing:
-            leader.create(name, hashes[name], stored[name]["admin"])
-        created = leader.users()
+        try:
+            for name in missing:
+                leader.create(name, hashes[name], stored[name]["admin"])
+            created = leader.users()
+        except FleetError as error:
+            error.facts["changed"] = bool(missing)
+            raise
         failed = [name for name in missing if created.get(name) != to_bytes(hashes[name])]
         if failed:
             message = "{0} did not create {1} with the server's password hash".format(leader.url, name_list(failed))
-            raise FleetError(message, remedy="see its log, drop any such user there, and run again", reason="server")
+            remedy = "see its log, drop any such user there, and run again"
+            raise FleetError(message, remedy=remedy, reason="server", changed=created != existing)
     return {"changed": bool(missing), "supported": True, "created": missing, "identical": identical}

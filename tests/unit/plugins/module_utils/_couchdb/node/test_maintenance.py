@@ -495,19 +495,6 @@ def test_a_seeding_node_has_left_maintenance_and_is_not_up_yet():
     assert caught.value.facts["changed"] is False and "was not touched" in str(caught.value)
 
 
-@pytest.mark.parametrize(
-    ("server", "expected"),
-    [
-        ("couchdb1", ("couchdb1", None)),
-        ("10.0.0.1:5984", ("10.0.0.1", 5984)),
-        ("[::1]:5984", ("::1", 5984)),
-        ("::1", ("::1", None)),
-    ],
-)
-def test_a_server_is_a_name_or_an_address_with_or_without_a_port(server, expected):
-    assert couchdb_maintenance._server(server) == expected
-
-
 # With cast.
 
 IN_REPLY, OUT_REPLY = "The node is IN maintenance mode.\n", "The node is OUT of maintenance mode.\n"
@@ -614,3 +601,45 @@ def test_the_server_of_a_node_is_found_by_address_or_name(monkeypatch, shown, gi
             found._choose(rows)
     else:
         assert found._choose(rows)["svname"] == expected
+
+
+@pytest.mark.parametrize("check_mode", [False, True])
+@pytest.mark.parametrize(
+    ("state", "others", "expected"),
+    [
+        ("enabled", [None, "false"], None),
+        ("enabled", ["nolb", None], None),
+        ("enabled", ["true", None], "more than one member"),
+        ("enabled", ["true", "down"], "no member serves"),
+        ("enabled", ["nolb", "nolb"], "no member is left in the load balancers"),
+        ("enabled", [], "no member serves"),
+        ("nolb", ["true", None], None),
+        ("nolb", ["true", "nolb"], "no member is left in the load balancers"),
+        ("disabled", ["true", "true"], None),
+    ],
+)
+def test_other_members_out_of_service_are_warned_of(state, others, expected, check_mode):
+    nodes, connect = fake_cluster(1 + len(others))
+    for node, flag in zip(nodes[1:], others):
+        node.flag["couchdb"] = flag
+        node.down = flag == "down"
+    warnings = ensure(connect, state=state, check_mode=check_mode)["warnings"]
+    assert [expected in warning for warning in warnings] == ([True] if expected else [])
+
+
+def test_only_databases_without_a_complete_ring_are_named(monkeypatch):
+    low, high, whole = "00000000-7fffffff", "80000000-ffffffff", "00000000-ffffffff"
+    maps = {"split": {whole: [ONE], low: [TWO], high: [THREE]}, "sole": {low: [TWO], high: [ONE]}}
+    monkeypatch.setattr(Client, "bulk_shards", lambda _client: maps)
+    [warning] = ensure(fake_cluster()[1])["warnings"]
+    assert warning.endswith("shard ranges of sole")
+
+
+def test_a_request_that_is_cut_off_counts_as_a_change(monkeypatch):
+    def cut_off(*_arguments):
+        raise FleetError("timed out", reason="unreachable")
+
+    monkeypatch.setattr(Client, "set_config", cut_off)
+    with pytest.raises(FleetError) as caught:
+        ensure(fake_cluster()[1])
+    assert caught.value.facts["changed"]

@@ -24,6 +24,15 @@ class Nodes(object):
     def __call__(self, _params, _members):
         return self
 
+    def identify(self, _address):
+        return None
+
+    def add_alias(self, address, alias):
+        pass
+
+    def requires_login(self, _address):
+        return False
+
     def url(self, address):
         return "http://{0}:8086".format(address.partition(":")[0])
 

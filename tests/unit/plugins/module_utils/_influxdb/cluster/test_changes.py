@@ -91,3 +91,14 @@ def test_influxd_ctl_must_exist_and_need_no_password(server):
     server.program.remove()
     with pytest.raises(FleetError, match="delegate to a meta node"):
         server.node().require_changeable()
+
+
+@pytest.mark.parametrize(
+    "code, output, changed",
+    [(124, "", True), (1, 'Post "http://m:8091/add-data": EOF', True), (1, "dial tcp: connection refused", False)],
+)
+def test_a_command_without_a_response_counts_as_a_change(server, code, output, changed):
+    server.program.write("#!/bin/sh\necho '{0}' >&2\nexit {1}\n".format(output, code))
+    with pytest.raises(FleetError) as caught:
+        server.node().add("data", "d:8088")
+    assert caught.value.facts["changed"] is changed

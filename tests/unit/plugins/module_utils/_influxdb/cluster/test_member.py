@@ -18,6 +18,8 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influx
 
 META = {"id": 1, "kind": "meta", "address": "meta1:8091", "tcp_address": "meta1:8089", "version": "1.8.11-c1.2.0"}
 DATA = {"id": 2, "kind": "data", "address": "data1:8088", "tcp_address": "data1:8088", "version": "1.8.11-c1.2.0"}
+META["http_address"], DATA["http_address"] = "meta1:8091", "data1:8086"
+HOSTS = {"meta1": ["192.0.2.1"], "data1": ["192.0.2.2"], "192.0.2.2": ["192.0.2.2"], "alias": ["192.0.2.2"]}
 OWN, OTHER = {"address": "data1:8088", "error": None}, {"address": "data2:8088", "error": None}
 THIRD = dict(OTHER, address="data3:8088")
 WEEK = {"start": "2026-12-07T00:00:00Z", "end": "2026-12-14T00:00:00Z", "truncated": None}
@@ -39,6 +41,9 @@ class Leader(object):
 
     def status(self):
         return {"raft_address": "meta1:8089", "leader": "meta1:8089", "peers": ["meta1:8089"]}
+
+    def identify(self):
+        raise DOWN
 
     def members(self):
         if self.asked and self.late:
@@ -64,13 +69,17 @@ class Leader(object):
             raise self.fails
 
 
+def resolve(host):
+    return HOSTS.get(host, [])
+
+
 def change(leader, check_mode=False, nodes=None, **params):
     """Return the module's result and the time it waited."""
     slept = []
     given = {"meta_nodes": [{"host": "meta1", "port": None}], "port": 8091, "kind": "data", "address": "data1:8088"}
     given.update({"state": "present", "force": False, "accept": []}, **params)
     found = set_member(
-        given, getattr(leader, "connect", lambda target: leader), check_mode, slept.append, nodes or Nodes()
+        given, getattr(leader, "connect", lambda target: leader), check_mode, slept.append, nodes or Nodes(), resolve
     )
     return found, len(slept)
 
@@ -120,6 +129,7 @@ def test_a_removal_that_failed_may_have_removed_the_member():
         "changed": True,
         "member": None,
         "warnings": [],
+        "diff": {"before": {"data_nodes": ["data1:8088"]}, "after": {"data_nodes": []}},
     }
 
 
@@ -159,13 +169,16 @@ class MetaNodes(Leader):
         node.members, node.remove = self.members, self.remove
         return node
 
+    def _leader(self):
+        return self._members[0]["tcp_address"]
+
     def _status(self, host):
         if self.states[host] == "d":
             raise FleetError("connection refused", reason="unreachable")
         peers = sorted(name + ":8089" for name in self.states)
         return {
             "raft_address": host + ":8089",
-            "leader": "meta1:8089" if self.states[host] == "u" else None,
+            "leader": self._leader() if self.states[host] == "u" else None,
             "peers": peers,
         }
 
@@ -211,7 +224,9 @@ def test_the_address_of_the_other_kind_of_member_is_warned_of():
 
 def test_check_mode_changes_nothing():
     for leader, state in ((Leader([META]), "present"), (Leader([META, DATA]), "absent")):
-        assert change(leader, check_mode=True, state=state)[0] == {"changed": True, "member": None, "warnings": []}
+        found = change(leader, check_mode=True, state=state)[0]
+        assert found.pop("diff")["after"] == {"data_nodes": ["data1:8088"] if state == "present" else []}
+        assert found == {"changed": True, "member": None, "warnings": []}
         assert leader.asked == []
 
 
@@ -289,3 +304,76 @@ def test_a_running_node_that_gossip_forgot_needs_no_force():
 def test_an_empty_member_list_does_not_mean_removed():
     with pytest.raises(FleetError, match="lost its quorum"):
         change(Leader([]), state="absent")
+
+
+def failure_of(*arguments, **options):
+    with pytest.raises(FleetError) as caught:
+        change(*arguments, **options)
+    return dict(caught.value.facts, msg=str(caught.value))
+
+
+def calling_itself(address, meta_addresses=()):
+    nodes = Nodes()
+    nodes.identify = lambda _address: {"address": address, "meta_addresses": meta_addresses}
+    return nodes
+
+
+def test_a_member_that_does_not_name_itself_is_found_by_its_ip_address():
+    leader = Leader([META, DATA])
+    assert change(leader, address="alias:8088")[0] == {"changed": False, "member": DATA}
+    assert failure_of(leader, address="alias:8088", state="absent")["reason"] == "address"
+    assert not change(leader, address="192.0.2.2:9088", state="absent")[0]["changed"]
+    assert change(leader, address="192.0.2.2:8088", state="absent")[0]["changed"]
+    assert leader.asked == [("remove", "data1:8088", False)]
+
+
+def test_the_response_names_a_node_that_nothing_else_identifies():
+    leader = Leader([META])
+
+    def add(_kind, _address):
+        leader._members = [META, DATA]
+        return DATA["address"]
+
+    leader.add = add
+    results = [change(leader, address="unresolved:8088")[0] for _run in range(2)]
+    assert [(result["changed"], result["member"]) for result in results] == [(True, DATA), (False, DATA)]
+
+
+@pytest.mark.parametrize("state", ["present", "absent"])
+@pytest.mark.parametrize("meta_addresses", [[], ["foreign:8091"]])
+def test_a_stranger_with_a_members_name_is_refused(state, meta_addresses):
+    nodes = calling_itself("data1:8088", meta_addresses)
+    failure = failure_of(Leader([META, DATA]), nodes=nodes, address="192.0.2.9:8088", state=state)
+    assert failure["reason"] == "node-not-joined"
+
+
+@pytest.mark.parametrize("address", ["data1", "data1:8086"])
+def test_a_removal_with_the_wrong_port_names_the_member(address):
+    assert "listed as data1:8088" in change(Leader([META, DATA]), address=address, state="absent")[0]["warnings"][0]
+
+
+@pytest.mark.parametrize("check_mode", [False, True])
+@pytest.mark.parametrize("meta, own", [("localhost:8091", "data1:8088"), ("meta1:8091", "localhost:8088")])
+def test_localhost_is_refused_only_between_machines(meta, own, check_mode):
+    leader, nodes = Leader([dict(META, address=meta)]), calling_itself(own)
+    assert "set hostname" in failure_of(leader, check_mode, nodes)["msg"]
+    assert leader.asked == []
+    assert change(leader, True, nodes, address="meta1:8088")[0]["warnings"] == []
+    assert "set hostname" in change(leader, True, nodes, address="unresolved:8088")[0]["warnings"][0]
+
+
+def test_a_request_without_a_response_is_awaited_and_counts_as_a_change():
+    cut_off = FleetError("timed out", reason="unreachable", changed=True)
+    assert change(Leader([META], fails=cut_off, late=3))[0]["changed"]
+    assert failure_of(Leader([META], fails=cut_off, does=False))["changed"]
+    assert not failure_of(Leader([META], fails=DOWN, does=False)).get("changed")
+
+
+def test_a_leader_that_is_lost_after_the_request_leaves_a_change():
+    class Lost(Leader):
+        def status(self):
+            if self.asked:
+                raise DOWN
+            return Leader.status(self)
+
+    assert failure_of(Lost([META]))["changed"]

@@ -68,7 +68,7 @@ class Leader(object):
 def change(leader, check_mode=False, nodes=None, **params):
     usual = {"meta_nodes": [{"host": "meta1", "port": None}], "port": 8091, "shard": 7, "address": "data3:8088"}
     usual.update({"state": "present", "source": None, "accept": []}, **params)
-    return set_copy(usual, lambda target: leader, check_mode, NOW, nodes or Nodes())
+    return set_copy(usual, lambda target: leader, check_mode, NOW, nodes or Nodes(), lambda host: [])
 
 
 def refused(reason, leader, **params):

@@ -1,0 +1,70 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Parses the addresses that users write, and the options that list servers."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import re
+import socket
+
+from ansible.module_utils.common.validation import check_type_dict, check_type_int, check_type_str
+
+from .._errors import FleetError
+
+try:
+    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+HOST_AND_PORT = re.compile(r"(?:\[(.+)\]|([^:]+))(?::(\d+))?$")
+PLAIN_ADDRESS = re.compile(r"[\w.:%\[\]-]+$", re.UNICODE)
+
+
+def split_address(text):
+    # type: (str) -> Tuple[str, Optional[int]]
+    """Return the host, and the port or None, of "db1", "10.0.0.1:5984", "[::1]:5984" or "::1"."""
+    match = HOST_AND_PORT.match(text)
+    if not match:  # an IPv6 address without brackets
+        return text, None
+    bracketed_host, plain_host, port = match.groups()
+    return bracketed_host or plain_host, int(port) if port else None
+
+
+def parse_server(entry, option):
+    # type: (Any, str) -> Dict[str, Any]
+    """Return host and port of an entry of a list option: HOST, HOST:PORT or a dictionary.
+
+    Ansible validates suboptions only where every entry must be a dictionary.
+    """
+    if isinstance(entry, (str, type(u""))) and PLAIN_ADDRESS.match(entry):
+        host, port = split_address(entry)
+        return {"host": host, "port": port}
+    try:
+        fields = dict(check_type_dict(entry))
+        host = check_type_str(fields.pop("host", None) or "")
+        port = fields.pop("port", None)
+        if host and not fields:
+            return {"host": host, "port": None if port is None else check_type_int(port)}
+    except (TypeError, ValueError):
+        pass
+    # The entry is not quoted, because a URL may hold a password.
+    raise FleetError(
+        "An entry of {0} is not an address".format(option),
+        "HOST, HOST:PORT, or a dictionary with only host and port",
+        "correct " + option,
+        reason="address",
+    )
+
+
+def resolve(host):
+    # type: (str) -> List[str]
+    """Return the addresses of a name, or none if it does not resolve."""
+    try:
+        endpoints = socket.getaddrinfo(host, None, 0, socket.SOCK_STREAM)
+    except socket.error:
+        return []
+    return [str(socket_address[0]) for _family, _type, _protocol, _name, socket_address in endpoints]

@@ -1,0 +1,80 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Refuses a join in which a node would have to reach another machine as localhost.
+
+A node without a hostname setting calls itself localhost, which works only while the whole cluster is on one machine.
+Two hosts count as one machine if they share an IP address, or if both are this host. Several interfaces of another
+machine are not recognized. A name that this host cannot resolve gives only a warning.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import contextlib
+import re
+import socket
+
+from ..._errors import FleetError
+from ..._http.addresses import split_address
+
+try:
+    from typing import Any, Callable, List, Optional, Set  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+LOOPBACK = re.compile(r"(localhost|127\.[0-9.]+|::1)$", re.IGNORECASE)
+THIS_MACHINE = "this machine"
+REMEDY = "set hostname at the top of its configuration file to a name that all nodes resolve, and restart it"
+META_REMEDY = REMEDY + ". A sole meta node of InfluxDB Cluster lists its new name after one start with -single-server"
+
+
+def require_reachable_names(members, leader_host, address, own_address):
+    # type: (Any, str, str, Optional[str]) -> List[str]
+    """Fail unless the joining node at an address and the members can use each other's names. Return warnings."""
+    # A joining data node asks only the first meta node (services/meta/client.go, Status).
+    first_meta = members.addresses("meta")[0]
+    if _is_loopback(first_meta):
+        problem = "The meta node calls itself {0}, which {1} cannot reach from another machine"
+        problem = problem.format(first_meta, address)
+        remedy = META_REMEDY
+    elif own_address and _is_loopback(own_address):
+        problem = "{0} calls itself {1}, which the members cannot reach from another machine"
+        problem = problem.format(address, own_address)
+        remedy = REMEDY
+    else:
+        return []
+
+    joining = _machine(address, leader_host, members.resolve)
+    others = [_machine(member["address"], leader_host, members.resolve) for member in members.listed]
+    if joining and any(other and other.isdisjoint(joining) for other in others):
+        raise FleetError(problem, remedy=remedy, reason="address")
+    if joining and all(others):
+        return []
+    return ["{0}. Unless all nodes share one, {1}".format(problem, remedy)]
+
+
+def _is_loopback(address):
+    # type: (str) -> bool
+    host, _port = split_address(address)
+    return bool(LOOPBACK.match(host))
+
+
+def _machine(address, leader_host, resolve):
+    # type: (str, str, Callable[[str], List[str]]) -> Set[str]
+    """Return what identifies the machine that the leader reaches at an address. It is empty if that is unknown."""
+    host, _port = split_address(leader_host if _is_loopback(address) else address)
+    return {THIS_MACHINE if _is_own(ip_address) else ip_address for ip_address in resolve(host)}
+
+
+def _is_own(ip_address):
+    # type: (str) -> bool
+    family = socket.AF_INET6 if ":" in ip_address else socket.AF_INET
+    try:
+        with contextlib.closing(socket.socket(family)) as unconnected:
+            unconnected.bind((ip_address, 0))
+    except EnvironmentError:
+        return False
+    return True

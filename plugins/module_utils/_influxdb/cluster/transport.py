@@ -1,0 +1,78 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Selects the HTTP clients of the cluster modules.
+
+influxd-ctl makes them run on a meta node, which seldom has requests or influxdb. They use the standard library there.
+That knows no SSH routes, so the controller still needs the libraries where a direct connection would go astray.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+# pylint: disable=unknown-option-value,use-yield-from  # Python 2.7 has no yield from, and older pylint lacks the rule
+
+import contextlib
+
+from ansible.module_utils.common.text.converters import to_native
+
+from ..._errors import FleetError
+from ..._http import connection, routing, session
+from ..._http.client import HttpClient, StdlibSession
+from ..api import client, query
+
+try:
+    from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def open_session(params, server):
+    # type: (Dict[str, Any], str) -> Any
+    """Return a session of requests, or its substitute. server describes the server in error messages."""
+    if session.IMPORT_ERROR and _is_direct(params):
+        return StdlibSession(params, server)
+    return session.new_session()
+
+
+def query_client(params):
+    # type: (Dict[str, Any]) -> client.Client
+    """Return a client that reads from a data node."""
+    try:
+        return client.connect(params)
+    except FleetError as error:
+        if error.facts["reason"] != "library" or not _is_direct(params):
+            raise
+    return _StdlibClient(params)
+
+
+def _is_direct(params):
+    # type: (Dict[str, Any]) -> bool
+    routes = routing.current()
+    return not routes or not routes.requires_relay(params["host"].strip("[]").lower())
+
+
+class _StdlibClient(client.Client):
+    """Only pings and reads. Each request has its own connection, because several responses are read at a time."""
+
+    def __init__(self, params):
+        # type: (Dict[str, Any]) -> None
+        super(_StdlibClient, self).__init__(None, connection.base_url(params), None, patience=params["timeout"])
+        self._params = params
+
+    def ping(self):
+        # type: () -> Dict[str, Any]
+        with contextlib.closing(HttpClient(self._params, query.SERVER)) as http:
+            response = http.send("GET", "/ping").headers
+        return self._version_in(response.msg)
+
+    def _response(self, params):
+        # type: (Dict[str, str]) -> Iterator[bytes]
+        path = "/query?" + to_native(query.encode_form(params))
+        with contextlib.closing(HttpClient(self._params, query.SERVER)) as http, http.stream("GET", path) as response:
+            if response.status != 200:
+                raise client.status_error(self.url, response.status, connection.error_text(response.read()))
+            for piece in query.body_of(response, self.url):
+                yield piece

@@ -1,0 +1,109 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Members of a real InfluxDB Cluster under other addresses, and modules on a host without Python libraries."""
+
+from __future__ import annotations
+
+import signal
+
+import pytest
+import test_cluster_changes
+from test_cluster_changes import call, create, diverge, values, write
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import session
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api import client
+from dbfleet_lab.loopback import processes
+from dbfleet_lab.loopback.influxdb_cluster import address
+from dbfleet_lab.shell import wait_until
+
+pytestmark = test_cluster_changes.pytestmark
+cluster = test_cluster_changes.cluster
+
+
+@pytest.fixture(params=["http", "influxd-ctl"])
+def method(request, cluster):
+    return {"method": request.param, "program": str(cluster.binaries / "influxd-ctl")}
+
+
+def test_a_named_data_node_is_added_filled_and_removed_by_its_ip_address(cluster, method):
+    cluster.add_nodes(1)
+    create(cluster, 1)
+    write(cluster, range(10))
+    node = cluster.start_node()
+    name = f"localhost:{node.rpc_port}"
+    node.config[""]["bind-address"] = name
+    node.restart()
+
+    def twice(module, **options):
+        results = [call(cluster, module, address=address(node), **method, **options) for _run in range(2)]
+        assert [(result["changed"], result.get("msg")) for result in results] == [(True, None), (False, None)]
+        return results[0]
+
+    predicted = call(cluster, "member", True, address=address(node))
+    added = twice("member")
+    assert (added["member"]["address"], added["diff"], added["warnings"]) == (name, predicted["diff"], [])
+    twice("shard", shard=1)
+    twice("member", state="absent")
+
+
+def test_a_meta_node_is_added_by_another_name_and_removes_itself(cluster, method):
+    for port in (cluster.start_meta(), cluster.start_meta()):
+        results = [call(cluster, "member", kind="meta", address=f"localhost:{port}", **method) for _run in range(2)]
+        assert [(result["changed"], result.get("msg")) for result in results] == [(True, None), (False, None)]
+    own = f"{cluster.host}:{port}"
+    removed = call(cluster, "member", kind="meta", address=own, state="absent", meta_nodes=[own], **method)
+    assert (removed["changed"], removed.get("msg")) == (True, None)
+
+
+def test_a_request_that_times_out_is_a_change(cluster, method):
+    node = cluster.start_node()
+    endpoint = {"address": address(node), "host": node.host, "port": node.port}
+    options = {"address": address(node), "data_nodes": [endpoint], **method}
+    node.process.send_signal(signal.SIGSTOP)
+    try:
+        result = call(cluster, "member", force=True, timeout=1, **options)
+    finally:
+        node.process.send_signal(signal.SIGCONT)
+    assert result["failed"]
+    assert result["changed"]
+    wait_until("the request takes effect", lambda: cluster.get("/show-cluster")["data"])
+    assert not call(cluster, "member", **options)["changed"]
+
+
+def test_replicas_are_compared_without_libraries(cluster, monkeypatch):
+    good, bad = diverge(cluster)
+    monkeypatch.setattr(session, "IMPORT_ERROR", "missing")
+    monkeypatch.setattr(client, "IMPORT_ERROR", "missing")
+    assert call(cluster, "info")["problems"] == []
+    assert call(cluster, "member", address=address(good), state="absent")["reason"] == "replica-differs"
+    assert call(cluster, "member", address=address(bad), state="absent").get("msg") is None
+    assert values(good) == list(range(200))
+
+
+@pytest.mark.parametrize("auth", [False, True])
+def test_a_node_without_the_clusters_authentication_is_warned_of(cluster, auth):
+    [member] = cluster.add_nodes(1)
+    joining = cluster.start_node()
+    for node, is_enabled in ((member, True), (joining, auth)):
+        node.config["http"] = {"auth-enabled": is_enabled}
+        node.restart()
+    warnings = call(cluster, "member", True, address=address(joining))["warnings"]
+    assert ["without a login" in warning for warning in warnings] == ([] if auth else [True])
+
+
+def test_a_sole_meta_node_takes_a_new_name_with_single_server(cluster):
+    """The remedy for a meta node that calls itself localhost."""
+    config = cluster.directory / f"meta{cluster.port}.conf"
+    cluster.metas[cluster.port].close()
+    config.write_text(config.read_text().replace(cluster.host, "localhost"))
+    command = [str(cluster.binaries / "influxd-meta"), "-config", str(config)]
+
+    def is_renamed():
+        return [node["addr"] for node in cluster.get("/show-cluster")["meta"] or ()] == [f"localhost:{cluster.port}"]
+
+    for options in (["-single-server"], []):
+        with processes.running(command + options, cluster.host, cluster.port, config.with_suffix(".log")):
+            wait_until("the meta node lists its new name", is_renamed)
+            assert call(cluster, "member", address=address(cluster.start_node())).get("msg") is None
