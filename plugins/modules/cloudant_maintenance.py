@@ -159,7 +159,8 @@ reason:
   description:
     - V(no-effect), C(/_up) did not change and the flag was restored; V(not-seen), O(wait) expired; V(check), HAProxy has no HTTP health
       check; V(name), the Erlang name is unknown or another node responds at O(up); V(cast), the command failed.
-    - V(backend) or V(match), HAProxy has no such backend or no unique server for the node; V(address), an entry of O(observers) is malformed.
+    - V(backend) or V(match), HAProxy has no such backend or no unique server for the node.
+    - V(address), an entry of O(observers) is malformed.
     - V(credentials), V(tls), V(library), V(unreachable), V(node-down), V(not-found) or V(server), a request failed.
   returned: failure
   type: str

@@ -14,7 +14,6 @@ from test_cluster_changes import call, create, diverge, values, write
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import session
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api import client
-from dbfleet_lab.loopback import processes
 from dbfleet_lab.loopback.influxdb_cluster import address
 from dbfleet_lab.shell import wait_until
 
@@ -91,19 +90,3 @@ def test_a_node_without_the_clusters_authentication_is_warned_of(cluster, auth):
         node.restart()
     warnings = call(cluster, "member", True, address=address(joining))["warnings"]
     assert ["without a login" in warning for warning in warnings] == ([] if auth else [True])
-
-
-def test_a_sole_meta_node_takes_a_new_name_with_single_server(cluster):
-    """The remedy for a meta node that calls itself localhost."""
-    config = cluster.directory / f"meta{cluster.port}.conf"
-    cluster.metas[cluster.port].close()
-    config.write_text(config.read_text().replace(cluster.host, "localhost"))
-    command = [str(cluster.binaries / "influxd-meta"), "-config", str(config)]
-
-    def is_renamed():
-        return [node["addr"] for node in cluster.get("/show-cluster")["meta"] or ()] == [f"localhost:{cluster.port}"]
-
-    for options in (["-single-server"], []):
-        with processes.running(command + options, cluster.host, cluster.port, config.with_suffix(".log")):
-            wait_until("the meta node lists its new name", is_renamed)
-            assert call(cluster, "member", address=address(cluster.start_node())).get("msg") is None

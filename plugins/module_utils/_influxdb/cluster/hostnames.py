@@ -28,7 +28,11 @@ except ImportError:  # Python 2.7 on the node has no typing
 LOOPBACK = re.compile(r"(localhost|127\.[0-9.]+|::1)$", re.IGNORECASE)
 THIS_MACHINE = "this machine"
 REMEDY = "set hostname at the top of its configuration file to a name that all nodes resolve, and restart it"
-META_REMEDY = REMEDY + ". A sole meta node of InfluxDB Cluster lists its new name after one start with -single-server"
+# A member that only restarts with a new name is not among its own Raft peers, and never leads again (observed).
+META_REMEDY = (
+    "form the cluster again, because a meta node cannot be renamed: set hostname in its configuration file, start it with "
+    "an empty meta directory, and run influxd-ctl add-meta. Databases and users are not kept, so export any first"
+)
 
 
 def require_reachable_names(members, leader_host, address, own_address):
@@ -53,7 +57,7 @@ def require_reachable_names(members, leader_host, address, own_address):
         raise FleetError(problem, remedy=remedy, reason="address")
     if joining and all(others):
         return []
-    return ["{0}. Unless all nodes share one, {1}".format(problem, remedy)]
+    return ["{0}. If the nodes are on several machines, {1}".format(problem, remedy)]
 
 
 def _is_loopback(address):
