@@ -36,15 +36,17 @@ def simulated_cluster(directory, stack, http_port):
         enterprise.posted(nodes[0], "/join", node.meta.http)
     enterprise.poll(nodes)
     nodes[-1].stop()
-    data_nodes = [simulated_data_node(stack, port, http_port) for port in processes.ports(2)]
+    data_nodes = [simulated_data_node(stack, port, http_port, nodes[0]) for port in processes.ports(2)]
     return nodes[0].server.server_port, nodes[-1].meta.http, data_nodes
 
 
-def simulated_data_node(stack, port, http_port):
+def simulated_data_node(stack, port, http_port, leader):
     host = processes.HOST
     status = {"tcpAddr": f"{host}:{port}", "httpAddr": f"{host}:{http_port}", "nodeStatus": "disjoined"}
 
     def handle(request):
+        if request.page == "/join":
+            status.update(nodeStatus="joined", metaAddrs=[leader.meta.http])
         return enterprise.Response.of(status if request.page in ("/join", "/status") else [])
 
     server = enterprise.serve((host, port), handle, enterprise.VERSION)
@@ -85,5 +87,10 @@ def test_the_examples_run_on_a_host_without_libraries(cluster, tmp_path):
         listing = json.loads(processes.ask(port, "GET", "/show-cluster", None)[1])
         return [node["tcpAddr"] for node in listing["data"] or ()], len(listing["meta"])
 
-    examples.converge(state=members)
-    assert members() == (data_nodes, 2)
+    examples.converge(0, 1, state=members)
+    assert members() == (data_nodes, 3)
+    if os.environ.get(VARIABLE):
+        examples.converge(2, state=members)
+    else:  # the simulator cannot remove a meta node
+        assert examples.run(2, check=True)[0]["changed"]
+    assert not examples.not_run

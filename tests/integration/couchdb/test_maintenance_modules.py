@@ -42,8 +42,8 @@ def balancer(nodes):
             state = "UP,L7OK,200" if status(nodes[0]) == "ok" else "NOLB,L7OKC,404"
             self.send_response(200)
             self.end_headers()
-            self.wfile.write(b"# pxname,svname,type,status,check_status,check_code\n")
-            self.wfile.write(f"couchdbs,couchdb1,2,{state}\ncouchdbs,BACKEND,1,UP,,\n".encode())
+            self.wfile.write(b"# pxname,svname,type,weight,status,check_status,check_code\n")
+            self.wfile.write(f"couchdbs,couchdb1,2,1,{state}\ncouchdbs,BACKEND,1,1,UP,,\n".encode())
 
     with HTTPServer((HOST, 0), Page) as server:
         threading.Thread(target=server.serve_forever).start()
