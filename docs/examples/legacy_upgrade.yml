@@ -42,10 +42,17 @@
             name: influxdb
             state: stopped
 
+        - name: Create a private directory for the backup, which holds password hashes
+          ansible.builtin.file:
+            path: /var/backups/influxdb-0.7
+            state: directory
+            mode: "0700"
+
         - name: Back up the raft and wal directories
-          dbfleet.upgrade.node_copies:
-            paths: [/opt/influxdb/shared/data/raft, /opt/influxdb/shared/data/wal]
-            dest: /var/backups/influxdb-0.7
+          ansible.builtin.command:  # noqa: command-instead-of-module (no builtin module creates an archive)
+            argv: [tar, --create, --dereference, --verify, --file, /var/backups/influxdb-0.7/raft-wal.tar, raft, wal]
+            chdir: /opt/influxdb/shared/data
+          changed_when: true
 
         - name: Install the new version
           ansible.builtin.command:
@@ -74,3 +81,4 @@
 
     - name: Migrate the data
       dbfleet.upgrade.influxdb_migrate_data:
+        databases: "{{ server.metadata.databases }}"

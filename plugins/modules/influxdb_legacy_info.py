@@ -212,8 +212,10 @@ def gather(client, params):
     # type: (Any, Dict[str, Any]) -> Dict[str, Any]
     """Return the parts of the server's state that the gather option names."""
     result = read_legacy(client, params)
+    storage = Storage(params["data_dir"])
+    if "storage" in params["gather"]:
+        result["warnings"] = storage.warnings()
     if "migration" in params["gather"]:
-        storage = Storage(params["data_dir"])
         storage.require()
         result["migration"] = forecast(client, storage.old_shards(), shards_of(client.shards()), time.time())
     return result

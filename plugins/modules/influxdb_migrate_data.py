@@ -15,6 +15,7 @@ author:
   - dbfleet contributors (@dbfleet)
 description:
   - Starts or joins the migration of one node, and waits until it ends. Each cluster member migrates its own shards.
+  - Run it on the server's host, because it reads the old shards and the log.
   - The server keeps accepting writes and queries.
   - The server marks a shard as migrated even if series failed or the raft directory is missing.
   - The module therefore succeeds only if every old shard is marked, the log shows a migrated database and no error for each, and the
@@ -24,7 +25,6 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
   - dbfleet.upgrade.influxdb_legacy.storage
-  - dbfleet.upgrade.attributes
   - dbfleet.upgrade.node.reconnect
   - dbfleet.upgrade.node.ca_path
   - dbfleet.upgrade.influxdb.host
@@ -32,6 +32,9 @@ attributes:
   check_mode:
     support: full
     description: Runs the checks and reports whether shards need migrating.
+  diff_mode:
+    support: full
+    description: The unmigrated shards.
 options:
   pause:
     description:
@@ -72,16 +75,24 @@ options:
     description:
       - Migrate although the old shards list series that 0.8 leaves behind. Their name has a backslash, double quote or tilde, or a
         column's name has a tilde.
+      - Also migrate although there are points with future times, which 0.8 leaves behind.
       - 0.7 can delete the points of a series with a backslash, but not its name.
     type: bool
     version_added: 0.2.0
+    default: false
+  force:
+    description:
+      - Migrate although the shard spaces expire or hide old points, or the free disk space is below 1.2 times the old shards' size.
+      - Otherwise the spaces are checked before the start and again at the end.
+    type: bool
+    version_added: 0.6.0
     default: false
 seealso:
   - module: dbfleet.upgrade.influxdb_shard_space
     description: Create the shard spaces first.
   - module: dbfleet.upgrade.influxdb_legacy_info
 notes:
-  - Points with future times are left behind without an error. Only 0.7 can list them, so gather V(migration) with
+  - Only 0.7 can export what 0.8 leaves behind, so gather V(migration) with
     M(dbfleet.upgrade.influxdb_legacy_info) before the upgrade.
   - The run that completes the migration leaves an empty file C(VERIFIED-*) in each old shard, so that later runs do not need the log.
   - A server that is past 0.8.3 and has no unmigrated shard is left alone. In check mode, one that is still on 0.7 gets a warning.
@@ -91,12 +102,12 @@ notes:
 """
 
 EXAMPLES = r"""
-- name: Migrate the data of 0.7
+- name: Migrate the data of 0.7, once the shard spaces exist
   dbfleet.upgrade.influxdb_migrate_data:
     username: root
-    password: "{{ influxdb_root_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'INFLUXDB_PASSWORD') }}"
     pause: 500ms
-    databases: "{{ influxdb_before.metadata.databases }}"
+    databases: [metrics]
   become: true
 """
 
@@ -168,7 +179,8 @@ unmarked:
   elements: str
 reason:
   description:
-    - V(data-dir), O(data_dir) is not the server's; V(series-names), see O(skip_unmigratable).
+    - V(data-dir), the host or O(data_dir) is not the server's.
+    - V(series-names) or V(future-points), see O(skip_unmigratable); V(shard-spaces) or V(disk-space), see O(force).
     - V(release), not 0.8.0 to 0.8.3; V(raft-missing), databases are missing, or were when shards were marked; V(log-missing), the log
       does not cover the marked shards; V(pause), invalid O(pause).
     - V(not-started), the request was accepted but the log shows no migration; V(interrupted), the server restarted, or no migration is

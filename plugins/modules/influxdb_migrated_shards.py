@@ -113,7 +113,7 @@ reason:
 
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.legacy.migrated_shards import MigratedShards
-from ..module_utils._influxdb.legacy.storage import STORAGE_ARGUMENTS
+from ..module_utils._influxdb.legacy.storage import STORAGE_ARGUMENTS, Storage
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -128,8 +128,10 @@ def manage(params, check_mode):
     """Remove the old shards that were migrated, or only report them."""
     shards = MigratedShards(params["data_dir"], params["log_file"])
     if params["state"] == "absent":
-        return shards.remove(check_mode)
-    return shards.look()
+        result = shards.remove(check_mode)
+    else:
+        result = shards.look()
+    return dict(result, warnings=Storage(params["data_dir"]).warnings())
 
 
 if __name__ == "__main__":

@@ -19,8 +19,8 @@ description:
   - Create the spaces before you migrate the 0.7 data. Each point goes to the first matching space. If none matches, the server creates a
     catch-all space C(default), which shadows all others.
   - Values that the server would misread are rejected before any request. Changes are read back.
-  - Warns if a space can never match, if none matches every series, if the shard durations of a database differ, or if a changed
-    retention policy expires existing shards.
+  - Refuses a change that would hide or delete stored points, see O(force).
+  - Warns if a space can never match, if none matches every series, or if the shard durations of a database differ.
   - The spaces of all databases are read in one request.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
@@ -58,7 +58,7 @@ options:
   retention_policy:
     description:
       - The retention period, as C(inf) or a number with one of the units u, ms, s, m, h, d, w and y (365 days).
-      - Older data that is migrated into the space is removed some minutes later.
+      - M(dbfleet.upgrade.influxdb_migrate_data) refuses to migrate older data into the space.
       - V(inf) for a new space if not given.
     type: str
     aliases: [retentionPolicy]
@@ -82,7 +82,9 @@ options:
   force:
     description:
       - Remove a space even if it holds shards. Their data is destroyed.
-      - Create a space even if it shadows one that holds shards. Queries no longer return the stored points of the series that move.
+      - Create a space or change O(regex) even if existing series leave a space that holds shards. Queries no longer return their stored
+        points.
+      - Shorten O(retention_policy) even if the server then deletes shards.
     type: bool
     default: false
 seealso:
@@ -96,7 +98,7 @@ EXAMPLES = r"""
 - name: Create the spaces that 0.7 had built in, the least specific first
   dbfleet.upgrade.influxdb_shard_space:
     username: root
-    password: "{{ influxdb_root_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'INFLUXDB_PASSWORD') }}"
     database: metrics
     name: "{{ item.name }}"
     regex: "{{ item.regex }}"
@@ -107,23 +109,26 @@ EXAMPLES = r"""
   loop_control:
     label: "{{ item.name }}"
 
-- name: Keep measurements for 90 days in three databases, before the first of them is written
+- name: Keep measurements for 90 days in three databases, and all other series forever
   dbfleet.upgrade.influxdb_shard_space:
     username: root
-    password: "{{ influxdb_root_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'INFLUXDB_PASSWORD') }}"
     database: [north, south, west]
-    name: measured
-    regex: /^measured/
-    retention_policy: 90d
+    name: "{{ item.name }}"
+    regex: "{{ item.regex }}"
+    retention_policy: "{{ item.retention_policy }}"
+    shard_duration: 30d
+  loop:
+    - {name: short_term, regex: "/.*/", retention_policy: inf}
+    - {name: measured, regex: "/^measured/", retention_policy: 90d}
 
-- name: Remove a space with all its data
+- name: Remove a space that holds no data
   dbfleet.upgrade.influxdb_shard_space:
     username: root
-    password: "{{ influxdb_root_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'INFLUXDB_PASSWORD') }}"
     database: metrics
     name: scratch
     state: absent
-    force: true
 """
 
 RETURN = r"""
@@ -150,7 +155,7 @@ reason:
   description:
     - V(regex), V(duration), V(replication-factor), V(split) or V(name), a value that the server would misread or refuse.
     - V(database), the database does not exist; V(exists), another client created the space concurrently.
-    - V(data), a space to be removed holds shards; their number is returned as C(shards).
+    - V(data), see O(force). The number of shards that would be deleted is returned as C(shards).
     - V(no-effect), the server accepted the change but does not show it.
     - V(release), this version cannot create or update shard spaces; V(credentials), V(tls), V(unreachable) or V(server).
   returned: failure

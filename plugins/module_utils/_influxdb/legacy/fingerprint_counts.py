@@ -27,8 +27,7 @@ from ..._version_rules.influxdb import SHARD_SPACES
 from .client import parse_version
 from .info import shards_of
 from .pages import Range, read_tables, within
-from .shard_regex import query_regex
-from .shard_space import MICROSECONDS, ordered, same_length
+from .shard_space import MICROSECONDS, ordered, same_length, space_of_series
 
 try:
     from typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
@@ -90,17 +89,6 @@ def spaces_by_series(client):
         if not same_length(database_spaces):
             series_spaces[to_text(database)] = space_of_series(client, database, database_spaces)
     return series_spaces
-
-
-def space_of_series(client, database, spaces):
-    # type: (Any, str, List[Dict[str, Any]]) -> Dict[str, str]
-    """Return {series: name of the first of the database's spaces that matches it}."""
-    space_by_series = {}
-    # An earlier space overwrites a later one.
-    for space in reversed(spaces):
-        for name in client.series(database, query_regex(space["regex"])):
-            space_by_series[name] = space["name"]
-    return space_by_series
 
 
 def group_by_space(names, space_by_series):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Lists the last keys of a LevelDB directory that a server has open.
+"""Reads ranges of keys from a LevelDB directory that a server has open.
 
 A key may be in several tables and logs. Each entry has a tag: its sequence number, then a byte for its type. The entry
 with the highest tag decides whether the key has a value or was deleted.
@@ -19,7 +19,10 @@ __metaclass__ = type
 
 # pylint: disable=unknown-option-value,use-yield-from  # Python 2.7 has no yield from, and older pylint lacks the rule
 
+import bisect
+import collections
 import errno
+import heapq
 import io
 import os
 import struct
@@ -29,7 +32,7 @@ from ..formats import snappy
 from ..formats.errors import parsing
 
 try:
-    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -55,62 +58,133 @@ BATCH_HEADER_BYTES = 12
 """The first sequence number, and the count of entries."""
 
 
-def keys_from(directory, first):
-    # type: (str, bytes) -> List[bytes]
-    """Return the sorted keys that have a value, from first on.
+Entry = collections.namedtuple("Entry", ["key", "rank", "value"])
+"""rank: the negated tag, so that the newest entry of a key sorts first. value: None for a deletion."""
 
-    Of a log, only the batches that contain first without its last byte are parsed. So first must be near the end of
-    all possible keys, as 0.7's index prefixes are.
-    """
+
+def read(directory, function, logged=b""):
+    # type: (str, Callable[[Reader], Any], bytes) -> Any
+    """Return what a function makes of a directory's Reader. Of a log, only batches that contain logged are parsed."""
     for _attempt in range(ATTEMPTS - 1):
         try:
-            return _read_keys(directory, first)
+            return function(Reader(directory, logged))
         except EnvironmentError as error:
             # A compaction may have removed a file since the directory was listed.
             if error.errno != errno.ENOENT:
                 raise
-    return _read_keys(directory, first)
+    return function(Reader(directory, logged))
 
 
-def _read_keys(directory, first):
+def keys_from(directory, first):
     # type: (str, bytes) -> List[bytes]
-    latest_tags = {}  # type: Dict[bytes, int]
-    for name in list_dir(directory):
-        _stem, extension = os.path.splitext(name)
-        if extension in (".ldb", ".sst"):
-            read_entries = _table_entries
-        elif extension == ".log":
-            read_entries = _log_entries
-        else:
-            continue
-        path = os.path.join(directory, name)
-        with io.open(path, "rb") as stream, parsing(path):
-            for key, tag in read_entries(stream, first):
-                if key >= first:
-                    latest_tags[key] = max(tag, latest_tags.get(key, 0))
-    return sorted(key for key, tag in latest_tags.items() if tag & HAS_VALUE)
+    """Return the sorted keys that have a value, from first on.
+
+    They must all begin with first without its last byte, as those from 0.7's index prefixes on do.
+    """
+    entries = read(directory, lambda reader: list(reader.between(first)), logged=first[:-1])
+    return [entry.key for entry in entries]
 
 
-def _table_entries(stream, first):
-    # type: (Any, bytes) -> Iterator[Tuple[bytes, int]]
-    """Yield key and tag of the entries in those blocks of a table that reach first."""
-    file_size = stream.seek(0, os.SEEK_END)
-    stream.seek(max(0, file_size - TABLE_FOOTER_BYTES))
-    footer = bytearray(stream.read())
-    if not footer.endswith(TABLE_MAGIC):
-        # The table is still being written, from other files that have the same entries.
-        return
+class Reader(object):
+    """Merges the tables and logs of a directory. Ranges are fastest in ascending order."""
 
-    # The footer begins with the handles of the meta index and of the index.
-    _meta_index_offset, position = snappy.varint(footer, 0)
-    _meta_index_size, position = snappy.varint(footer, position)
-    index_handle = footer[position:]
-    # The index has the last key of each block. In a table, every key ends with its tag.
-    for last_key, handle in _block_entries(stream, index_handle):
-        if last_key[:-TAG_BYTES] >= first:
-            for tagged_key, _value in _block_entries(stream, handle):
+    def __init__(self, directory, logged):
+        # type: (str, bytes) -> None
+        self._tables = []  # type: List[_Table]
+        self._logged = []  # type: List[Entry]
+        for name in list_dir(directory):
+            path = os.path.join(directory, name)
+            if name.endswith((".ldb", ".sst")):
+                self._tables.append(_Table(path))
+            elif name.endswith(".log"):
+                with io.open(path, "rb") as stream, parsing(path):
+                    self._logged.extend(_log_entries(stream, logged))
+        self._logged.sort()
+
+    def between(self, first, end=None):
+        # type: (bytes, Optional[bytes]) -> Iterator[Entry]
+        """Yield the current entries with a value in order, from the key first up to, but without, end."""
+        sources = [_entries_from(self._logged, first)]
+        for table in self._tables:
+            if first <= table.last_key and (end is None or table.first_key < end):
+                sources.append(table.entries_from(first))
+            else:
+                table.unload()
+        previous_key = None
+        for entry in heapq.merge(*sources):
+            if end is not None and entry.key >= end:
+                return
+            if entry.key != previous_key and entry.value is not None:
+                yield entry
+            previous_key = entry.key
+
+
+class _Table(object):
+    """A table file. While it is in use, its index and one block stay in memory. No file stays open."""
+
+    def __init__(self, path):
+        # type: (str) -> None
+        self._path = path
+        self.unload()
+        self.first_key = b""
+        self.last_key = b""
+        index = self._read_index()
+        if index:
+            self.first_key = self._read_entries(index[0][1])[0].key
+            self.last_key = index[-1][0]
+
+    def unload(self):
+        # type: () -> None
+        self._index = []  # type: List[Tuple[bytes, bytearray]]
+        self._block_number = -1
+        self._block = []  # type: List[Entry]
+
+    def entries_from(self, first):
+        # type: (bytes) -> Iterator[Entry]
+        if not self._index:
+            self._index = self._read_index()
+        for number in range(bisect.bisect_left(self._index, (first,)), len(self._index)):
+            if number != self._block_number:
+                _last_key, handle = self._index[number]
+                self._block = self._read_entries(handle)
+                self._block_number = number
+            for entry in _entries_from(self._block, first):
+                yield entry
+
+    def _read_index(self):
+        # type: () -> List[Tuple[bytes, bytearray]]
+        """Return for each block a key that none of its own exceeds, and its handle."""
+        with io.open(self._path, "rb") as stream, parsing(self._path):
+            file_size = stream.seek(0, os.SEEK_END)
+            stream.seek(max(0, file_size - TABLE_FOOTER_BYTES))
+            footer = bytearray(stream.read())
+            if not footer.endswith(TABLE_MAGIC):
+                # The table is still being written, from other files that have the same entries.
+                return []
+
+            # The footer begins with the handles of the meta index and of the index.
+            _meta_index_offset, position = snappy.varint(footer, 0)
+            _meta_index_size, position = snappy.varint(footer, position)
+            return [(key[:-TAG_BYTES], handle) for key, handle in _block_entries(stream, footer[position:])]
+
+    def _read_entries(self, handle):
+        # type: (bytearray) -> List[Entry]
+        entries = []
+        with io.open(self._path, "rb") as stream, parsing(self._path):
+            # In a table, every key ends with its tag.
+            for tagged_key, value in _block_entries(stream, handle):
                 (tag,) = struct.unpack("<Q", tagged_key[-TAG_BYTES:])
-                yield tagged_key[:-TAG_BYTES], tag
+                entries.append(Entry(tagged_key[:-TAG_BYTES], -tag, value if tag & HAS_VALUE else None))
+        return entries
+
+
+def _entries_from(entries, first):
+    # type: (List[Entry], bytes) -> Iterator[Entry]
+    """Yield the entries of a sorted list from a key on, without copying the list."""
+    position = bisect.bisect_left(entries, (first,))
+    while position < len(entries):
+        yield entries[position]
+        position += 1
 
 
 def _read_block(stream, handle):
@@ -148,10 +222,9 @@ def _block_entries(stream, handle):
         yield key, block[value_start:position]
 
 
-def _log_entries(stream, first):
-    # type: (Any, bytes) -> Iterator[Tuple[bytes, int]]
-    """Yield key and tag of the entries in those complete batches of a log that may have a wanted key."""
-    wanted_prefix = first[:-1]
+def _log_entries(stream, wanted):
+    # type: (Any, bytes) -> Iterator[Entry]
+    """Yield the entries in those complete batches of a log that contain the wanted bytes."""
     batch = bytearray()
     while True:
         block = stream.read(LOG_BLOCK_BYTES)
@@ -166,15 +239,15 @@ def _log_entries(stream, first):
             batch += block[record_start:position]
             is_whole_record = position <= len(block)
             if is_whole_record and record_type in (FULL_RECORD, LAST_RECORD):
-                if wanted_prefix in batch:
+                if wanted in batch:
                     for entry in _batch_entries(batch):
                         yield entry
                 batch = bytearray()
 
 
 def _batch_entries(batch):
-    # type: (bytearray) -> Iterator[Tuple[bytes, int]]
-    """Yield key and tag of each entry. An entry is its type, its key and, unless it is a deletion, its value."""
+    # type: (bytearray) -> Iterator[Entry]
+    """Yield the entries of a batch. An entry is its type, its key and, unless it is a deletion, its value."""
     first_sequence, count = struct.unpack("<QI", bytes(batch[:BATCH_HEADER_BYTES]))
     position = BATCH_HEADER_BYTES
     for index in range(count):
@@ -182,7 +255,10 @@ def _batch_entries(batch):
         key_size, key_start = snappy.varint(batch, position + 1)
         position = key_start + key_size
         tag = (first_sequence + index) << TYPE_BITS | entry_type
-        yield bytes(batch[key_start:position]), tag
+        key = bytes(batch[key_start:position])
+        value = None
         if entry_type:
             value_size, value_start = snappy.varint(batch, position)
             position = value_start + value_size
+            value = batch[value_start:position]
+        yield Entry(key, -tag, value)

@@ -22,15 +22,17 @@ from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ..._errors import FleetError, name_list
 from ..._host.progress import speed
-from ..._text import plural
+from ..._text import byte_size, plural
 from ..._version_rules.influxdb import MIGRATING_VERSIONS, V0_7
 from .client import ARGUMENTS, STILL_0_7, parse_version
-from .forecast import Series, expected_errors, read_indexes  # noqa: F401 (read by type comments)
+from .forecast import LEAD, Series, expected_errors, read_indexes  # noqa: F401 (read by type comments)
 from .log import RotatingLog
+from .old_points import first_times
+from .placement import AGAIN, require_kept
 from .storage import STORAGE_ARGUMENTS, Storage
 
 try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -43,9 +45,12 @@ OPTIONS = dict(
     interval={"type": "float", "default": 1.0},
     databases={"type": "list", "elements": "str", "default": []},
     skip_unmigratable={"type": "bool", "default": False},
+    force={"type": "bool", "default": False},
     reconnect_timeout={"type": "int", "default": 300},
 )
 
+FREE_SPACE_FACTOR = 1.2
+"""Required free space as a multiple of the old shards' size."""
 START_LIMIT = 10.0
 """Seconds within which an accepted migration must appear in the log."""
 SYNC_LIMIT = 120.0
@@ -57,7 +62,6 @@ SHOWN = 5
 MICROSECOND_UNIT = re.compile(u"(?:u|\u00b5|\u03bc)(?:s|(?![a-z]))")
 GO_DURATION = re.compile(u"^(?:0|(?:[0-9]+(?:\\.[0-9]*)?(?:ns|us|ms|s|m|h))+)$")
 
-AGAIN = "remove the MIGRATED files of these shards and run again, which restores the old values that were deleted or overwritten since"
 REMEDIES = {
     "unmarked": "fix the errors and run again; marked shards are skipped",
     "log-errors": "fix the errors. Then " + AGAIN,
@@ -103,6 +107,7 @@ class Migration(object):
         self._may_start = params["start"]
         self._databases = params["databases"]
         self._skips_unmigratable = params.get("skip_unmigratable")
+        self._is_forced = params.get("force")
         self._interval = params["interval"]
         self._storage = Storage(params["data_dir"])
         self._clock = clock
@@ -129,11 +134,12 @@ class Migration(object):
 
     def _ensure(self, limit, check_mode):
         # type: (float, bool) -> Dict[str, Any]
-        version = self._client.version()
         self._storage.require()
+        version = self._client.version()
         if check_mode and parse_version(version)[:2] == V0_7.series:
             self._require_databases()
             self._refuse_unmigratable()
+            self._require_disk_space()
             return dict(self._result(changed=True), warnings=[STILL_0_7])
         is_later_version = parse_version(version) > parse_version(MIGRATING_VERSIONS[-1])
         if is_later_version and not self._unmarked():
@@ -148,23 +154,34 @@ class Migration(object):
             self._require_log()
 
         is_due = bool(self._unmarked())
-        if not is_due:
-            self._verify()
-        elif self._may_start:
+        if is_due and self._may_start:
             self._verify()
             self._refuse_unmigratable()
+            self._require_disk_space()
+            self._require_kept()
         if is_due and not check_mode:
             self.start()
             self.wait(limit)
-            self._verify()
-            self._await_writes()
-            self._storage.record_verified()
+        if not self._unmarked():
+            # Without start, the migration may have ended between two polls of the action.
+            has_waited = is_due or not self._may_start
+            self._conclude(records=has_waited and not check_mode)
         return dict(self._result(changed=is_due), warnings=self._retention_warnings())
+
+    def _conclude(self, records):
+        # type: (bool) -> None
+        """Verify a migration that has marked every shard. records: whether to note the success for later runs."""
+        self._verify()
+        if records:
+            self._await_writes()
+        self._require_kept()
+        if records:
+            self._storage.record_verified()
 
     def _retention_warnings(self):
         # type: () -> List[str]
-        """Warn of each shard space with a limited retention. 0.7 kept everything, but the limit may be intended."""
-        if not self._marks:
+        """Warn of each shard space with a limited retention, if force has skipped the check of its points."""
+        if not self._is_forced:
             return []
         template = u"The shard space {name} of {database} keeps data for {retentionPolicy}: older points are deleted after their migration"
         expiring = [space for space in self._client.spaces() if space["retentionPolicy"] not in ("", "inf")]
@@ -254,8 +271,10 @@ class Migration(object):
 
     def _result(self, changed):
         # type: (bool) -> Dict[str, Any]
+        due = sorted(set(self._marks) - set(self._marked_before))
         return {
             "changed": changed,
+            "diff": {"before": {"unmigrated_shards": due}, "after": {"unmigrated_shards": [] if changed else due}},
             "started": self._started,
             "progress": self.progress(),
             "seconds": round(self._clock() - self._began, 3),
@@ -293,18 +312,50 @@ class Migration(object):
 
     def _refuse_unmigratable(self):
         # type: () -> None
-        """Refuse series whose names 0.8 cannot migrate. The server would skip most of them without an error."""
+        """Refuse the series and points that 0.8 cannot migrate. The server would skip most of them without an error."""
         if self._skips_unmigratable:
             return
         unmigratable = self._unmigratable(self._storage.old_shards())
         if unmigratable:
-            names = [u"{0} (database {1})".format(series.name, series.database) for series in unmigratable]
             raise FleetError(
-                "0.8 does not migrate these series: " + name_list(names),
+                "0.8 does not migrate these series: " + _series_list(unmigratable),
                 "no backslash, double quote or tilde in a series name, and no tilde in a column name",
                 "copy their points to other names with 0.7; set skip_unmigratable to migrate without them",
                 reason="series-names",
             )
+
+        databases = [to_text(name) for name in self._client.databases()]
+        future = set()  # type: Set[Series]
+        for shard in self._storage.old_shards():
+            if not shard["marked"]:
+                future.update(first_times(shard, databases, since=self._clock() + LEAD))
+        if future:
+            raise FleetError(
+                "0.8 does not migrate the points with future times in " + _series_list(sorted(future)),
+                remedy="export them with 0.7, or wait until they are past; set skip_unmigratable to migrate without them",
+                reason="future-points",
+            )
+
+    def _require_disk_space(self):
+        # type: () -> None
+        """Refuse to fill the disk of a serving node. A shard that the server has begun may already have its space."""
+        if self._is_forced or self._log.is_running(self._marks):
+            return
+        untouched = [shard_id for shard_id in self._unmarked() if shard_id not in self._log.attempts]
+        needed = int(FREE_SPACE_FACTOR * sum(self._bytes[shard_id] for shard_id in untouched))
+        free = self._storage.free_bytes()
+        if free < needed:
+            template = "The migrated shards are written beside the old ones and need about {0}, but {1} are free"
+            message = template.format(byte_size(needed), byte_size(free))
+            raise FleetError(message, remedy="free disk space in data_dir; force skips this check", reason="disk-space")
+
+    def _require_kept(self):
+        # type: () -> None
+        if self._is_forced:
+            return
+        now = self._clock()
+        began = min([now] + self._storage.marker_times())
+        require_kept(self._client, self._storage.old_shards(), began, now)
 
     def _require_log(self):
         # type: () -> None
@@ -403,6 +454,11 @@ def _failure(reason, message, expected, **facts):
     # type: (str, str, str, Any) -> FleetError
     """Return an error with the remedy for its reason."""
     return FleetError(message, expected, REMEDIES[reason], reason=reason, **facts)
+
+
+def _series_list(all_series):
+    # type: (List[Series]) -> str
+    return name_list([u"{0} (database {1})".format(series.name, series.database) for series in all_series])
 
 
 def _quote_lines(lines):

@@ -10,9 +10,9 @@ __metaclass__ = type
 
 from ansible.module_utils.common.text.converters import container_to_text
 
-from .fingerprint_counts import SECOND, shard_spaces, space_of_series
+from .fingerprint_counts import SECOND, shard_spaces
 from .info import shards_of
-from .shard_space import FOREVER, duration
+from .shard_space import FOREVER, duration, space_of_series
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

@@ -72,9 +72,28 @@ def query_regex(regex):
     # type: (str) -> str
     """Return the expression between slashes, for a query."""
     pattern = parts_of(regex)
-    with_escaped_slashes = re.sub(r"\\?/", r"\\/", pattern.text)
+    # The query parser takes any backslash before a slash for its escape.
+    text = pattern.text.replace(u"\\\\", u"\\x5c")
+    with_escaped_slashes = re.sub(r"\\?/", r"\\/", text)
     flags = u"i" if pattern.ignores_case else u""
     return u"/{0}/{1}".format(with_escaped_slashes, flags)
+
+
+def matches(regex, name):
+    # type: (str, str) -> Optional[bool]
+    """Return whether the server would match a series name, or None if Python may read the expression differently."""
+    pattern = parts_of(regex)
+    folds_unicode = pattern.ignores_case and NON_ASCII.search(pattern.text)
+    if folds_unicode or GO_ONLY.search(pattern.text):
+        return None
+    # Go's classes, such as \w, are ASCII. So are those of Python 2.7, which lacks the flag.
+    flags = getattr(re, "ASCII", 0)
+    if pattern.ignores_case:
+        flags |= re.IGNORECASE
+    try:
+        return bool(re.search(pattern.text, name, flags))
+    except re.error:
+        return None
 
 
 def check_regex(regex):

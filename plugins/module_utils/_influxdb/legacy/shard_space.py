@@ -8,10 +8,11 @@ A series goes to the first space whose regular expression matches its name, and 
 matches, the server creates a catch-all space "default", which then shadows all others.
 
 Queries read a series from its first space only, and removing a space destroys its data. So without force, a change is
-refused if it hides all of another space that has shards, or removes a space that has some. A partial overlap, and a
-retention that deletes existing shards, only warn. A change counts once the server shows it.
+refused if it takes a series from a space that has shards, expires shards, or removes a space that has some. The server
+says which series an expression matches. It does not know those that are still in the shards of 0.7: see placement.py.
+A change counts once the server shows it.
 
-Shadowing is judged by the expressions (shard_regex.py), not by the series that exist. Some pairs cannot be compared.
+Findings are judged by the expressions (shard_regex.py), not by the series that exist. Some pairs cannot be compared.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -26,14 +27,14 @@ from fractions import Fraction
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
-from ..._errors import FleetError
+from ..._errors import FleetError, name_list
 from ..._text import plural
 from ..._version_rules.influxdb import CHANGES_SHARD_SPACES, SHARD_SPACES
 from .client import parse_version, require_legacy, segment
-from .shard_regex import EVERYTHING, check_regex, parts_of, relation, shape
+from .shard_regex import EVERYTHING, check_regex, parts_of, query_regex, relation, shape
 
 try:
-    from typing import Any, Callable, Container, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Tuple, Union  # noqa: F401 (read by type comments)
 
     Finding = Dict[str, Any]
     Space = Dict[str, Any]  # with the module's field names
@@ -159,6 +160,16 @@ def same_length(spaces):
     return len(durations) <= 1
 
 
+def shard_end(space, moment):
+    # type: (Space, float) -> float
+    """Return when the shard ends that a space creates for a Unix time, or that time if its duration is unparsable."""
+    microseconds = _parsed_or_text(shard_duration, space["shard_duration"])
+    if not isinstance(microseconds, Fraction):
+        return moment
+    seconds = float(microseconds) / MICROSECONDS["s"]
+    return (moment // seconds + 1) * seconds
+
+
 def _parsed_or_text(function, text):
     # type: (Callable[[str], Optional[Fraction]], str) -> Any
     """Parse a value, or return its text if the server stores one that is rejected here."""
@@ -194,13 +205,16 @@ class ShardSpace(object):
         updated = [after[database] for database in differing if database in before]
         if updated:
             self._require_changeable()
-        predicted = self._predict_findings(after)
+        current = ordered(self._client.spaces())
+        predicted = self._predict(current, after)
         if not force:
-            self._refuse_hiding(predicted)
-        warnings = self._expiry_warnings(updated)
-        if not force:
-            warnings += self._overlap_warnings(predicted)
-        warnings += _finding_warnings(predicted, check_mode)
+            shards = self._client.shards()
+            for database in differing:
+                self._refuse_hiding(database, current, predicted, shards)
+            for space in updated:
+                self._refuse_expiry(before[space["database"]], space, shards)
+        problems = findings(predicted, [to_native(database) for database in self._databases], None)
+        warnings = _finding_warnings(problems, check_mode)
 
         if not check_mode:
             for database in differing:
@@ -238,18 +252,18 @@ class ShardSpace(object):
             return existing
         return wanted
 
-    def _predict_findings(self, wanted):
-        # type: (SpacesByDatabase) -> List[Finding]
-        """Return the findings that the databases will have with the requested space."""
+    def _predict(self, current, wanted):
+        # type: (List[Space], SpacesByDatabase) -> List[Space]
+        """Return all spaces as they will be with the requested one, in evaluation order."""
         existing = []
-        for space in ordered(self._client.spaces()):
+        for space in current:
             if space["name"] == self._name and space["database"] in wanted:
                 existing.append(wanted[space["database"]])
             else:
                 existing.append(space)
         # A new space comes first.
         new = [space for space in wanted.values() if space not in existing]
-        return findings(new + existing, [to_native(database) for database in self._databases], None)
+        return new + existing
 
     def _result(self, before, after):
         # type: (SpacesByDatabase, SpacesByDatabase) -> Dict[str, Any]
@@ -285,51 +299,11 @@ class ShardSpace(object):
         """Name this space in some databases, for a message."""
         return to_native(u"{0} of {1}".format(self._name, u", ".join(databases)))
 
-    # Warnings
-
-    def _expiry_warnings(self, spaces):
-        # type: (List[Space]) -> List[str]
-        """Warn of the existing shards that the server deletes under the new retention policies."""
-        oldest_kept = {}  # Unix time, by database
-        for space in spaces:
-            microseconds = retention(space["retention_policy"])
-            if microseconds is not None:
-                oldest_kept[space["database"]] = time.time() - float(microseconds) / MICROSECONDS["s"]
-        if not oldest_kept:
-            return []
-
-        shards = self._shards_in(oldest_kept)
-        expired = [shard for shard in shards if shard["endTime"] < oldest_kept[shard["database"]]]
-        if not expired:
-            return []
-        databases = sorted({shard["database"] for shard in expired})
-        template = "With this retention_policy, the server deletes {0} of the shard space {1} within minutes"
-        return [template.format(plural(len(expired), "shard"), self._label(*databases))]
-
-    def _overlap_warnings(self, predicted):
-        # type: (List[Finding]) -> List[str]
-        """Warn of the spaces with data from which this one takes, or may take, some series."""
-        template = "The shard space {0} hides the existing points that it matches in the space {1}"
-        shadowed = self._shadowed_with_data(predicted, ("overlap", "unknown"))
-        return [template.format(self._label(database), to_native(name)) for database, name in shadowed]
-
     def _shards_in(self, databases):
-        # type: (Container[str]) -> List[Dict[str, Any]]
+        # type: (SpacesByDatabase) -> List[Dict[str, Any]]
         """Return the shards of this space in some databases, as the server lists them."""
         shards = self._client.shards()
         return [shard for shard in shards if shard["spaceName"] == self._name and shard["database"] in databases]
-
-    def _shadowed_with_data(self, predicted, kinds):
-        # type: (List[Finding], Tuple[str, ...]) -> List[Tuple[str, str]]
-        """Return database and name of each space with shards that has a finding of these kinds because of this one."""
-        shadowed = set()
-        for finding in predicted:
-            if finding["kind"] in kinds and finding["by"] == self._name:
-                shadowed.add((finding["database"], finding["space"]))
-        if not shadowed:
-            return []
-        with_data = {(shard["database"], shard["spaceName"]) for shard in self._client.shards()}
-        return sorted(shadowed & with_data)
 
     # Refusals
 
@@ -344,15 +318,45 @@ class ShardSpace(object):
                 version=self._version,
             )
 
-    def _refuse_hiding(self, predicted):
-        # type: (List[Finding]) -> None
-        """Refuse to make a space with data unreachable. Queries read a series from its first space only."""
-        hidden = self._shadowed_with_data(predicted, ("unreachable",))
+    def _refuse_hiding(self, database, current, predicted, shards):
+        # type: (str, List[Space], List[Space], List[Dict[str, Any]]) -> None
+        """Refuse to take series from a space with data. Queries read a series from its first space only."""
+        with_data = {shard["spaceName"] for shard in of_database(shards, database)}
+        old_spaces = of_database(current, database)
+        new_spaces = of_database(predicted, database)
+        has_same_expressions = [space["regex"] for space in old_spaces] == [space["regex"] for space in new_spaces]
+        if has_same_expressions or not with_data:
+            return
+
+        # In this order, a series that is created between the two listings does not seem to lose its space.
+        old_owners = space_of_series(self._client, database, old_spaces)
+        new_owners = space_of_series(self._client, database, new_spaces)
+        stored = [series for series, owner in old_owners.items() if owner in with_data]
+        hidden = sorted(series for series in stored if new_owners.get(series) != old_owners[series])
         if hidden:
-            database, name = hidden[0]
-            template = "The shard space {0} would hide all data of the space {1}"
-            message = template.format(self._label(database), to_native(name))
-            raise FleetError(message, remedy="check name and regex; force accepts it", reason="data")
+            owners = sorted({old_owners[series] for series in hidden})
+            template = "The shard space {0} would hide the points of {1}, which are stored in the space {2}"
+            raise FleetError(
+                template.format(self._label(database), name_list(hidden), name_list(owners)),
+                "that each existing series keeps its space, because the server moves no points",
+                "correct name or regex; set force if queries need not return those points",
+                reason="data",
+            )
+
+    def _refuse_expiry(self, old, new, shards):
+        # type: (Space, Space, List[Dict[str, Any]]) -> None
+        """Refuse a retention policy that deletes shards which the current one keeps."""
+        now = time.time()
+        ends = [shard["endTime"] for shard in of_database(shards, new["database"]) if shard["spaceName"] == self._name]
+        lost = [end for end in ends if expires_within(new, now - end) and not expires_within(old, now - end)]
+        if lost:
+            template = "With this retention_policy, the server would delete {0} of the shard space {1} within minutes"
+            raise FleetError(
+                template.format(plural(len(lost), "shard"), self._label(new["database"])),
+                remedy="set a longer retention_policy, or set force if that data is to be destroyed",
+                reason="data",
+                shards=len(lost),
+            )
 
     def _refuse_loss(self, spaces, force):
         # type: (SpacesByDatabase, bool) -> None
@@ -433,6 +437,12 @@ def _require_database(databases, database):
 # Several spaces
 
 
+def of_database(entries, database):
+    # type: (List[Dict[str, Any]], str) -> List[Dict[str, Any]]
+    """Return the spaces or shards of one database."""
+    return [entry for entry in entries if to_text(entry["database"]) == to_text(database)]
+
+
 def read_spaces(client, database, data_age):
     # type: (Any, Optional[str], Optional[str]) -> Dict[str, Any]
     """Return the spaces of one database or of all, and their findings."""
@@ -443,6 +453,17 @@ def read_spaces(client, database, data_age):
         databases = [database]
     spaces = [space for space in ordered(client.spaces()) if to_native(space["database"]) in databases]
     return {"changed": False, "spaces": spaces, "findings": findings(spaces, databases, data_age)}
+
+
+def space_of_series(client, database, spaces):
+    # type: (Any, str, List[Dict[str, Any]]) -> Dict[str, str]
+    """Return {series: name of the first of the database's spaces that matches it}."""
+    space_by_series = {}
+    # An earlier space overwrites a later one.
+    for space in reversed(spaces):
+        for name in client.series(database, query_regex(space["regex"])):
+            space_by_series[name] = space["name"]
+    return space_by_series
 
 
 def ordered(server_spaces):
@@ -458,8 +479,7 @@ def findings(spaces, databases, data_age):
     age = duration(data_age, "data_age") if data_age else None
     all_findings = []  # type: List[Finding]
     for database in databases:
-        database_spaces = [space for space in spaces if to_native(space["database"]) == database]
-        all_findings += _database_findings(database, database_spaces, age)
+        all_findings += _database_findings(database, of_database(spaces, database), age)
     return all_findings
 
 
@@ -468,7 +488,7 @@ def _database_findings(database, spaces, data_age):
     problems = []  # type: List[Finding]
     for index, space in enumerate(spaces):
         problems += _shadowing_findings(spaces[:index], space)
-        if data_age is not None and _expires_within(space, data_age):
+        if data_age is not None and expires_within(space, data_age / MICROSECONDS["s"]):
             problems.append(_expiry_finding(space))
 
     if not any(shape(space["regex"]) == EVERYTHING for space in spaces):
@@ -515,11 +535,11 @@ def _name_and_regex(space):
     return "{0} ({1})".format(space["name"], space["regex"])
 
 
-def _expires_within(space, age):
-    # type: (Space, Fraction) -> bool
-    """Return whether a space keeps data for less than so many microseconds. An unparsable retention does not."""
+def expires_within(space, seconds):
+    # type: (Space, Union[Fraction, float]) -> bool
+    """Return whether a space keeps data for less than so many seconds. An unparsable retention does not."""
     kept = _parsed_or_text(retention, space["retention_policy"])
-    return isinstance(kept, Fraction) and kept < age
+    return isinstance(kept, Fraction) and kept < seconds * MICROSECONDS["s"]
 
 
 def _expiry_finding(space):

@@ -18,6 +18,7 @@ __metaclass__ = type
 
 import io
 import os
+import platform
 
 from ansible.module_utils.common.text.converters import to_native
 
@@ -59,8 +60,35 @@ class Storage(object):
         has_shard_directory = any(os.path.isdir(os.path.join(self._data, "db", name)) for name in (OLD, NEW))
         if has_shard_directory or self.has_raft():
             return
-        message = "There are no shards in {0}/db".format(path_text(self._data))
-        raise FleetError(message, "the parent of [storage] dir and [raft] dir", "correct data_dir", reason="data-dir")
+        raise FleetError(
+            "There are no shards in {0}/db on {1}".format(path_text(self._data), platform.node()),
+            "the server's own files, in the parent of [storage] dir and [raft] dir",
+            "run this task on the server's host, not delegated to another. If this is that host, correct data_dir",
+            reason="data-dir",
+        )
+
+    def warnings(self):
+        # type: () -> List[str]
+        """Return what require() would fail with."""
+        try:
+            self.require()
+        except FleetError as error:
+            return [str(error)]
+        return []
+
+    def free_bytes(self):
+        # type: () -> int
+        """Return the disk space that is left for the 0.8 shards."""
+        directory = os.path.join(self._data, "db", NEW)
+        if not os.path.isdir(directory):
+            directory = os.path.dirname(directory)
+        usage = os.statvfs(directory)
+        return usage.f_bavail * usage.f_frsize
+
+    def marker_times(self):
+        # type: () -> List[float]
+        """Return when the marked shards were migrated."""
+        return [os.path.getmtime(os.path.join(path, MARKER)) for path in self._shards(OLD) if _is_marked(path)]
 
     def old_shards(self):
         # type: () -> List[Dict[str, Any]]

@@ -20,7 +20,7 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from ....module_utils._errors import FleetError, problem_of
-from ....module_utils._influxdb.legacy.migration import go_duration
+from ....module_utils._influxdb.legacy.migration import FREE_SPACE_FACTOR, go_duration
 from ....module_utils._text import plural
 from ..._node.checks import finding, rollback_package_findings, some
 from ..._records import Facts, Finding
@@ -32,9 +32,6 @@ from .node import MIGRATES, LegacyNode, backup_paths, is_08
 from .obstacles import check_data, check_open_files
 from .space_checks import check_spaces
 from .verification import has_verified_migration, unmigrated_shards
-
-FREE_SPACE_FACTOR = 1.2
-"""Required free space as a multiple of the old shards' size."""
 
 DF_LINE = re.compile(r"\s[0-9]+\s+[0-9]+\s+(?P<free>[0-9]+)\s+(?:[0-9]+%|-)\s+/")
 """The end of a line of df -Pk. The device name before it may contain spaces."""

@@ -251,25 +251,43 @@ def test_a_space_that_harms_the_others_is_warned_of(running, check_mode, values,
     assert [words in text for text in change(running, check_mode, **values)["warnings"]] == ([True] if words else [])
 
 
-@pytest.mark.parametrize(("retention", "warnings"), [("1m", 1), ("500y", 0), ("inf", 0)])
-def test_a_retention_policy_that_expires_shards_is_warned_of(running, retention, warnings):
-    running.node.shards = [dict(SHARD, spaceName="short_term")]
-    found = change(running, True, name="short_term", retention_policy=retention)["warnings"]
-    assert ["deletes 1 shard" in text for text in found] == [True] * warnings
+@pytest.fixture
+def with_data(running):
+    running.node.spaces = [LONG_TERM, SHORT_TERM]
+    running.node.shards = [SHARD, dict(SHARD, spaceName="short_term")]
+    running.node.series = ["cpu", "Total"]
+    return running
 
 
-def test_a_mistyped_name_does_not_hide_the_data(running):
-    running.node.shards = [dict(SHARD, spaceName="short_term")]
-    assert "would hide all data of the space short_term" in str(failure(running, name="short_trem", regex="/.*/"))
-    assert running.node.changes() == [] and change(running, name="short_trem", regex="/.*/", force=True)["changed"]
+@pytest.mark.parametrize(
+    ("values", "words"),
+    [
+        ({"retention_policy": "1y"}, "delete 1 shard"),
+        ({"name": "short_trem", "regex": "/.*/"}, "points of Total, cpu,"),
+        ({"name": "some", "regex": "/^(cpu|mem)/"}, "points of cpu,"),
+        ({"regex": "/^[A-Zc]/"}, "points of cpu,"),
+        ({"regex": "/^[A-S]/"}, "points of Total,"),
+        ({"name": "short_term", "regex": "/^mem/"}, "points of cpu,"),
+    ],
+)
+def test_hiding_or_expiring_points_needs_force(with_data, values, words):
+    for check_mode in (True, False):
+        error = failure(with_data, check_mode=check_mode, **values)
+        assert error.facts["reason"] == "data" and words in str(error)
+    assert with_data.node.changes() == []
+    assert change(with_data, force=True, **values)["changed"]
 
 
-def test_a_space_that_hides_a_part_of_the_data_is_warned_of(running):
-    assert not any("hides" in text for text in change(running, True, name="cpu", regex="/^cpu/")["warnings"])
-    running.node.shards = [dict(SHARD, spaceName="short_term")]
-    assert any(
-        "hides the existing points" in text for text in change(running, True, name="cpu", regex="/^cpu/")["warnings"]
-    )
+@pytest.mark.parametrize(
+    "values", [{"retention_policy": "200y"}, {"name": "new", "regex": "/^mem/"}, {"regex": "/^T/"}]
+)
+def test_a_change_that_keeps_every_point_needs_no_force(with_data, values):
+    assert change(with_data, **values)["changed"]
+
+
+def test_shards_that_await_their_deletion_prevent_no_change(with_data):
+    with_data.node.spaces = [dict(LONG_TERM, retentionPolicy="1d")]
+    assert change(with_data, retention_policy="2d")["changed"]
 
 
 def test_check_mode_predicts_a_change_before_0_8_is_installed(running):

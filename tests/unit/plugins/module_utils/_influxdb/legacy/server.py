@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import base64
 import json
+import re
 import threading
 
 try:
@@ -65,6 +66,7 @@ class Node(object):
         self.databases = ["test", "other"]
         self.spaces = []
         self.shards = []
+        self.series = []
         self.servers = SERVERS_OF_7 if release < "0.8" else SERVERS
         self.migrating = []
         self.on_migrate = None
@@ -85,6 +87,10 @@ class Node(object):
             return self.answer_space(method, parts[2:], body) if self.release >= "0.8" else NOT_FOUND
         if path == "/cluster/migrate_data" and "0.8.0" <= self.release <= "0.8.3":
             return self.migrate(query)
+        if query.get("q", "").startswith("list series /"):
+            pattern = query["q"].split("/")[1]
+            points = [[name] for name in self.series if re.search(pattern, name)]
+            return 200, json.dumps([{"columns": ["name"], "points": points}])
         return self.answer_question(parts)
 
     def answer_question(self, parts):

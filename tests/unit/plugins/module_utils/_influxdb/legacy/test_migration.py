@@ -17,10 +17,17 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.client import Client
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.connection import connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.migration import Migration, go_duration
-from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_migrate_data
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.storage import Storage
+from ansible_collections.dbfleet.upgrade.plugins.modules import (
+    influxdb_legacy_info,
+    influxdb_migrate_data,
+    influxdb_migrated_shards,
+)
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.legacy import data_directory as real
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.legacy.server import (
     PASSWORD,
+    SHARD,
+    SHORT_TERM,
     Node,
     Running,
 )
@@ -211,10 +218,10 @@ def test_check_mode_finds_a_typing_error_while_0_7_runs(setting, mistake):
     assert setting.failure(check_mode=True, **mistake).facts["reason"] in ("credentials", "raft-missing")
 
 
-def test_a_space_that_expires_migrated_points_is_warned_of(setting):
+def test_force_warns_of_a_limited_retention(setting):
     space = {"database": "test", "name": "week", "retentionPolicy": "7d"}
     setting.node.spaces = [space, dict(space, name="all", retentionPolicy="inf")]
-    assert [text.partition(":")[0] for text in setting.ensure(check_mode=True)["warnings"]] == [
+    assert [text.partition(":")[0] for text in setting.ensure(check_mode=True, force=True)["warnings"]] == [
         "The shard space week of test keeps data for 7d"
     ]
 
@@ -490,3 +497,118 @@ def test_the_migration_ends_when_its_points_are_written(setting, monkeypatch):
     monkeypatch.setattr(Client, "is_in_sync", lambda _self: answers.pop(0))
     setting.steps = [lambda: setting.folders.migrate("00003", "00002", "00001")] + [lambda: None] * 2
     assert (setting.ensure()["changed"], answers) == (True, [])
+
+
+def test_a_migration_that_ends_between_two_polls_is_recorded(setting):
+    prove(setting, "00003", "00002", "00001")
+    setting.ensure(start=False)
+    assert Storage(setting.folders.path).is_verified()
+
+
+def test_a_delegated_task_is_told_where_to_run(setting, tmp_path):
+    elsewhere = str(tmp_path / "none")
+    params = setting.params(data_dir=elsewhere, gather=["storage"], state="present")
+    [of_info] = influxdb_legacy_info.execute(params, False)["warnings"]
+    [of_shards] = influxdb_migrated_shards.manage(params, False)["warnings"]
+    setting.node.release = ""  # the delegate has no server either
+    assert str(setting.failure(data_dir=elsewhere)) == of_info == of_shards
+    assert "on the server's host" in of_info
+
+
+def test_only_shards_that_were_not_begun_need_disk_space(setting, monkeypatch):
+    monkeypatch.setattr(Storage, "free_bytes", lambda _self: 300)
+    assert (setting.failure().facts["reason"], setting.node.changes()) == ("disk-space", [])
+    assert setting.ensure(check_mode=True, force=True)["changed"]
+    setting.folders.log([real.BEGUN, real.migrating("00003"), real.STARTED])
+    assert setting.ensure(check_mode=True)["changed"]
+
+
+WRITTEN = 1400112000
+"""The time of the first points in the recorded shard."""
+DAY = 86400
+
+
+@pytest.fixture
+def recorded(setting, tmp_path):
+    """The database app has the series events in a real shard, 100 days after its first point."""
+    with tarfile.open(os.path.join(real.FIXTURES, "shard-0.7.3.tar.gz")) as archive:
+        archive.extractall(str(tmp_path / "db" / "shard_db"))
+    setting.node.databases = ["app"]
+    setting.now = WRITTEN + 100 * DAY
+    setting.steps = [lambda: setting.folders.migrate("00003", "00002", "00001")]
+    return setting
+
+
+def space(regex, retention="inf", **fields):
+    return dict(dict(SHORT_TERM, database="app", name=regex, regex=regex, retentionPolicy=retention), **fields)
+
+
+def shard_in(name):
+    return dict(SHARD, database="app", spaceName=name, startTime=WRITTEN, endTime=WRITTEN + 7 * DAY)
+
+
+@pytest.mark.parametrize(
+    ("spaces", "shards"),
+    [
+        ([space("/.*/", "90d")], []),
+        ([space("/^EV/i", "90d"), space("/.*/")], []),
+        ([space("/[[:alpha:]]/", "90d"), space("/.*/")], []),
+        ([space("/^cpu/")], [shard_in("/^cpu/")]),
+        ([space("/^cpu/", name="default")], []),
+    ],
+)
+def test_spaces_that_would_lose_points_need_force(recorded, spaces, shards):
+    recorded.node.spaces = spaces
+    recorded.node.shards = shards
+    for check_mode in (True, False):
+        assert recorded.failure(check_mode=check_mode).facts["reason"] == "shard-spaces"
+    assert recorded.node.changes() == []
+    assert recorded.ensure(force=True)["changed"]
+    assert not recorded.ensure()["changed"]
+
+
+@pytest.mark.parametrize(
+    "spaces",
+    [
+        [],
+        [space("/.*/", "95d")],  # the point is older, but not the end of its shard
+        [space("/^cpu/", "1d"), space("/.*/")],
+        [space("/^ev/"), space("/.*/", "1d")],
+        [space("/^ev/")],
+    ],
+)
+def test_spaces_that_keep_every_point_are_accepted(recorded, spaces):
+    recorded.node.spaces = spaces
+    assert recorded.ensure(check_mode=True)["warnings"] == []
+
+
+def test_a_space_that_appears_during_the_migration_fails_it_until_the_points_are_back(recorded):
+    node = recorded.node
+    node.spaces = [space("/^ev/")]
+    node.shards = [shard_in("/^ev/")]
+    recorded.steps.insert(0, lambda: node.spaces.insert(0, space("/.*/")))
+    assert "migrated shards 00001 " in str(recorded.failure())
+    node.shards.append(shard_in("/.*/"))
+    node.answers["GET", "/db/app/series"] = (200, "[]")
+    assert recorded.failure().facts["reason"] == "shard-spaces"
+    node.answers["GET", "/db/app/series"] = (200, '[{"points": [[1]]}]')
+    assert not recorded.ensure()["changed"]
+
+
+def test_points_that_aged_out_after_their_migration_are_no_loss(recorded):
+    prove(recorded, "00003", "00002", "00001")
+    os.utime(os.path.join(recorded.folders.path, "db/shard_db/00001/MIGRATED"), (WRITTEN + DAY, WRITTEN + DAY))
+    recorded.node.spaces = [space("/.*/", "30d")]
+    assert not recorded.ensure()["changed"]
+
+
+def test_future_points_are_refused_or_skipped(recorded):
+    recorded.now = WRITTEN - DAY
+    assert (recorded.failure().facts["reason"], recorded.node.changes()) == ("future-points", [])
+    assert recorded.ensure(skip_unmigratable=True)["changed"]
+
+
+def test_every_series_of_an_expiring_space_is_read(recorded):
+    recorded.node.databases = ["metrics"]
+    recorded.node.spaces = [space("/.*/", "1d", database="metrics")]
+    assert " and 142 more " in str(recorded.failure(skip_unmigratable=True))

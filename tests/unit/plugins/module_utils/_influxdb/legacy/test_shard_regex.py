@@ -9,7 +9,11 @@ __metaclass__ = type
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.shard_regex import check_regex, relation
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.shard_regex import (
+    check_regex,
+    query_regex,
+    relation,
+)
 
 
 @pytest.mark.parametrize(
@@ -110,3 +114,7 @@ def test_relation_of_two_expressions(one, other, expected):
     assert relation(one, other) == expected
     turned = {"covers": "within", "within": "covers"}.get(expected, expected)
     assert relation(other, one) == turned
+
+
+def test_a_final_backslash_does_not_escape_the_end_of_a_query():
+    assert query_regex(r"/C:\\/") == r"/C:\x5c/"
