@@ -32,6 +32,8 @@ plugin_routing:
     influxdb_backup: {action_plugin: dbfleet.upgrade.resumable}
     influxdb_join: {action_plugin: dbfleet.upgrade.resumable}
     influxdb_metastore_backup: {action_plugin: dbfleet.upgrade.resumable}
+    influxdb_migrate_data: {action_plugin: dbfleet.upgrade.influxdb_migrate_data}
+    influxdb_shard_space: {action_plugin: dbfleet.upgrade.resumable}
     node_hold: {action_plugin: dbfleet.upgrade.resumable}
 
 # For module_defaults: group/dbfleet.upgrade.all.

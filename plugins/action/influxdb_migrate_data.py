@@ -6,10 +6,16 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
+from typing import Any
+
+from ansible.errors import AnsibleConnectionFailure
+
 from ..module_utils._errors import FleetError
 from ..module_utils._host.progress import Deadline, speed
 from ..module_utils._influxdb.legacy.migration import OPTIONS, timeout_error
 from ..plugin_utils._ansible.follower import FollowingAction
+from ..plugin_utils._batches import resumable
 from ..plugin_utils._records import Result
 from ..plugin_utils._report.progress import format_progress
 
@@ -29,6 +35,16 @@ class ActionModule(FollowingAction):
     spec = OPTIONS
     start_option = "start"
     wait = WAIT
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
+        return resumable.run_module(self.task.name, task_vars or {}, lambda: self._run_and_clean_up(tmp, task_vars))
+
+    def _run_and_clean_up(self, tmp: str | None, task_vars: dict[str, Any] | None) -> Result:
+        result = super().run(tmp, task_vars)
+        # Ansible does not know the temporary directory that a background process has made on the node.
+        with suppress(AnsibleConnectionFailure):
+            self.cleanup()
+        return result
 
     def _run(self) -> Result:
         """Return the result as if a single call had waited."""
@@ -59,6 +75,8 @@ class ActionModule(FollowingAction):
             if not self._first:
                 self._first = result
             result.update(self._totals(result))
+            if "diff" in self._first:
+                result["diff"] = self._first["diff"]
             progress = result["progress"]
             counters = (progress["shards_done"], progress["bytes_done"])
             self._deadline.observe(*counters)

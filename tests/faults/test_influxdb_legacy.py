@@ -15,7 +15,7 @@ import pytest
 from conftest import Fleet, packages, refused, wait_for_workers
 from runs import FindingId, Run, phrase
 from swaps import Freeze, SwapStep, swap
-from triggers import Moment, after, has_reached, kill_at, step, wait_for
+from triggers import Moment, after, has_reached, kill_at, module, step, wait_for
 
 from dbfleet_lab.clients.influxdb_legacy_clients import LegacyWriter, holdings
 from dbfleet_lab.datasets.influxdb_legacy_fixture import END, LegacyInflux
@@ -24,7 +24,7 @@ OLD, NEW, LATER = "0.7.3", "0.8.3", "0.8.8"
 SHARED = "/opt/influxdb/shared"
 SHARDS = f"{SHARED}/data/db/shard_db"
 STATE = "/var/lib/dbfleet"
-CREATING = step("influxdb_legacy.create_spaces")
+CREATING = module("influxdb_shard_space")
 PAUSING: dict[str, Any] = {"influxdb_legacy_pause": "8s"}
 """Lets the migration of the lab's data rest, so that it can be met at work."""
 
@@ -195,7 +195,7 @@ def test_a_controller_that_is_killed_during_the_migration(legacy: Callable[..., 
     again = two.run()
     done(two, again, before)
     assert migrated < two.marked(), "the migration was over"
-    assert has_reached(again, after(step("influxdb_legacy.migrate")))
+    assert has_reached(again, after(module("influxdb_migrate_data")))
 
 
 def test_a_server_that_is_killed_during_the_migration(legacy: Callable[..., Legacy]) -> None:
@@ -206,7 +206,7 @@ def test_a_server_that_is_killed_during_the_migration(legacy: Callable[..., Lega
     one.sh("influx1", f"kill -9 $(cat {SHARED}/influxdb.pid)")
     run.wait()
     assert run.statuses() == {"influx1": "failed"}, run.text
-    assert run.error_of("influxdb_legacy.migrate")
+    assert ":8086" in run.nodes["influx1"]["outcome"]["reason"]
     assert phrase("nothing is lost") in run.nodes["influx1"]["outcome"]["reason"]
     assert "dbfleet.upgrade.rollback" in run.nodes["influx1"]["outcome"]["reason"]
     done(one, one.run(), before)

@@ -13,7 +13,7 @@ from runs import Run
 from test_cloudant_lb import package, running, version
 from test_influxdb_enterprise import DATA, METAS, OPTIONS, ROLLBACK, Cluster
 from test_influxdb_legacy import NEW, OLD, SHARED, Legacy, fill
-from triggers import kill_at, step
+from triggers import kill_at, module, step
 
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.shell import wait_until
@@ -69,7 +69,7 @@ def test_influxdb_0_7(fleet: Start) -> None:
     fill(one.influx())
     config = f"{SHARED}/config.toml"
     one.sh("influx1", f"chown influxdb {config}; chmod 640 {config}")
-    kill_at(one.start(), step("influxdb_legacy.migrate"))
+    kill_at(one.start(), module("influxdb_migrate_data"))
     crash(one, "influx1")
     one.sh("influx1", f"echo '# edited' >> {config}")
     assert verified(one.run(), "influx1") == {"listeners", "tls", "anonymous"}

@@ -57,7 +57,30 @@
       dbfleet.upgrade.fleet_step: {step: influxdb_legacy.plan_spaces}
 
     - name: Create the shard spaces, the least specific first
-      dbfleet.upgrade.fleet_step: {step: influxdb_legacy.create_spaces}
+      dbfleet.upgrade.influxdb_shard_space:
+        database: "{{ __influxdb_legacy_space.databases }}"
+        name: "{{ __influxdb_legacy_space.name | string }}"
+        regex: "{{ __influxdb_legacy_space.regex | string }}"
+        retention_policy: "{{ __influxdb_legacy_space.retentionPolicy }}"
+        shard_duration: "{{ __influxdb_legacy_space.shardDuration }}"
+        replication_factor: "{{ __influxdb_legacy_space.replicationFactor }}"
+        split: "{{ __influxdb_legacy_space.split }}"
+        host: "{{ influxdb_legacy_address.host }}"
+        port: "{{ influxdb_legacy_address.port }}"
+        ssl: "{{ influxdb_legacy_address.ssl }}"
+        validate_certs: "{{ influxdb_legacy_validate_certs }}"
+        ca_path: "{{ influxdb_legacy_ca_path or omit }}"
+        username: "{{ influxdb_legacy_admin_user | string }}"
+        password: "{{ influxdb_legacy_admin_password | string }}"
+        timeout: "{{ influxdb_legacy_timeout | int }}"
+      loop: "{{ influxdb_legacy_spaces_to_create | default([]) }}"
+      loop_control:
+        loop_var: __influxdb_legacy_space
+        index_var: __influxdb_legacy_position
+      register: __influxdb_legacy_previous
+      # A loop continues after a failure. The next run would then create the missing space out of order.
+      when: __influxdb_legacy_position == 0 or __influxdb_legacy_previous.spaces is defined
+      no_log: true  # display_args_to_stdout would show the password
 
     - name: Require the planned spaces in the planned order
       dbfleet.upgrade.fleet_step: {step: influxdb_legacy.verify_spaces}
@@ -72,11 +95,29 @@
       ansible.builtin.include_tasks: restart.yml
       when: influxdb_legacy_restarts
 
-- name: Record the downtime
+- name: Record the downtime, and list the databases to migrate
   dbfleet.upgrade.fleet_step: {step: influxdb_legacy.record_downtime}
 
 - name: Migrate the shards of 0.7
-  dbfleet.upgrade.fleet_step: {step: influxdb_legacy.migrate}
+  dbfleet.upgrade.influxdb_migrate_data:
+    databases: "{{ influxdb_legacy_old_databases }}"
+    data_dir: "{{ influxdb_legacy_node.settings.data_dir }}"
+    log_file: "{{ influxdb_legacy_node.settings.log_file }}"
+    pause: "{{ influxdb_legacy_pause | string }}"
+    stall_timeout: "{{ influxdb_legacy_migration_timeout }}"
+    # Preflight made these checks before the stop, and the operator may have accepted its findings.
+    skip_unmigratable: true
+    force: true
+    host: "{{ influxdb_legacy_address.host }}"
+    port: "{{ influxdb_legacy_address.port }}"
+    ssl: "{{ influxdb_legacy_address.ssl }}"
+    validate_certs: "{{ influxdb_legacy_validate_certs }}"
+    ca_path: "{{ influxdb_legacy_ca_path or omit }}"
+    username: "{{ influxdb_legacy_admin_user | string }}"
+    password: "{{ influxdb_legacy_admin_password | string }}"
+    timeout: "{{ influxdb_legacy_timeout | int }}"
+  register: __influxdb_legacy_migration
+  no_log: true  # display_args_to_stdout would show the password
   when: influxdb_legacy_procedure.migrates
 
 - name: Record the upgrade result

@@ -48,7 +48,7 @@ class InfluxLegacy(ProductScope):
     procedure = Fact[Result]({})  # the conditions of the tasks in upgrade.yml and rollback.yml
     restarts = Fact(False)  # the next task restarts the server
     spaces_to_create = Fact[list[Result]]([])
-    migrated_shards = Fact(0)
+    old_databases = Fact[list[str]]([])  # those of 0.7
 
     @property
     def connection(self) -> Facts:

@@ -257,3 +257,8 @@ def test_sizes_use_the_unit_of_the_total(total: int, done: int, rate: int, expec
         format_progress(progress(2, bytes_total=total, bytes_done=done, bytes_per_second=rate, seconds_left=left))
         == expected
     )
+
+
+def test_the_diff_is_that_of_the_first_call() -> None:
+    node = Node([late(1, diff="all shards"), {**over(1), "diff": "the rest"}])
+    assert node.follow()["diff"] == "all shards"

@@ -147,21 +147,6 @@ def plan_spaces(db: InfluxLegacy) -> None:
         db.spaces_to_create = in_order_of_creation(_spaces(db))
 
 
-def create_spaces(db: InfluxLegacy) -> None:
-    for space in db.spaces_to_create:
-        db.host.call(
-            "influxdb_shard_space",
-            **db.connection,
-            database=space["databases"],
-            name=space["name"],
-            regex=space["regex"],
-            retention_policy=space["retentionPolicy"],
-            shard_duration=space["shardDuration"],
-            replication_factor=space["replicationFactor"],
-            split=space["split"],
-        )
-
-
 def verify_spaces(db: InfluxLegacy) -> None:
     """Require, on the node that created them, that the server has the planned spaces in the planned order."""
     if db.is_closed and db.is_first:
@@ -193,28 +178,17 @@ def admit_clients(db: InfluxLegacy) -> None:
 
 
 def record_downtime(db: InfluxLegacy) -> None:
+    """End the outage, and list the databases that the migration must find."""
     outage.end(db.fleet)
-
-
-def migrate(db: InfluxLegacy) -> None:
-    """Migrate the shards of 0.7 on this node, while the server serves clients."""
-    baseline = db.host.read_json(f"{db.fleet.backup_dir}/fingerprint.json")
-    result = db.host.call(
-        "influxdb_migrate_data",
-        **db.connection,
-        data_dir=db.node["settings"]["data_dir"],
-        log_file=db.node["settings"]["log_file"],
-        pause=db.pause,
-        skip_unmigratable=True,  # preflight refuses those that have points
-        stall_timeout=db.migration_timeout,
-        databases=baseline["metadata"]["databases"],
-    )
-    db.migrated_shards = result.get("progress", {}).get("shards_done", 0)
+    if db.migrates:
+        baseline = db.host.read_json(f"{db.fleet.backup_dir}/fingerprint.json")
+        db.old_databases = baseline["metadata"]["databases"]
 
 
 def record_upgraded(db: InfluxLegacy) -> None:
     fleet = db.fleet
     fleet.phase_detail = f"{fleet.plan_node['to']} serves, down for {outage.describe(fleet)}"
     if db.migrates:
-        fleet.phase_detail += f", {plural(db.migrated_shards, 'shard')} migrated"
+        shards = db.variables["__influxdb_legacy_migration"]["progress"]["shards_done"]
+        fleet.phase_detail += f", {plural(shards, 'shard')} migrated"
     fleet.steps += ["upgraded"]

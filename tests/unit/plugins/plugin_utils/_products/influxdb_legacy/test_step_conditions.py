@@ -127,7 +127,9 @@ def test_a_server_that_already_admits_clients_is_neither_reconfigured_nor_restar
 
 @pytest.mark.parametrize(("change", "reported"), [(NOTE, True), (LATER, False)])
 def test_only_a_migration_reports_its_shards(change, reported):
-    db, _modules = member(change=change, fleet_swap=SWAPPED, influxdb_legacy_migrated_shards=2)
+    db, _modules = member(
+        change=change, fleet_swap=SWAPPED, __influxdb_legacy_migration={"progress": {"shards_done": 2}}
+    )
     upgrade.record_upgraded(db)
     assert db.fleet.phase_detail.endswith(", 2 shards migrated") is reported
 
