@@ -425,8 +425,8 @@ def _databases_with_differing_maps(maps_of_nodes):
     return differing
 
 
-def watch(observer, limit, interval, clock, sleep):
-    # type: (Observer, float, float, Callable[[], float], Callable[[float], Any]) -> Observation
+def watch(observer, limit, interval, clock, sleep, is_continued=False):
+    # type: (Observer, float, float, Callable[[], float], Callable[[float], Any], bool) -> Observation
     """Poll until all replicas are in sync or limit seconds have passed, and return the last observation."""
     start = clock()
     deadline = start + limit
@@ -434,7 +434,7 @@ def watch(observer, limit, interval, clock, sleep):
         poll_start = clock()
         observation = observer.observe()
         pause = interval
-        if clock() - start > EAGER_SECONDS:
+        if is_continued or clock() - start > EAGER_SECONDS:
             pause = max(interval, PAUSE_FACTOR * (clock() - poll_start))
         if observation.in_sync or clock() >= deadline:
             return observation
@@ -456,7 +456,8 @@ def compare(params, connect, check_mode, clock, sleep):
         observer = Observer(
             nodes, pool.map, params["node"], params["all_pairs"], params["databases"], begun_round.get("goals")
         )
-        observation = watch(observer, _time_limit(params, check_mode), params["interval"], clock, sleep)
+        limit = _time_limit(params, check_mode)
+        observation = watch(observer, limit, params["interval"], clock, sleep, is_continued=bool(begun_round))
     finally:
         pool.terminate()
     return dict(

@@ -440,8 +440,11 @@ def test_a_copy_that_is_lost_while_it_waits_is_behind(cluster):
     assert {pair["at"] for pair in compare(cluster, wait=2)["behind"]} == {None}
 
 
-@pytest.mark.parametrize(("poll", "limit", "expected"), [(5, 50, [15, 15, 5]), (1, 10, [2, 2, 3])])
-def test_pauses_soon_last_longer_than_polls(poll, limit, expected):
+@pytest.mark.parametrize(
+    ("poll", "limit", "is_continued", "expected"),
+    [(5, 50, False, [15, 15, 5]), (1, 10, False, [2, 2, 3]), (1, 12, True, [3, 3, 3])],
+)
+def test_pauses_soon_last_longer_than_polls(poll, limit, is_continued, expected):
     now = [0.0]
 
     class Slow(object):
@@ -463,7 +466,7 @@ def test_pauses_soon_last_longer_than_polls(poll, limit, expected):
 
     pauses = []
     slow = Slow()
-    assert sync.watch(slow, limit, 2.0, lambda: now[0], sleep) is slow
+    assert sync.watch(slow, limit, 2.0, lambda: now[0], sleep, is_continued) is slow
     assert pauses == expected and slow.looks == 4
 
 
