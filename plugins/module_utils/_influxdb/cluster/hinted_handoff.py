@@ -86,8 +86,10 @@ def read_hinted_handoff(params, connect, sleep):
 def _has_queued_between(before, now):
     # type: (Result, Result) -> bool
     """Return whether a data node may have added points to the queues in question between two readings."""
-    if now["points"] <= before["points"]:
+    if now["points"] == before["points"]:
         return False
+    if now["points"] < before["points"]:  # a restart has reset the counters
+        return True
     if not before["has_other_queues"] and not now["has_other_queues"]:
         return True
     if None in before["points_by_queue"] + now["points_by_queue"]:

@@ -134,3 +134,7 @@ def test_another_queue_may_appear_or_vanish_between_looks(look_with_other_queue,
     looks[1][1]["writeShardReqPoints"] = own_points
     looks[look_with_other_queue] += stats(0, n6s2=9)[1:]
     assert read(DataNode(*looks), DataNode(stats(0)), node_id=5)[0]["drained"] == (own_points == 0)
+
+
+def test_a_restart_between_looks_is_no_evidence_of_a_drained_queue():
+    assert not read(DataNode(stats(90), stats(5)), DataNode(stats(0)))[0]["drained"]
