@@ -119,6 +119,7 @@ class Rejections(object):
         # type: (Use) -> bool
         """Return whether a counter still rises. It has no times, so all are read once more after a writer's pause."""
         if self._later_volumes is None:
+            self._later_volumes = {}  # a read that fails is not repeated for each client
             self._clock.sleep(MAX_PAUSE + POLL)
             self._later_volumes = {identity(use): use["volume"] for use in self._reader.counters()}
         rise = self._later_volumes.get(identity(counter), 0) - counter["volume"]

@@ -70,6 +70,7 @@ def _read(before, watch, reader, period):
     after = reader.read(max(since, reader.first_second()))
     rejections = Rejections(before, after, reader, is_whole=since < reader.started < watch["time"])
     problems = []
+    failures = []
     subjects = []
     for use in expected_uses(before, reader):
         may_lose_login = watch["lost_logins"] == ALL or (watch["lost_logins"] == ANONYMOUS and not use["user"])
@@ -77,4 +78,4 @@ def _read(before, watch, reader, period):
         problems += own_problems
         if own_problems:
             subjects.append(subject_of(use))
-    return {"rejected": listing(problems), "subjects": subjects, "gap": "; ".join(after["gaps"])}
+    return {"rejected": listing(problems), "subjects": subjects, "gap": "; ".join(after["gaps"] + failures[:1])}

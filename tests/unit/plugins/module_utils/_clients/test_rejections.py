@@ -10,6 +10,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.rejections import Rejections, expected_uses
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import client_watch
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._clients.test_comparison import (
     NIGHTLY,
     NOW,
@@ -93,3 +94,20 @@ def test_an_announcement_covers_only_its_own_client_or_refusal():
     assert holds(before, after, announced=logged(STEADY, program="curl/8"))
     assert not holds(before, after, may_lose_login=True)
     assert holds(before, refused(after, 500), may_lose_login=True)
+
+
+def test_a_reset_counter_does_not_hide_another_clients_rejection(monkeypatch):
+    monkeypatch.setattr("time.sleep", lambda _seconds: None)
+
+    def elsewhere(uses):
+        return [dict(use, endpoint="/other") for use in uses]
+
+    reader = Reader([])
+    reader.started = 0
+    reader.first_second = lambda: 0
+    reader.read = lambda _since: usage(refused(logged(EARLY)) + elsewhere(counted(5) + refused(counted(5), 500)))
+    result = client_watch._read(
+        usage(logged(STEADY) + elsewhere(counted(9))), {"time": NOW, "lost_logins": ""}, reader, 60
+    )
+    assert "HTTP 401" in result["rejected"]
+    assert "reset" in result["gap"]
