@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import errno
 import os
 
 from . import change_record, journal
@@ -32,12 +33,16 @@ def left_out(state_dir):
     is_joining = os.path.exists(join_path) and not read_json(join_path).get("finished")
     if is_joining or change_record.read(state_dir)["open"]:
         causes.append(CHANGE)
-    marker = os.path.join(state_dir, "hooks-pending")
-    if os.path.exists(marker):
-        causes.append(HOOKS)
-        with open(marker, "rb") as stream:
-            if b"undrained" not in stream.read():
-                causes.append(DRAIN)
+    try:
+        with open(os.path.join(state_dir, "hooks-pending"), "rb") as stream:
+            marker = stream.read()
+    except EnvironmentError as error:  # a live run may remove the file at any moment
+        if error.errno not in (errno.ENOENT, errno.ENOTDIR):
+            raise
+        return causes
+    causes.append(HOOKS)
+    if b"undrained" not in marker:
+        causes.append(DRAIN)
     return causes
 
 

@@ -3,7 +3,7 @@
 - name: Mark the hooks as pending
   dbfleet.upgrade.node_note:
     path: "{{ fleet_state_dir }}/hooks-pending"
-    content: "{{ __fleet_run.id }}{{ '' if 'before_node' in fleet_hook_files else ' undrained' }}"
+    content: "{{ __fleet_run.id }}{{ '' if 'before_node' in fleet_hook_files or fleet_found_hooks else ' undrained' }}"
   diff: false
 
 - name: Run the before_node hook
