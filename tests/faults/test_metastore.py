@@ -10,11 +10,12 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
-from conftest import BAD, Fleet, lab, packages, wait_for_workers
+from conftest import BAD, TESTS, Fleet, lab, packages, wait_for_workers
 from runs import FindingId, phrase
 from swaps import SwapStep, act_in_swap, kill_run_and_swap
 from triggers import SWAP, kill_at, step
 
+from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.shell import PATIENCE
 
 RECORDED = ("--version", "0.11.1", "--data", "recorded")
@@ -254,3 +255,24 @@ def test_deleted_metadata_is_reported_and_nothing_changes(fleet: Callable[..., F
         assert said in found["message"]
     assert one.sh("influx1", "cd /var/lib/influxdb; find . -type f | grep -v _internal | sort") == before
     assert one.version("influx1") == "0.11.1"
+
+
+def test_the_example_restores_a_dropped_user_and_stops_the_server_only_for_that(fleet: Callable[..., Fleet]) -> None:
+    one = fleet("--nodes", "1", "--version", "1.8.10")
+    influx = Influx(one.address("influx1"))
+    example = {"playbook": str(TESTS.parent / "docs" / "examples" / "metastore_restore.yml"), "backup": "/root/backup"}
+    post = "curl -sf http://127.0.0.1:8086/query --data-urlencode "
+    one.sh("influx1", post + "\"q=CREATE DATABASE db; CREATE USER ann WITH PASSWORD 'secret'\"")
+    one.sh("influx1", "influxd backup /root/backup")
+    one.sh("influx1", post + "'q=DROP USER ann'")
+    for options, is_back in ((["--check", "--diff"], False), ([], True)):
+        run = one.run(*options, **example)
+        assert run.code == 0, run.text
+        influx.wait()
+        assert ("ann" in str(ask(one, "SHOW USERS"))) == is_back
+
+    process = one.sh("influx1", "pidof influxd")
+    assert one.run(**example).recap("changed") == {"influx1": 0}
+    one.sh("influx1", "curl -sf http://127.0.0.1:8086/write?db=db -d 'cpu value=1'")
+    assert "drop_shards: [" in one.run(**example).text
+    assert one.sh("influx1", "pidof influxd") == process
