@@ -74,7 +74,11 @@ def _read(before, watch, reader, period):
     subjects = []
     for use in expected_uses(before, reader):
         may_lose_login = watch["lost_logins"] == ALL or (watch["lost_logins"] == ANONYMOUS and not use["user"])
-        own_problems = rejections.of(use, may_lose_login)
+        try:
+            own_problems = rejections.of(use, may_lose_login)
+        except FleetError as error:  # other clients' rejections remain evidence
+            failures.append(problem_of(error))
+            continue
         problems += own_problems
         if own_problems:
             subjects.append(subject_of(use))

@@ -89,7 +89,7 @@ def _has_queued_between(before, now):
     if now["points"] == before["points"]:
         return False
     if now["points"] < before["points"]:  # a restart has reset the counters
-        return True
+        return bool(now["points"])
     if not before["has_other_queues"] and not now["has_other_queues"]:
         return True
     if None in before["points_by_queue"] + now["points_by_queue"]:

@@ -136,5 +136,5 @@ def test_another_queue_may_appear_or_vanish_between_looks(look_with_other_queue,
     assert read(DataNode(*looks), DataNode(stats(0)), node_id=5)[0]["drained"] == (own_points == 0)
 
 
-def test_a_restart_between_looks_is_no_evidence_of_a_drained_queue():
+def test_points_that_were_queued_since_a_restart_count():
     assert not read(DataNode(stats(90), stats(5)), DataNode(stats(0)))[0]["drained"]
