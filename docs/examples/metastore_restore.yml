@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Returns the users, grants, retention policies, continuous queries and subscriptions of InfluxDB 1.x to those of a backup.
-# Needs backup: its directory on the node. Preview it with --check --diff, and select the host with --limit.
+# Needs backup: its directory on the node. Adapt the directories below to the server's configuration.
+# Preview it with --check --diff, and select the host with --limit.
 - name: Restore the metastore of InfluxDB 1.x
   hosts: influxdb
   become: true
@@ -11,6 +12,9 @@
   module_defaults:
     dbfleet.upgrade.influxdb_metastore_restore:
       backup: "{{ backup }}"
+      meta_dir: /var/lib/influxdb/meta
+      data_dir: /var/lib/influxdb/data
+      wal_dir: /var/lib/influxdb/wal
       force: true
       drop_shards: "{{ drop_shards | default([]) }}"
   tasks:

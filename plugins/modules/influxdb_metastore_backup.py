@@ -73,10 +73,15 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Back up the users, grants, retention policies, continuous queries and subscriptions
+- name: Back up the metastore of 0.11 for its upgrade
   become: true
   dbfleet.upgrade.influxdb_metastore_backup:
     dest: /var/backups/influxdb-metastore
+
+- name: Back up the users, grants, retention policies, continuous queries and subscriptions of 1.x
+  become: true
+  dbfleet.upgrade.influxdb_metastore_backup:
+    dest: /var/backups/influxdb-1-metastore
     any_version: true
 """
 

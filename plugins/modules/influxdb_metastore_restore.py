@@ -44,7 +44,6 @@ options:
   force:
     description:
       - Whether to replace a live or damaged C(meta.db). Newer users are dropped, and old passwords, grants and retention policies return.
-      - Also needed for a lost metastore if none of the backup's shards is in O(data_dir).
     type: bool
     default: false
     version_added: 0.6.0
@@ -107,7 +106,7 @@ seealso:
 
 EXAMPLES = r"""
 # Stop the server first. The collection's docs/examples has whole playbooks.
-- name: Migrate the metastore of 0.11 for the installed new version, or restore a lost one
+- name: Migrate the metastore of 0.11 for the installed new version
   become: true
   dbfleet.upgrade.influxdb_metastore_restore:
     backup: /var/backups/influxdb-metastore
@@ -115,7 +114,7 @@ EXAMPLES = r"""
 - name: Replace the live metastore of 1.x, unless that would hide points
   become: true
   dbfleet.upgrade.influxdb_metastore_restore:
-    backup: /var/backups/influxdb-metastore
+    backup: /var/backups/influxdb-1-metastore
     force: true
 """
 

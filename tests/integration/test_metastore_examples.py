@@ -19,6 +19,7 @@ from dbfleet_lab.loopback.processes import ports
 from dbfleet_lab.packaging import influx_packages
 
 MIGRATE, REPLACE = 0, 1
+"""The examples of both modules. Here they share one directory, so that they can be combined."""
 ADMIN = ("admin", "first-secret")
 READER = ("reader", "second-secret")
 DEFINITIONS = [
@@ -63,7 +64,7 @@ class Node:
         server.write("db", "cpu value=7 1")
 
         self.dest = directory / "backup"
-        replaced = {"/var/backups/influxdb-metastore": self.dest}
+        replaced = {"/var/backups/influxdb-metastore": self.dest, "/var/backups/influxdb-1-metastore": self.dest}
         directories = {name: getattr(server, name) for name in ("meta_dir", "data_dir", "wal_dir")}
         defaults = {
             "influxdb_metastore_backup": {"host": self.rpc, "program": server.binary, **directories},
@@ -103,13 +104,14 @@ VERSIONS = pytest.mark.parametrize("version", ["lab-1.8.10", "1.4.3", "1.8.10", 
 @UPGRADES
 def test_a_migration(request, tmp_path, old, new):
     node = Node(request, tmp_path, old, new)
-    node.backup.converge(state=node.files)
+    node.backup.converge(MIGRATE, state=node.files)
     node.server.stop()
     node.restore.converge(MIGRATE, state=node.files)
     node.server.binary = influxd(new)
     node.server.start()
     assert node.values() == [7]
 
+    assert [result["changed"] for result in node.backup.run(check=True)] == [False, True]
     node.server.write("db", f"cpu value=8 {NEXT_YEAR}")
     node.server.stop()
     migration, replacement = node.restore.run(fails=True)
@@ -139,7 +141,7 @@ def test_a_migration_from_the_vendors_backup(request, tmp_path, old, new):
 def test_dropped_definitions_return(request, tmp_path, version):
     node = Node(request, tmp_path, version)
     before = node.definitions()
-    node.backup.converge(state=node.files)
+    node.backup.converge(REPLACE, state=node.files)
     for what in ("USER reader", "CONTINUOUS QUERY hourly ON db", "RETENTION POLICY year ON db"):
         node.server.query(f"DROP {what}")
     node.server.query("CREATE USER later WITH PASSWORD 'third-secret'")
@@ -164,7 +166,7 @@ def test_a_dropped_shard_stays_apart_and_can_return(request, tmp_path, version):
     node.server.query("CREATE DATABASE other")
     node.server.write("other", f"cpu value=9 {NEXT_YEAR + 1}")
     assert (node.values(), node.values("other", ADMIN)) == ([7], [9])
-    assert node.backup.run()[0]["changed"]
+    assert node.backup.run(REPLACE)[0]["changed"]
 
     node.replace_with(backup=result["kept"], drop_shards=[3])
     assert node.values() == [7, 8]
@@ -177,7 +179,7 @@ def test_a_lost_metastore_returns_from_a_portable_backup(request, tmp_path, vers
     node.server.stop()
     (node.server.meta_dir / "meta.db").unlink()
     node.server.start()
-    assert "influxdb_metastore_restore" in node.backup.run(fails=True)[0]["msg"]
+    assert "influxdb_metastore_restore" in node.backup.run(REPLACE, fails=True)[0]["msg"]
     node.server.stop()
     node.restore.run(MIGRATE)
     node.server.start()

@@ -73,6 +73,8 @@ def backup(params, run_command, clock, check_mode):
     if current:
         return dict(current, changed=False, migrated=migrated)
 
+    if migrated:
+        destination.refuse_other_origin()
     diff = destination.diff()
     if check_mode:
         return dict(EMPTY_RESULT, changed=True, migrated=migrated, diff=diff)
@@ -181,6 +183,16 @@ class Backup(object):
         metastore = self._verified(path, content, on_disk)
         return self._result(record, metastore)
 
+    def refuse_other_origin(self):
+        # type: () -> None
+        """A restore takes the last backup, so that of a server which lost its metastore must not follow a good one."""
+        last_id = self._record.get("cluster_id")
+        if last_id is not None and last_id != load(self._live_file)["cluster_id"]:
+            raise FleetError(
+                "{0} holds the backups of another metastore".format(path_text(self.dest)),
+                remedy="if this server has lost its own, use influxdb_metastore_restore. Otherwise set another dest",
+            )
+
     def diff(self):
         # type: () -> Dict[str, Any]
         """Return Ansible's diff for a new backup."""
@@ -235,6 +247,7 @@ class Backup(object):
             self._digest_key: live_digest,
             "taken_at": int(started),
             "attempts": attempt,
+            "cluster_id": metastore["cluster_id"],
             "earlier": self._earlier_checksums(),
         }
         for option in ("meta_dir", "data_dir", "wal_dir"):

@@ -34,7 +34,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-Span = collections.namedtuple("Span", ["time_range", "is_expired"])
+Disk = collections.namedtuple("Disk", ["shards", "is_guessed"])
+"""The shards that have files, and whether nobody has confirmed the directory in which they were found."""
+Span = collections.namedtuple("Span", ["time_range", "has_begun", "is_expired"])
 Definition = collections.namedtuple("Definition", ["shown", "secret"])
 """The properties of an object that a diff may show, and those that it must not."""
 
@@ -45,37 +47,34 @@ class Effects(object):
     hidden: the shards with data that the server would no longer serve.
     expiring: those that it would delete.
     returning: the shards that only the backup has.
-    colliding: the shards on disk whose ids mean other shards in the backup.
     finds_files: whether any of the backup's shards is on disk.
     """
 
-    def __init__(self, current, backup, on_disk, now):
-        # type: (Optional[bytes], bytes, Set[Shard], float) -> None
+    def __init__(self, current, backup, disk, now):
+        # type: (Optional[bytes], bytes, Disk, float) -> None
         self._before = _definitions(current) if current else {}
         self._after = _definitions(backup)
         served = _spans(current, now) if current else {}
         restored = _spans(backup, now)
-        known = shards_of(parse_metastore(backup), deleted=True)
+        deleted = shards_of(parse_metastore(backup), deleted=True) - set(restored)
 
-        if current:
-            with_data = _with_data(served, on_disk)
-        else:
-            deleted = known - set(restored)
-            with_data = {shard for shard in on_disk - deleted if shard[0] != INTERNAL}
+        with_data = _with_data(served, disk)
+        if not current or is_foreign(current, backup):  # nothing says which shards the lost metastore had
+            with_data.update(shard for shard in disk.shards - deleted if shard[0] != INTERNAL)
 
         self.hidden = []  # type: List[Shard]
         self.expiring = []  # type: List[Shard]
         for shard in sorted(with_data):
-            has_moved = shard in served and shard in restored and served[shard].time_range != restored[shard].time_range
-            if shard not in restored or has_moved:
+            old = served.get(shard)
+            new = restored.get(shard)
+            if shard in deleted or (new and new.is_expired):
+                if not old or not old.is_expired:
+                    self.expiring.append(shard)
+            elif not new or (old and old.time_range != new.time_range):
                 self.hidden.append(shard)
-            elif restored[shard].is_expired:
-                self.expiring.append(shard)
 
         self.returning = sorted(shard for shard in set(restored) - set(served) if not restored[shard].is_expired)
-        used_ids = {shard_id for _database, _policy, shard_id in known}
-        self.colliding = sorted(shard for shard in on_disk - known if shard[2] in used_ids)
-        self.finds_files = not on_disk.isdisjoint(restored)
+        self.finds_files = not disk.shards.isdisjoint(restored)
 
     def are_none(self):
         # type: () -> bool
@@ -121,13 +120,30 @@ def _label(key):
     return object_name(container_to_text(key))
 
 
-def _with_data(served, on_disk):
-    # type: (Dict[Shard, Span], Set[Shard]) -> Set[Shard]
-    """Return the shards that may hold unexpired data. The server lists a shard before its time range begins."""
-    unexpired = {shard for shard, span in served.items() if not span.is_expired}
-    if on_disk.isdisjoint(served):  # the data is elsewhere, so missing files prove nothing
-        return unexpired
-    return unexpired & on_disk
+def is_foreign(message, backup):
+    # type: (bytes, bytes) -> bool
+    """Return whether two bare metastores have different origins. A server that lost its own starts a new one."""
+    return bool(parse_metastore(message)["cluster_id"] != parse_metastore(backup)["cluster_id"])
+
+
+def colliding(on_disk, metastore):
+    # type: (Set[Shard], Dict[str, Any]) -> List[Shard]
+    """Return the shards on disk whose ids mean other shards in a metastore."""
+    known = shards_of(metastore, deleted=True)
+    used_ids = {shard_id for _database, _policy, shard_id in known}
+    return sorted(shard for shard in on_disk - known if shard[2] in used_ids)
+
+
+def _with_data(served, disk):
+    # type: (Dict[Shard, Span], Disk) -> Set[Shard]
+    """Return the shards that may hold data. The server lists a shard ahead of its time, and before it has files."""
+    with_data = disk.shards & set(served)
+    if not with_data:  # the data is elsewhere, so missing files prove nothing
+        return set(served)
+    if disk.is_guessed:  # it may be an old copy, which lacks the newest shards
+        highest = max(shard_id for _database, _policy, shard_id in disk.shards)
+        with_data.update(shard for shard, span in served.items() if span.has_begun and shard[2] > highest)
+    return with_data
 
 
 def _spans(message, now):
@@ -142,7 +158,8 @@ def _spans(message, now):
                     continue
                 # services/meta/data.go, ExpiredShardGroups
                 is_expired = policy["duration_ns"] != 0 and group["end_ns"] + policy["duration_ns"] < now_ns
-                span = Span((group["start_ns"], group["end_ns"]), is_expired)
+                has_begun = group["start_ns"] <= now_ns
+                span = Span((group["start_ns"], group["end_ns"]), has_begun, is_expired)
                 for shard_id in group["shards"]:
                     spans[database["name"], policy["name"], shard_id] = span
     return spans

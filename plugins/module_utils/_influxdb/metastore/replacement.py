@@ -22,10 +22,11 @@ import stat
 from ..._errors import FleetError, name_list
 from ..._host import files, links
 from ..._host.paths import os_path, path_text
+from ..api.metadata import INTERNAL
 from ..formats.meta_file import content_of, parse_metastore, with_highest_ids
 from .backup import META_DB, RAFT
 from .completeness import shard_name, shard_paths
-from .effects import Effects, is_blank
+from .effects import Disk, Effects, colliding, is_blank, is_foreign
 from .influxd_restore import owner_of, run_restore, staged, verify_restore
 from .original import KEEP_SUFFIX, OriginalCopy, refuse_nested
 from .process import refuse_running
@@ -55,7 +56,8 @@ class Replacement(object):
         if self.found:  # an empty file holds nothing to lose
             self._classify(self.found)
         self.on_disk = shard_paths([os_path(params["data_dir"]), os_path(params["wal_dir"])])
-        self.effects = Effects(self.current, source.message, set(self.on_disk), now)
+        self.disk = Disk(set(self.on_disk), params["is_data_dir_guessed"])
+        self.effects = Effects(self.current, source.message, self.disk, now)
         self.keep = links.resolve(os_path(params["keep"] or self.meta + KEEP_SUFFIX))
         self.owner = owner_of(params, self.meta if self.found is None else self.meta_db)
 
@@ -71,12 +73,8 @@ class Replacement(object):
             self.is_damaged = True
             return
         # A server that starts without its metastore creates a blank one, with a new id.
-        if not is_blank(metastore) or not self._is_foreign(found):
+        if not is_blank(metastore) or not is_foreign(found, self.source.message):
             self.current = found
-
-    def _is_foreign(self, message):
-        # type: (bytes) -> bool
-        return bool(parse_metastore(message)["cluster_id"] != self.source.metastore["cluster_id"])
 
     def is_needed(self):
         # type: () -> bool
@@ -90,7 +88,20 @@ class Replacement(object):
             shards.append({"database": database, "policy": policy, "id": shard_id})
         return {"users": self.effects.dropped_users(), "shards": shards}
 
-    def losses(self):
+    def warnings(self):
+        # type: () -> List[str]
+        """Return the losses, and the harm that a start without the metastore has done."""
+        warnings = self._losses()
+        if self.found and not self.is_damaged:
+            mixed = [
+                shard for shard in colliding(self.disk.shards, parse_metastore(self.found)) if shard[0] != INTERNAL
+            ]
+            if mixed:
+                names = name_list([shard_name(shard) for shard in mixed])
+                warnings.append("The replaced metastore reused ids, so other databases' points may be in " + names)
+        return warnings
+
+    def _losses(self):
         # type: () -> List[str]
         """Return a sentence for each kind of loss."""
         losses = []
@@ -109,6 +120,7 @@ class Replacement(object):
         # type: () -> None
         """Raise FleetError unless the options allow all effects."""
         refuse_nested(self.meta, self.keep)
+        self._refuse_unknown_data_dir()
         problems = []
         settings = []
         doubt = self._doubt()
@@ -119,7 +131,10 @@ class Replacement(object):
         if not set(shard_ids) <= set(self.params["drop_shards"]):
             settings.append("drop_shards: {0}".format(shard_ids))
         if settings:
-            losses = self.losses() or ["The restore drops no shard and no user"]
+            losses = self._losses() or ["The restore drops no shard and no user"]
+            if self.disk.is_guessed and not self.disk.shards.issuperset(self.effects.hidden + self.effects.expiring):
+                doubt = "Some of these have no files in {0}. To leave out empty shards, set data_dir"
+                losses.append(doubt.format(path_text(self.params["data_dir"])))
             raise FleetError(
                 ". ".join(problems + losses),
                 remedy="to restore this backup, set {0}. Preview that with --check --diff".format(
@@ -136,19 +151,28 @@ class Replacement(object):
         meta_db = path_text(self.meta_db)
         if self.is_damaged:
             return "{0} is damaged, so its users are unknown".format(meta_db)
-        if self.current and self._is_foreign(self.current):
+        if self.current and is_foreign(self.current, self.source.message):
             return "{0} is a live metastore, and the backup is of another one".format(meta_db)
         if self.current:
             return "{0} is a live metastore, and differs from the backup".format(meta_db)
-        if self.effects.returning and not self.effects.finds_files:
-            doubt = "None of the backup's shards is in {0}, so data_dir or meta_dir may be wrong"
-            return doubt.format(path_text(self.params["data_dir"]))
         return ""
+
+    def _refuse_unknown_data_dir(self):
+        # type: () -> None
+        """Without the server's own metastore, only the data directory shows the newer shards and the ids in use."""
+        if self.effects.finds_files or (self.current and not is_foreign(self.current, self.source.message)):
+            return
+        data_dir = self.params["data_dir"]
+        if self.disk.is_guessed or not os.path.isdir(os_path(data_dir)):
+            raise FleetError(
+                "None of the backup's shards is in {0}".format(path_text(data_dir)),
+                remedy="check meta_dir, and set data_dir to the server's data directory. It must exist, but may be empty",
+            )
 
     def _refuse_collisions(self):
         # type: () -> None
         paths = []
-        for shard in self.effects.colliding:
+        for shard in colliding(self.disk.shards, self.source.metastore):
             paths += [path_text(path) for path in self.on_disk[shard]]
         if paths:
             raise FleetError(

@@ -19,8 +19,9 @@ from ..._errors import FleetError, name_list
 from ..._host import files, links
 from ..._host.files import digest_of
 from ..._host.paths import matches, os_path, path_text
-from ..formats.meta_file import load
+from ..formats.meta_file import content_of, differing_parts, load
 from .backup import META_DB, RAFT
+from .effects import is_blank
 from .influxd_restore import owner_of, run_restore, staged, verify_restore
 from .original import CHANGING, KEEP_SUFFIX, RESTORED, OriginalCopy, refuse_nested
 from .process import refuse_running
@@ -28,7 +29,7 @@ from .raft_log import TAKE_ANOTHER, refuse_other_state
 from .source import LEGACY_NAME, Source  # noqa: F401 (read by type comments)
 
 try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -68,19 +69,37 @@ class Restore(object):
             return False
         if progress["step"] == RESTORED:
             return self.has_reached(progress["index"])
-        # influxd restore adds one to the index. More is the work of a server, which putting back the copy would lose.
-        return self.has_reached(self.source.metastore["index"] + 2)
+        # After a kill, a server may have changed the new metastore. Putting back the copy would lose that.
+        if not self.has_reached(self.source.metastore["index"] + 2):  # the restore itself adds at least one
+            return False
+        return bool(differing_parts(self.source.message, content_of(self.meta_db)))
+
+    def is_interrupted(self):
+        # type: () -> bool
+        """Return whether this migration was killed, and no server has used the directory since."""
+        if not self.original.is_interrupted() or self.is_restored():
+            return False
+        current = self._migrated_metastore()
+        return current is None or is_blank(current) or self._is_own(current)
 
     def has_reached(self, index):
         # type: (int) -> bool
         """Return whether raft.db is gone, and meta.db is of the backup's server and has at least an index."""
+        current = self._migrated_metastore()
+        return current is not None and self._is_own(current) and current["index"] >= index
+
+    def _is_own(self, metastore):
+        # type: (Dict[str, Any]) -> bool
+        return bool(metastore["cluster_id"] == self.source.metastore["cluster_id"])
+
+    def _migrated_metastore(self):
+        # type: () -> Optional[Dict[str, Any]]
         if os.path.exists(self.raft):
-            return False
+            return None
         try:
-            current = load(self.meta_db)
+            return load(self.meta_db)
         except FleetError:  # lost or damaged
-            return False
-        return bool(current["cluster_id"] == self.source.metastore["cluster_id"] and current["index"] >= index)
+            return None
 
     def refuse(self, proc="/proc"):
         # type: (str) -> None

@@ -63,7 +63,7 @@ def _with_directories(params, source):
     recorded = {}  # type: Dict[str, str]
     if source and source.record.get("meta_dir") == meta_dir:
         recorded = source.record
-    completed = dict(params)
+    completed = dict(params, is_data_dir_guessed=not params["data_dir"] and not recorded)
     for name in ("data", "wal"):
         option = name + "_dir"
         completed[option] = params[option] or recorded.get(option) or os.path.join(os.path.dirname(meta_dir), name)
@@ -117,13 +117,11 @@ class _Task(object):
         # type: (Source) -> None
         self.result["counts"] = counts(source.metastore)
         migration = Restore(self.params, source, self.run_command, self.clock)
-        is_restored = migration.is_restored()
-        is_interrupted = migration.original.is_interrupted() and not is_restored
-        if os.path.exists(self.raft) or (is_interrupted and source.is_of_raft()):
+        if os.path.exists(self.raft) or (source.is_of_raft() and migration.is_interrupted()):
             self._migrate(migration)
         elif self.params["force"]:
             self._replace(source)
-        elif is_restored:
+        elif migration.is_restored():
             self.result.update(migration.result())
         elif source.is_of_raft() and migration.has_reached(source.metastore["index"]):
             self.result["warnings"].append(ALREADY_MIGRATED)
@@ -174,7 +172,7 @@ class _Task(object):
                 replacement.effects.diff(), before_header=self.result["path"], after_header=path_text(source.path)
             ),
         )
-        self.result["warnings"] += replacement.losses()
+        self.result["warnings"] += replacement.warnings()
         if not self.check_mode:
             replacement.perform(self.run_command, self.proc)
             self.result.update(sha256=digest_of(self.meta_db), restored_at=int(self.clock()))

@@ -320,3 +320,11 @@ def test_a_backup_of_meta_db_needs_the_server_that_has_this_file(request, params
     listener.listen(1)
     assert refused(params, Program()).facts["differences"] == ["passwords"]
     assert os.listdir(params["dest"]) == []
+
+
+def test_a_recreated_metastore_does_not_become_the_last_backup(params):
+    run(params, Program())
+    os.remove(raft(params))
+    with open(os.path.join(params["meta_dir"], "meta.db"), "wb") as stream:
+        stream.write(files.metastore((5, files.database(b"telegraf"))))
+    assert "another metastore" in str(refused(params, never, any_version=True))

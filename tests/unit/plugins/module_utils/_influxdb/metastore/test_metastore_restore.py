@@ -525,7 +525,7 @@ def test_changes_by_a_server_after_a_killed_migration_are_kept(site):
     with pytest.raises(Killed):
         run(site, Program(kill))
     meta_db = os.path.join(site["meta_dir"], "meta.db")
-    served = later(content_of(meta_db), 46)
+    served = without_fields(later(content_of(meta_db), 46), [6])
     write(meta_db, served)
     assert not run(site, never)["changed"]
     assert content_of(meta_db) == served
@@ -544,3 +544,18 @@ def tree_paths(path):
     return [path] + [
         os.path.join(top, name) for top, directories, names in os.walk(path) for name in directories + names
     ]
+
+
+def test_a_killed_restore_of_1_4_is_not_taken_for_a_finished_one(site):
+    with pytest.raises(Killed):
+        run(site, Program(kill))
+    meta_db = os.path.join(site["meta_dir"], "meta.db")
+    write(meta_db, later(content_of(meta_db), 46))  # that version adds two to the index
+    assert run(site, Program())["changed"]
+
+
+def test_a_killed_migration_does_not_overwrite_a_metastore_that_was_created_since(site):
+    with pytest.raises(Killed):
+        run(site, Program(kill))
+    write(os.path.join(site["meta_dir"], "meta.db"), files.metastore((5, files.database(b"new"))))
+    assert 'drops database "new"' in refused(site)

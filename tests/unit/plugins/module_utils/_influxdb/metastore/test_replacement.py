@@ -115,8 +115,11 @@ def test_a_newer_shard_is_dropped_only_by_its_id_which_is_not_reused(site, live,
     assert not run(site, never)["changed"]
 
 
-def test_a_shard_without_files_is_no_loss_unless_the_data_is_elsewhere(site):
+def test_a_shard_without_files_is_no_loss_unless_the_data_is_elsewhere(site, tmp_path):
     write(meta_db(site), metastore(shards=[1, 2]))
+    assert not run(site, never, data_dir=str(tmp_path / "influxdb" / "data"))["changed"]
+    assert "set data_dir" in refused(site, force=True)
+    add_files(site, "data/_internal/monitor/3")
     assert not run(site, never)["changed"]
     assert "drop_shards: [2]" in refused(site, force=True, data_dir="/nosuch")
 
@@ -202,3 +205,34 @@ def test_the_last_complete_backup_of_a_directory_is_used(site, tmp_path):
     assert run(site, never, True, backup=str(directory))["diff"]["after_header"].endswith("meta.100")
     (directory / "20260101T000000Z.meta").write_bytes(b"")
     assert "several formats" in refused(site, backup=str(directory))
+
+
+def test_a_lost_metastore_needs_its_data_directory_even_with_force(site, tmp_path):
+    data_dir = tmp_path / "influxdb" / "data"
+    (data_dir / "db" / "rp" / "1").rmdir()
+    assert "set data_dir" in refused(site, force=True)
+    assert run(site, Program(), data_dir=str(data_dir))["changed"]
+
+
+def test_a_recreated_metastore_does_not_excuse_the_shards_of_the_lost_one(site):
+    write(meta_db(site), metastore(cluster=4))
+    add_files(site, "data/db/rp/9")
+    assert "drop_shards: [9]" in refused(site, force=True)
+
+
+def test_an_expired_shard_that_is_still_served_is_named(site):
+    write(meta_db(site), metastore(shards=[1, 2], duration=10**13))
+    add_files(site, "data/db/rp/2")
+    assert "drop_shards: [2]" in refused(site, force=True)
+
+
+def test_a_shard_that_will_be_deleted_is_not_called_hidden(site):
+    write(site["backup"], files.backup(metastore(duration=10**13)))
+    write(meta_db(site), metastore(start=2))
+    assert "server delete shard 1" in refused(site, force=True)
+
+
+def test_a_shard_that_a_blank_server_has_written_to_is_named(site):
+    internal = files.database(b"_internal", files.policy(b"monitor", files.group(1, [1])))
+    write(meta_db(site), files.message((2, 4), (3, 4), (8, 1), (9, 1), (5, internal)))
+    assert 'may be in shard 1 of "db"."rp"' in run(site, Program())["warnings"][0]
