@@ -17,7 +17,7 @@ import test_archives as archives
 import yaml
 from runs import Run
 from test_influxdb_to_enterprise import ADMIN, Cluster, Server, load_production, production_server, real_server
-from triggers import kill_at, step
+from triggers import kill_at, module, step
 
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.clients.influxdb_api import Influx
@@ -88,6 +88,7 @@ def test_production_data_joins_and_rolls_back(fleet: Callable[..., Any]) -> None
     for node in ("data1", "data2"):
         server.cluster.sh(node, "systemctl start influxdb")
 
+    kill_at(server.move(playbook="rollback"), module("influxdb_cluster_member"))
     with Clients(Influx(others[0].address, telegraf), model, ("write",)):
         rollback = server.move("-vvv", playbook="rollback")
         verified(rollback)
