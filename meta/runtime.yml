@@ -36,7 +36,8 @@ plugin_routing:
     influxdb_shard_space: {action_plugin: dbfleet.upgrade.resumable}
     node_hold: {action_plugin: dbfleet.upgrade.resumable}
 
-# For module_defaults: group/dbfleet.upgrade.all.
+# For module_defaults, as in group/dbfleet.upgrade.couchdb. Every module of a product's group takes username, password, ssl,
+# validate_certs and ca_path. A new member must take all options that the others share, or it breaks released playbooks.
 action_groups:
   all:
     - cloudant_baseline
@@ -125,12 +126,36 @@ action_groups:
     - node_start_info
     - node_state_info
     - node_swap
+  # The modules that query one CouchDB or Cloudant Local cluster.
+  couchdb:
+    - cloudant_cluster_info
+    - cloudant_maintenance
+    - cloudant_node_info
+    - cloudant_sync
+    - couchdb_info
+    - couchdb_maintenance
+    - couchdb_views
   # The modules that query InfluxDB 0.10 or later, or the data nodes of a cluster.
   influxdb:
     - influxdb_fingerprint
     - influxdb_hinted_handoff_info
     - influxdb_info
     - influxdb_metadata
+    - influxdb_writers_info
+  # The modules that query the meta or data nodes of InfluxDB Enterprise or InfluxDB Cluster.
+  influxdb_cluster:
+    - influxdb_cluster_info
+    - influxdb_cluster_member
+    - influxdb_cluster_rebalance
+    - influxdb_cluster_restore
+    - influxdb_cluster_shard
+    - influxdb_cluster_truncate
+    - influxdb_cluster_users
+    - influxdb_compare
+    - influxdb_hinted_handoff_info
+    - influxdb_info
+    - influxdb_metadata
+    - influxdb_transfer
     - influxdb_writers_info
   # The modules that query InfluxDB 0.7 or 0.8.
   influxdb_legacy:

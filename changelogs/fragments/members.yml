@@ -4,6 +4,7 @@ minor_changes:
   - influxdb_cluster_member - supports ``--diff``, and warns of a joining node that lacks the cluster's authentication.
   - couchdb_maintenance, cloudant_maintenance - warn if another member is out of service, or shard ranges lose their last serving replica.
     ``observers`` takes ``HOST`` and ``HOST:PORT``.
+  - The action groups ``couchdb`` and ``influxdb_cluster`` set one login for a product's modules with ``module_defaults``.
 bugfixes:
   - influxdb_cluster_member, influxdb_cluster_shard - recognize a member by its IP address or another name. ``state=absent`` now acts on
     its IP address, and refuses an unlisted name.

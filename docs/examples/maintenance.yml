@@ -10,6 +10,7 @@
     dbfleet.upgrade.couchdb_maintenance:
       host: "{{ members[0].host }}"
       port: "{{ members[0].port }}"
+    group/dbfleet.upgrade.couchdb:
       username: "{{ admin_user }}"
       password: "{{ admin_password }}"
   tasks:
@@ -24,8 +25,6 @@
       dbfleet.upgrade.cloudant_sync:
         nodes: "{{ members }}"
         node: "{{ node_name }}"
-        username: "{{ admin_user }}"
-        password: "{{ admin_password }}"
 
     - name: Disable maintenance mode
       dbfleet.upgrade.couchdb_maintenance:

@@ -10,6 +10,7 @@ import signal
 
 import pytest
 import test_cluster_changes
+from examples import run_examples
 from test_cluster_changes import call, create, diverge, values, write
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import session
@@ -90,3 +91,9 @@ def test_a_node_without_the_clusters_authentication_is_warned_of(cluster, auth):
         node.restart()
     warnings = call(cluster, "member", True, address=address(joining))["warnings"]
     assert ["without a login" in warning for warning in warnings] == ([] if auth else [True])
+
+
+def test_the_example_playbook_adds_a_node_once(cluster, tmp_path):
+    node = cluster.start_node()
+    ports = {"meta_port": cluster.port, "rpc_port": node.rpc_port, "http_port": node.port}
+    assert run_examples(tmp_path, "add_data", "add_data", meta_host=cluster.host, data_host="localhost", **ports) == 1
