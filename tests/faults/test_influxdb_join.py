@@ -88,7 +88,6 @@ def test_production_data_joins_and_rolls_back(fleet: Callable[..., Any]) -> None
     for node in ("data1", "data2"):
         server.cluster.sh(node, "systemctl start influxdb")
 
-    kill_at(server.move(playbook="rollback"), module("influxdb_cluster_member"))
     with Clients(Influx(others[0].address, telegraf), model, ("write",)):
         rollback = server.move("-vvv", playbook="rollback")
         verified(rollback)
@@ -222,6 +221,7 @@ def test_killed_runs_resume_in_both_directions_with_rpm(fleet: Callable[..., Any
     )
     assert server.move().wait().statuses() == {"old1": "nothing"}
 
+    kill_at(server.move(playbook="rollback"), module("influxdb_cluster_member"))
     kill_at(server.move(playbook="rollback"), step("influxdb_to_enterprise.restore_server"))
     verified(server.move(playbook="recover"))
     assert (server.version("old1"), server.sh("old1", FILES)) == ("1.4.3", files)
