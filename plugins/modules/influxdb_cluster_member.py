@@ -78,7 +78,7 @@ EXAMPLES = r"""
     meta_nodes: [meta1.example.com]
     address: data4.example.com:8088
     username: admin
-    password: "{{ lookup('ansible.builtin.env', 'INFLUX_PASSWORD') }}"
+    password: "{{ lookup('ansible.builtin.env', 'INFLUXDB_PASSWORD') }}"
   delegate_to: localhost
 
 - name: Remove a meta node that is permanently lost

@@ -45,7 +45,7 @@ EXAMPLES = r"""
 - name: Gather all facts
   dbfleet.upgrade.influxdb_legacy_info:
     username: root
-    password: "{{ influxdb_root_password }}"
+    password: "{{ lookup('ansible.builtin.env', 'INFLUXDB_PASSWORD') }}"
   become: true
   register: influxdb_before
 """

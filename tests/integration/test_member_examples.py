@@ -80,7 +80,7 @@ def test_the_examples_run_on_a_host_without_libraries(cluster, tmp_path):
             "data4.example.com:8088": data_nodes[1].replace(processes.HOST, "localhost"),
         },
         defaults={"influxdb_cluster_member": {"port": port}},
-        environment={"INFLUX_PASSWORD": "example-secret", "PYTHONPATH": str(libraries)},
+        environment={"INFLUXDB_PASSWORD": "example-secret", "PYTHONPATH": str(libraries)},
     )
 
     def members():
