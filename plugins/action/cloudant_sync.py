@@ -141,7 +141,7 @@ def fail_if_behind(result: Result, waited: str) -> Result:
         "all replicas in sync",
         "leave the node in maintenance mode; look for mem3_sync in the logs of the nodes; then wait again",
     )
-    return dict(result, failed=True, msg=str(error), reason="behind")
+    return dict(result, failed=True, reason="behind", **error.fields())
 
 
 def describe_pair(pair: Result) -> str:

@@ -145,7 +145,7 @@ def _run_step(name: str, host: Host, executor: TracingExecutor) -> Result:
     except Exception as error:  # A rollback depends on the facts that the step has set so far.
         executor.show_traceback(error)
         if isinstance(error, FleetError):
-            return {"msg": str(error), **error.facts, "failed": True}
+            return {**error.fields(), **error.facts, "failed": True}
         if isinstance(error, AnsibleError):
             return {"msg": str(error), "failed": True}
         message = f"Internal error in {name}: {error!r} at {origin(error)}. -vvv shows the traceback"

@@ -60,7 +60,7 @@ class ActionModule(Action):
         try:
             require_stale(result["held_by"], result["age"], args, start_of)
         except FleetError as error:
-            return dict(result, msg=str(error))
+            return dict(result, **error.fields())
         return self._call(MODULE, dict(args, takeover_from=result["held_by"]["run_id"]))
 
 

@@ -19,7 +19,7 @@ import re
 from ._payload import compile_once
 
 try:
-    from typing import Any, Callable, Dict, Iterable, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, List, Mapping, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -28,7 +28,7 @@ compile_once()
 
 MASK = "********"
 MESSAGE_KEY = re.compile(
-    r"(^|_)(msg|message|error|exception|warning|problem|reason|refusal|log|stdout|stderr|output)s?(_|$)"
+    r"(^|_)(msg|message|error|exception|warning|problem|reason|refusal|log|stdout|stderr|output)s?(_|$)|_parts$"
 )
 """Keys of a result below which sentences may quote a server or a program."""
 DATA_KEYS = ("metadata", "fingerprint", "security", "uses")
@@ -53,21 +53,62 @@ class FleetError(Exception):
         if remedy:
             parts.append("What to do: " + remedy)
         super(FleetError, self).__init__(". ".join(part.rstrip(".") for part in parts) + ".")
+        self.problem = found.rstrip(".")
+        self.expected = (expected or "").rstrip(".")
+        self.remedy = (remedy or "").rstrip(".")
         self.facts = facts  # type: Dict[str, Any]
 
+    @property
+    def description(self):
+        # type: () -> str
+        """The problem and the expectation."""
+        if not self.expected:
+            return self.problem
+        return self.problem + ". Expected: " + self.expected
 
-def split_remedy(error):
-    # type: (Any) -> List[str]
-    """Split an error, or its message in a task result, into the description and the remedy. Either may be empty."""
-    message = "%s" % (error,)  # % keeps unicode on Python 2
-    description, _separator, remedy = message.partition(". What to do: ")
-    return [description.rstrip("."), remedy.rstrip(".")]
+    def fields(self, key="msg"):
+        # type: (str) -> Any
+        """Return the items with which a result or a fact carries this error to error_in()."""
+        fields = {key: self.args[0]}
+        if self.expected or self.remedy:
+            fields[key + "_parts"] = {"problem": self.problem, "expected": self.expected, "remedy": self.remedy}
+        return fields
+
+
+def error_in(record, default="no reason was given", key="msg"):
+    # type: (Mapping[str, Any], str, str) -> FleetError
+    """Return the error that a result or a fact carries. Any other message, such as Ansible's, is all problem."""
+    message = "%s" % (record.get(key) or default,)  # % keeps unicode on Python 2
+    parts = record.get(key + "_parts")
+    if parts:
+        error = FleetError(parts["problem"], parts["expected"], parts["remedy"])
+        if error.args[0] == message:  # otherwise an action has replaced the module's message
+            return error
+    return FleetError(message)
 
 
 def problem_of(error):
     # type: (Any) -> str
     """Return what went wrong, without the expectation and the remedy."""
-    description, _remedy = split_remedy(error)
+    if isinstance(error, FleetError):
+        return error.problem
+    return abridged("%s" % (error,))
+
+
+def split_remedy(text):
+    # type: (str) -> List[str]
+    """Lay out a text that has no fields, such as a node's joined reasons, as a description and a remedy.
+
+    This is only for display. A text without the label stays whole, so nothing may depend on the result.
+    """
+    description, _separator, remedy = text.partition(". What to do: ")
+    return [description.rstrip("."), remedy.rstrip(".")]
+
+
+def abridged(text):
+    # type: (str) -> str
+    """Shorten such a text to its problem, for quoting it in another sentence."""
+    description, _remedy = split_remedy(text)
     problem, _separator, _expected = description.partition(". Expected: ")
     return problem
 
@@ -96,7 +137,7 @@ def run_module(execute, argument_spec, **options):
         result = execute(params, module.check_mode)
         exit_module = module.exit_json
     except FleetError as error:
-        result = dict(error.facts, failed=True, msg=str(error))
+        result = dict(error.facts, failed=True, **error.fields())
         exit_module = module.fail_json
     if module.no_log_values:
         result = without_secrets(result, params, module.no_log_values)

@@ -147,7 +147,7 @@ def describe(options):
         if options.get("only_newer") and not repository.has_newer_revision(wanted, packages):
             return undescribed
     except staging.ListingError as error:
-        return dict(undescribed, why=problem_of(str(error)))
+        return dict(undescribed, why=problem_of(error))
     return dict(repository.describe_candidate(wanted, packages), changed=False)
 
 

@@ -85,7 +85,7 @@ def new_use(count=0, writes=False, **names):
 
 
 def new_usage(uses=(), sources=(), gaps=(), horizons=()):
-    # type: (Iterable[Dict[str, Any]], Iterable[str], Iterable[str], Iterable[Dict[str, Any]]) -> Dict[str, Any]
+    # type: (Iterable[Dict[str, Any]], Iterable[str], Iterable[str], Iterable[Dict[str, Any]]) -> Any
     return {
         "time": time.time(),
         "uses": list(uses),

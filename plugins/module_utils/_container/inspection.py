@@ -148,7 +148,7 @@ def _add_definition(container, params, result):
     try:
         _read_definition(container, params, result)
     except FleetError as error:
-        result["obstacle"] = str(error)
+        result.update(error.fields("obstacle"))
 
 
 def _read_definition(container, params, result):

@@ -14,7 +14,7 @@ import select
 import time
 import traceback
 
-from .._errors import FleetError
+from .._errors import FleetError, error_in
 from . import procfs
 
 try:
@@ -144,15 +144,15 @@ def _serve(work, connection, parent_ends):
 
 
 def _outcome(work, item):
-    # type: (Callable[[Any], Any], Any) -> Tuple[Any, Optional[Tuple[str, Dict[str, Any]]]]
-    """Return the result of work(item) and None, or None and the message and facts of its error."""
+    # type: (Callable[[Any], Any], Any) -> Tuple[Any, Optional[Tuple[Dict[str, Any], Dict[str, Any]]]]
+    """Return the result of work(item) and None, or None and the fields and facts of its error."""
     # The exception itself is not sent, because one with its own constructor does not survive pickling.
     try:
         return work(item), None
     except FleetError as error:
-        return None, (str(error), error.facts)
+        return None, (error.fields(), error.facts)
     except Exception:
-        return None, (traceback.format_exc(), {})
+        return None, ({"msg": traceback.format_exc()}, {})
 
 
 def _receive(busy):
@@ -168,6 +168,8 @@ def _receive(busy):
             "A worker process was killed", remedy="check the node's memory, and run again with fewer workers"
         )
     if error:
-        message, facts = error
-        raise FleetError(message, **facts)
+        fields, facts = error
+        failure = error_in(fields)
+        failure.facts = facts
+        raise failure
     return result

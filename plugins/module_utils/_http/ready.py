@@ -54,7 +54,6 @@ UNAUTHORIZED = 401
 STARTING = 503
 HTTP_1_0 = 10
 """As http.client numbers the versions of the protocol."""
-OTHER_CERTIFICATE = "the server's certificate is not the one in"
 PEM = re.compile("-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
 
 
@@ -132,6 +131,7 @@ class Probe(object):
         self.timeout = timeout
         self.host = parts.hostname
         self.port = parts.port or DEFAULT_PORTS[parts.scheme]
+        self.saw_other_certificate = False
         self._header = header
         self._field = field
         self._certificate = certificate
@@ -213,7 +213,8 @@ class Probe(object):
             secured = ssl.wrap_socket(connected)
         if secured.getpeercert(True) != own_certificate(self._certificate):
             secured.close()
-            raise IOError("{0} {1}".format(OTHER_CERTIFICATE, self._certificate))
+            self.saw_other_certificate = True
+            raise IOError("the server's certificate is not the one in {0}".format(self._certificate))
         return secured
 
 

@@ -11,7 +11,7 @@ __metaclass__ = type
 import shutil
 import tempfile
 
-from .._errors import FleetError, split_remedy
+from .._errors import FleetError
 from . import signing_keys, staging
 from .order import is_newer, without_epoch
 
@@ -51,7 +51,8 @@ def describe_candidate(wanted, packages):
         record = staging.verify(path, wanted, packages)
         return dict(packages.describe(path), source="repository", sha256=record["sha256"], size=record["size"])
     except FleetError as error:
-        problem, remedy = split_remedy(error)
+        problem = error.description
+        remedy = error.remedy
         if isinstance(error, staging.ListingError):
             remedy = "fix what the package manager reports, or give the package as a file"
         why = "The package {0} {1} for {2} is not available: {3}".format(

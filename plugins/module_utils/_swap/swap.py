@@ -22,7 +22,7 @@ __metaclass__ = type
 import os
 import traceback
 
-from .._errors import FleetError, problem_of
+from .._errors import FleetError, abridged
 from .._host import clean_stop
 from .._host.error_output import error_line
 from .._host.paths import list_dir
@@ -100,7 +100,7 @@ class Swap(object):
                 return
             message = "The rollback failed: {0}".format(rollback_error)
             if request.roll_forward and rollback and rollback.is_reversible():
-                self._roll_forward(problem_of(message), rollback)
+                self._roll_forward(abridged(message), rollback)
             else:
                 self._fail(message)
         else:

@@ -150,4 +150,4 @@ class ControllerAction(Action):
     _requires_connection = False
 
     def _failure(self, error: FleetError) -> Result:
-        return {"failed": True, "msg": str(error), **error.facts}
+        return {"failed": True, **error.fields(), **error.facts}

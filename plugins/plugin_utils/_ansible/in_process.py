@@ -114,7 +114,7 @@ def routed(action: ActionBase, task_vars: dict[str, Any], in_process: bool) -> I
         try:
             routes_file = Routes(action, task_vars).save()
         except FleetError as error:
-            raise AnsibleActionFail(str(error), result=error.facts) from None
+            raise AnsibleActionFail(str(error), result={**error.fields(), **error.facts}) from None
         task.environment = [*(environment or []), {routing.ENVIRONMENT: routes_file}]
     try:
         yield
@@ -148,7 +148,7 @@ def execute(module: ModuleType, arguments: dict[str, Any], check_mode: bool) -> 
         try:
             result = {"changed": False, **module.execute(params, check_mode)}
         except FleetError as error:
-            result = failure(str(error), **error.facts)
+            result = {**failure(str(error), **error.facts), **error.fields()}
     return without_secrets(result, params, validation._no_log_values)
 
 

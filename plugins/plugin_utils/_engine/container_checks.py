@@ -17,7 +17,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from ...module_utils._container.discovery import shared_state
 from ...module_utils._container.reference import parse
-from ...module_utils._errors import name_list, split_remedy
+from ...module_utils._errors import error_in, name_list
 from ...module_utils._evidence import not_checked
 from ...module_utils._runtime.layout import Layout, is_below
 from .._node import container_clients
@@ -34,8 +34,8 @@ def without_package(node: Facts) -> list[Finding]:
         return []
     if node["package"]["installed"] or node["processes"] or node["resume"]:
         return []
-    message, remedy = split_remedy(image_required(" or ".join(node["containers"])))
-    return [finding("image-required", "error", message, remedy)]
+    error = image_required(" or ".join(node["containers"]))
+    return [finding("image-required", "error", error.description, error.remedy)]
 
 
 def of_state(node: Facts, state_dir: str) -> list[Finding]:
@@ -43,8 +43,8 @@ def of_state(node: Facts, state_dir: str) -> list[Finding]:
     name = node.get("state", {}).get("container")
     if not name:
         return []
-    message, remedy = split_remedy(shared_state(state_dir, {"name": name}))
-    return [finding("container-ambiguous", "error", message, remedy)]
+    error = shared_state(state_dir, {"name": name})
+    return [finding("container-ambiguous", "error", error.description, error.remedy)]
 
 
 def with_container_paths(findings: Sequence[Finding], container: Container) -> list[Finding]:
@@ -136,8 +136,8 @@ def _check_edited_files(container: Container, reported_paths: Collection[str]) -
 
 def _check_definition(container: Container) -> Iterator[Finding]:
     if container["obstacle"]:
-        message, remedy = split_remedy(container["obstacle"])
-        yield finding("container-definition", "error", message, remedy)
+        error = error_in(container, key="obstacle")
+        yield finding("container-definition", "error", error.description, error.remedy)
 
 
 def _check_pending_changes(container: Container) -> Iterator[Finding]:

@@ -14,7 +14,7 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from ...module_utils import _evidence
-from ...module_utils._errors import name_list, problem_of
+from ...module_utils._errors import error_in, name_list
 from ...module_utils._verdict import accepted_ids
 from .._records import Facts, Finding, Severity
 from .._records.packages import PackageInfo, StagedPackage
@@ -31,7 +31,7 @@ def finding(
     *,
     subjects: Iterable[str] | None = None,
     kind: str = "",
-    amount: int | None = None
+    amount: int | None = None,
 ) -> Finding:
     """Return a finding. A saved plan approves a blocker by its subjects, kind and amount: see FindingDetails."""
     record: Finding = _evidence.finding(id_, severity, message, remedy, subjects, kind)
@@ -67,7 +67,7 @@ def rollback_package_findings(package: PackageInfo | StagedPackage) -> list[Find
     """Return a blocker if there is no rollback package."""
     if "source" in package:
         return []
-    message = problem_of(package.get("msg") or "No source for the package of the running version is known")
+    message = error_in(package, "No source for the package of the running version is known").problem
     remedy = (
         "give the package of the running version as fleet_rollback_package;"
         " without it, a failed upgrade cannot be rolled back"

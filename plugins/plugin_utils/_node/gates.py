@@ -9,7 +9,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Sequence
 
-from ...module_utils._errors import FleetError, problem_of
+from ...module_utils._errors import FleetError, abridged
 from ...module_utils._verdict import ACCEPT_PARTIAL, objection
 from .._ansible import console
 from .._records import Facts, Finding, HostVars, Result
@@ -40,7 +40,7 @@ def poll(host: Host, query: Callable[[], Result], error_of: Callable[[Result], s
         if not error or time.monotonic() > deadline:
             break
         if retry % _SHOW_EVERY == _FIRST_SHOWN_RETRY:
-            console.show(f"{host.name}  waiting: {problem_of(error)}")
+            console.show(f"{host.name}  waiting: {abridged(error)}")
         time.sleep(1)
         result = query()
     return result

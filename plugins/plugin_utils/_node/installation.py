@@ -18,7 +18,7 @@ import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from ...module_utils._errors import problem_of, split_remedy
+from ...module_utils._errors import error_in, split_remedy
 from ...module_utils._evidence import not_checked
 from ...module_utils._packages.rpm.rpm_file import UNSIGNED
 from .._records import Finding
@@ -76,12 +76,12 @@ def of_repositories(candidate: PackageInfo) -> list[Finding]:
     if "why" in candidate and has_succeeded:  # the node has the target version
         return [not_checked("whether the repositories have a newer revision", candidate["why"])]
     if "why" in candidate:
-        _problem, remedy = split_remedy(candidate.get("msg", ""))
+        remedy = error_in(candidate).remedy
         if not remedy:
             remedy = "refresh the node's package lists, or give the package as a file or URL"
         return [finding("package-repository", "error", candidate["why"], remedy)]
     if candidate.get("failed"):
-        cause = problem_of(str(candidate.get("msg")))
+        cause = error_in(candidate).problem
         message = f"Could not check which package the node's repositories offer: {cause}"
         return [finding("package-unchecked", "error", message, "fix the cause and run again")]
     return []

@@ -262,14 +262,15 @@ def _distinct_findings(
     if is_folded:
         folded = []
         for group in fold.findings(finding.to_dict() for finding in findings):
-            first = Finding(**group.first)
-            example = replace(first, message=group.example(first.message))
+            first = group.first
+            message = group.example(first["message"])
+            example = Finding("", first["id"], first["severity"], message, first["remedy"], first["accepted"])
             names_in_order = sorted(group.nodes) if sorts_names else group.nodes
             folded.append((example, _some_names(names_in_order)))
         return folded
     nodes_by_finding: dict[Finding, list[str]] = {}
     for finding in findings:
-        nodes_by_finding.setdefault(replace(finding, node=""), []).append(finding.node)
+        nodes_by_finding.setdefault(replace(finding, node="", subjects=None), []).append(finding.node)
     return [(finding, names(nodes, _NODES_SHOWN)) for finding, nodes in nodes_by_finding.items()]
 
 

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ...module_utils._errors import problem_of
+from ...module_utils._errors import error_in
 from ...module_utils._node_state import FINDINGS
 from .._node.checks import finding, of_restart, of_unit, some, without_restart_advice
 from .._node.owners import unchecked_update
@@ -71,7 +71,7 @@ def _next_start(node: Facts) -> Iterator[Finding]:
         yield from of_unit(service)
 
     if node.get("config_error"):
-        message = problem_of(node["config_error"])
+        message = error_in(node, key="config_error").problem
         yield finding("config-unreadable", "error", message, "correct the configuration before any restart")
     shards_elsewhere = node.get("shards", {}).get("elsewhere")
     if shards_elsewhere or node.get("other_bolt"):

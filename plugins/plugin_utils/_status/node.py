@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple, TypedDict
 
-from ...module_utils._errors import problem_of
+from ...module_utils._errors import abridged
 from ...module_utils._evidence import NOT_CHECKED, is_gap, unknown
 from ...module_utils._host.outstanding import HOOKS
 from ...module_utils._runtime.health import UNHEALTHY
@@ -34,7 +34,7 @@ from .._records.container import Container
 from .._records.node import Change, Leftover, NodeState, NodeSummary, Recovery, StateInfo, StateSpace
 from .._records.run import HostSettings
 from .._report import interruptions
-from .._steps.errors import reason
+from .._steps.errors import error_of, reason
 from .._versions import parse, same
 from .drift import drift
 
@@ -215,7 +215,7 @@ def _health(role: str, node: Facts, node_state: NodeState, container: Container)
 def _health_detail(health: Health, findings: list[Finding]) -> str:
     """Return the health's explanation, with a hint if the request may have failed on changed settings."""
     if health.status == "unknown" and any(finding["id"] == "restart-differs" for finding in findings):
-        return f"{problem_of(health.detail)}. The request used the settings of the next start, which differ"
+        return f"{abridged(health.detail)}. The request used the settings of the next start, which differ"
     return health.detail
 
 
@@ -226,7 +226,7 @@ def _findings(facts: Facts, node: Facts, node_state: NodeState, failure: Facts) 
         findings += drift(node, node_state, facts.get("fleet_findings", ()))
     if failure.get("msg"):
         remedy = "correct the cause, and run status again"
-        findings.append(unknown("restart-unchecked", "what the next start needs", problem_of(reason(failure)), remedy))
+        findings.append(unknown("restart-unchecked", "what the next start needs", error_of(failure).problem, remedy))
     return [finding for finding in findings if finding["id"] != NOT_CHECKED]
 
 

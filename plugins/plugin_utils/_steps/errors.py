@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from ...module_utils._errors import FleetError, split_remedy
+from ...module_utils._errors import FleetError, error_in, split_remedy
 from .._ansible.results import is_hidden
 from .._records import Facts, Finding
 
@@ -59,6 +59,11 @@ def reason(result: Facts) -> str:
     return message
 
 
+def error_of(result: Facts) -> FleetError:
+    """Return the error of a failed task, with its fields if it is one of this collection."""
+    return error_in({**result, "msg": reason(result)})
+
+
 def _error_in_output(result: Facts) -> str:
     """Return the cause that the output of a module or a command shows, which is usually its last line; or ""."""
     output = _first_output(result)
@@ -101,5 +106,6 @@ class ModuleError(FleetError):
     """The failure of a module that a step called. The step's task fails with the module's result."""
 
     def __init__(self, result: Facts) -> None:
-        super().__init__(reason(result))
+        error = error_of(result)
+        super().__init__(error.problem, error.expected, error.remedy)
         self.facts = dict(result)

@@ -180,7 +180,7 @@ class Api(object):
         if "error" in row:
             detail = json.dumps([row["error"], row.get("reason")])[:LONGEST_ERROR]
             message = "{0} failed during GET {1}: {2}".format(self.url, path, detail)
-            raise FleetError(message, reason="server", http_status=500)
+            raise FleetError(message, reason="server", http_status=500, server_error=detail)
         return row
 
     def _get(self, *segments):

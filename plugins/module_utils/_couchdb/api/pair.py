@@ -96,7 +96,7 @@ def for_each(params, process, report=silent):
         try:
             results[name] = process(dict(params, database=name), lambda progress: running.update({name: progress}))
         except FleetError as error:
-            results[name] = dict(error.facts, failed=True, msg=str(error))
+            results[name] = dict(error.facts, failed=True, **error.fields())
             failed.append(name)
         del running[name]
 

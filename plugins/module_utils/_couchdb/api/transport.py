@@ -44,6 +44,8 @@ DESIGN_FUNCTION = re.compile(r"/_design/[^/]+/_(view|search|nouveau|show)/")
 SLOW_FUNCTION_REMEDY = (
     "see the server's log. Correct or remove a function that hangs; for a slow one, raise the timeout"
 )
+LOCKED = "temporarily locked"
+"""The server's words for a lockout. The error quotes them, so they survive in any message that includes it."""
 LOCKOUT = "CouchDB's authentication lockout rejects this user from this address, even with the right password"
 LOCKOUT_REMEDY = (
     "correct or stop the client that sends a wrong password, which may be an earlier run;"
@@ -165,8 +167,8 @@ def http_error(url, request, response):
     # type: (str, str, Response) -> FleetError
     """Return the error for a response. Its facts are http_status and reason, which tells the causes apart."""
     body = _parse_error(response.text)
-    if response.code == 403 and "temporarily locked" in body.description:
-        problem = "{0} returned 403 for {1}: {2}".format(url, request, LOCKOUT)
+    if response.code == 403 and LOCKED in body.description:
+        problem = "{0} returned 403 for {1} ({2}): {3}".format(url, request, LOCKED, LOCKOUT)
         return FleetError(problem, remedy=LOCKOUT_REMEDY, reason="credentials", http_status=403)
     if response.code in (401, 403):
         reason = "credentials"
@@ -185,7 +187,9 @@ def http_error(url, request, response):
         expected = "a successful response"
         remedy = "see the log of the server, and check that host and port are those of a node"
     problem = "{0} returned {1} for {2}: {3}".format(url, response.code, request, body.description)
-    return FleetError(problem, expected, remedy, reason=reason, http_status=response.code)
+    return FleetError(
+        problem, expected, remedy, reason=reason, http_status=response.code, server_error=body.description
+    )
 
 
 def _parse_error(text):

@@ -24,7 +24,6 @@ import json
 import struct
 from zlib import crc32
 
-from ..._errors import problem_of
 from ..._text import plural
 from ..api.api import url_path
 
@@ -138,7 +137,7 @@ def is_timeout(error):
     status = error.facts.get("http_status")
     if status in (502, 504):
         return True
-    return status == 500 and "timeout" in _server_words(str(error))
+    return status == 500 and "timeout" in server_words(error)
 
 
 def failure(error):
@@ -149,13 +148,14 @@ def failure(error):
     is_servers_response = error.facts["reason"] in ("server", "not-found") and "http_status" in error.facts
     if not is_servers_response:
         raise error
-    return {"error": _server_words(problem_of(error))[:LONGEST_ERROR]}
+    return {"error": server_words(error)[:LONGEST_ERROR]}
 
 
-def _server_words(message):
-    # type: (str) -> str
-    """Return an error message without its beginning, which names the server and the request."""
-    return message.split(": ", 1)[-1]
+def server_words(error):
+    # type: (FleetError) -> str
+    """Return what the server has said, without its address and the request."""
+    words = error.facts.get("server_error", error.problem)  # type: str
+    return words.rstrip(".")
 
 
 def difference(before, after):

@@ -25,8 +25,9 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
-from ..._errors import FleetError, problem_of
+from ..._errors import FleetError
 from ..api.transport import SLOW_FUNCTION_REMEDY
+from .view_digest import server_words
 
 try:
     from typing import Any, Callable, Dict, Iterable, Iterator, List  # noqa: F401 (read by type comments)
@@ -286,7 +287,7 @@ def _result_or_error(function, *arguments):
     except FleetError as error:
         if not _is_refusal(error):
             raise
-        _request, _colon, words = to_text(problem_of(error)).partition(": ")
+        words = to_text(server_words(error))
         return {"error": words[:LONGEST_ERROR]}
 
 

@@ -46,5 +46,5 @@ class SingleNodeHooks(Hooks):
             self._baseline.save(recording, pending=True)
         except (FleetError, EnvironmentError) as error:
             # A rollback must not depend on the failed version's API, so the earlier baseline stays.
-            journal.note("the baseline lacks the last writes before the stop: {0}".format(problem_of(str(error))))
+            journal.note("the baseline lacks the last writes before the stop: {0}".format(problem_of(error)))
         return True

@@ -23,7 +23,7 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._errors import FleetError
 from ..._http.client import basic_auth
 from ..._http.connection import LOGIN, USER_AGENT
-from ..._http.ready import OTHER_CERTIFICATE, Probe, describe
+from ..._http.ready import Probe, describe
 from ..._version_rules.influxdb import ASSUMED_API_VERSION, QUERY_BY_POST, SHARD_STATISTICS
 from . import live
 from .metadata import read_shards, version_tuple
@@ -69,7 +69,7 @@ class Api(QueryReader):
         self._headers["User-Agent"] = USER_AGENT
         self._headers.update(basic_auth(params["username"], params["password"]))
         ping = self._probe.request(self._timeout)
-        if ping.error.startswith(OTHER_CERTIFICATE):
+        if self._probe.saw_other_certificate:
             remedy = (
                 "if the file was renewed since the start, restart the service so that it serves the new certificate"
             )

@@ -12,7 +12,7 @@ import os
 import re
 import time
 
-from ..._errors import FleetError, problem_of
+from ..._errors import FleetError, error_in, problem_of
 from ..._host import procfs, restart, unit_environment
 from ..._host.account import account_for, has_access
 from ..._host.command import run_command
@@ -84,7 +84,9 @@ def describe_server(params, service):
         config_candidates = settings.config_files(environment)
         values = settings.read(params["program"], environment, runtime().account(params["program"], service))
         summary = settings.summary(values)
-    except (FleetError, EnvironmentError) as error:
+    except FleetError as error:
+        return dict(error.fields())
+    except EnvironmentError as error:
         return {"msg": str(error)}
 
     existing_configs = [path for path in config_candidates if os.path.isfile(path)]
@@ -96,7 +98,7 @@ def describe_server(params, service):
     has_other_bolt = bool(open_files) and os.path.realpath(bolt_path) not in open_files
     shards = _survey_shards(summary, service)
     if open_files:
-        storage_error = shards.get("msg", "")
+        storage_error = error_in(shards, "").problem
     else:
         storage_error = "the open files of the service's process cannot be listed"
 
@@ -132,7 +134,7 @@ def _survey_shards(summary, service):
     try:
         return survey(dict(directories, user=service["user"], group=None, process=service["pid"]))
     except FleetError as error:
-        return {"msg": str(error)}
+        return dict(error.fields())
 
 
 def _was_edited_since_start(config_path, pid):
@@ -199,7 +201,7 @@ def _query(params, summary):
         if V2.applies_to(api.version):
             api.require_operator()
     except FleetError as error:
-        return {"msg": str(error), "reason": error.facts.get("reason"), "running": version}
+        return dict(error.fields(), reason=error.facts.get("reason"), running=version)
     return {"version": version}
 
 

@@ -111,7 +111,7 @@ def _package_obstacle(names, binary, run):
         try:
             archive_install.describe(binary, package, run)
         except FleetError as error:
-            return str(error)
+            return error.description
     return ""
 
 

@@ -20,7 +20,7 @@ __metaclass__ = type
 import functools
 import time
 
-from ..._errors import name_list, split_remedy
+from ..._errors import name_list, problem_of
 from ..._verdict import objection
 from ..api.query import QueryFailed
 from ..api.timestamps import BILLION
@@ -99,8 +99,7 @@ class Comparison(job.Job):
                 if self._has_awaited_handoff:
                     result = self._compare(span, times, version)
         except (Damaged, QueryFailed) as error:
-            problem, _remedy = split_remedy(error)
-            self._skipped.append("shard {0} ({1})".format(span.name, problem))
+            self._skipped.append("shard {0} ({1})".format(span.name, problem_of(error)))
             return
         self._total.merge(result)
         self.record["shards_read"] += 1

@@ -21,7 +21,7 @@ import bisect
 import collections
 import time
 
-from ..._errors import FleetError, name_list, split_remedy
+from ..._errors import FleetError, name_list, problem_of
 from ..._host.paths import path_text
 from ..._text import plural
 from ..._verdict import ACCEPT_PARTIAL
@@ -218,8 +218,7 @@ class Transfer(job.Job):
             baseline = baseline._replace(version=version, held_back=left_out.held_back)
             self._in_flight.append(SentSpan(span, baseline, left_out))
         except (Damaged, QueryFailed) as error:
-            problem, _remedy = split_remedy(error)
-            self.record["unread"].append("Shard {0}: {1}.".format(span.name, problem))
+            self.record["unread"].append("Shard {0}: {1}.".format(span.name, problem_of(error)))
 
         may_overlap_next = span.bytes <= SMALL_SPAN and len(self._in_flight) < SPANS_IN_FLIGHT
         if not may_overlap_next or self.state.read(ALTERED_DURATION):

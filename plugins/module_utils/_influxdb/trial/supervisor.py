@@ -23,7 +23,7 @@ import signal
 import subprocess
 import time
 
-from ..._errors import problem_of
+from ..._errors import abridged
 from ..._host import procfs
 from ..._host.job import fork
 from ..._host.paths import status
@@ -163,7 +163,7 @@ class Supervisor(object):
             problem = "The trial ended unexpectedly: {0}.".format(self._last_error())
         unanswered = Outcome()
         if "comparison" in reported:  # whatever has ended the worker, only its pending queries are lost
-            queries.give_up(reported["pending_queries"], problem_of(problem), unanswered)
+            queries.give_up(reported["pending_queries"], abridged(problem), unanswered)
             problem = ""
             reason = None
 

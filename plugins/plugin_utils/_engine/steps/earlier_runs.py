@@ -9,7 +9,7 @@ from __future__ import annotations
 import time
 from collections.abc import Sequence
 
-from ....module_utils._errors import problem_of
+from ....module_utils._errors import abridged
 from ....module_utils._evidence import RELAPSED, relapsed_until
 from ....module_utils._text import plural
 from ..._node.checks import finding
@@ -81,7 +81,7 @@ def _check_failure(fleet: Fleet, attempts: Sequence[Attempt]) -> None:
         return
     fleet.failed_phase = failure.failed_phase
     subject = "package" if failure.package else "version"
-    cause = problem_of(failure.error).rstrip(".")
+    cause = abridged(failure.error)
     message = f"Run {failure.run_id} failed with the same {subject}, in the phase {failure.failed_phase}: {cause}"
     fleet.findings += [finding("failed-before", "warning", message, "Unless you have fixed that, exclude the node")]
 

@@ -11,6 +11,7 @@ is locked only to finish what is outstanding: an earlier run's lock or hooks, or
 
 from __future__ import annotations
 
+from ....module_utils._errors import split_remedy
 from ....module_utils._evidence import is_gap, noted_difference
 from ....module_utils._node_state import CHANGE
 from ....module_utils._verdict import objection
@@ -182,7 +183,8 @@ def concluded_change(fleet: Fleet) -> Outcome:
 def record_stage_failure(fleet: Fleet) -> None:
     """Refuse a node on which locking or staging failed."""
     error = reason(fleet.variables["ansible_failed_result"])
-    if "What to do" not in error:  # an error with a remedy explains itself
+    _description, remedy = split_remedy(error)
+    if not remedy:  # an error with a remedy explains itself
         error = f"{fleet.host.failed_task['name']}: {error}"
     if fleet.lock or fleet.plan_node.get("state") == "nothing":  # otherwise another run may have the node
         error = interruption_of_stage(fleet) or error

@@ -45,7 +45,7 @@ def compared(
     try:
         result = _compared(_recordings(later), _recordings(earlier), subject, goals)
     except FleetError as error:
-        return {**error.facts, "msg": str(error)}
+        return {**error.facts, **error.fields()}
     if previous is None:
         return result
     return with_stall(result, previous, float(waited))

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 import re
 
-from ....module_utils._errors import split_remedy
+from ....module_utils._errors import error_in
 from ....module_utils._evidence import not_checked
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding
@@ -42,8 +42,8 @@ def drain_findings(result: Facts) -> list[Finding]:
     Unreachable servers have their own findings.
     """
     if result.get("reason") in REFUSALS:
-        message, remedy = split_remedy(result["msg"])
-        return [finding(REFUSALS[result["reason"]], "error", message, remedy)]
+        error = error_in(result)
+        return [finding(REFUSALS[result["reason"]], "error", error.description, error.remedy)]
     seen = result.get("seen") or {}
     findings = []
     for balancer in seen.get("balancers", ()):
@@ -60,7 +60,7 @@ def drain_gaps(result: Facts) -> list[Finding]:
     if result.get("seen") or result.get("reason") in REFUSALS:
         return []
     # A note is enough, because the real run still refuses to stop an undrained node.
-    cause, _remedy = split_remedy(result.get("msg") or "the dry run gave no result")
+    cause = error_in(result, "the dry run gave no result").description
     return [not_checked("beforehand whether the node can leave the load balancers", cause)]
 
 

@@ -19,7 +19,7 @@ from collections.abc import Callable, Sequence
 
 from ....module_utils._couchdb.config import config
 from ....module_utils._couchdb.config.own_settings import PACKAGED
-from ....module_utils._errors import name_list, split_remedy
+from ....module_utils._errors import error_in, name_list
 from ....module_utils._http import connection
 from ..._node.checks import finding, some
 from ..._node.product import StartNeeds
@@ -82,7 +82,7 @@ def configuration_findings(node: DbNode, files: Sequence[Facts], shards: Facts, 
             )
         )
     if "copies" not in shards:
-        message, _remedy = split_remedy(shards.get("msg") or "Cannot read the shards")
+        message = error_in(shards, "Cannot read the shards").description
         remedy = "check that the node responds locally on its configured address and port"
         findings.append(finding("copies-unread", "error", message, remedy))
     return findings

@@ -92,7 +92,11 @@ def node_record(
         **info,
         "product": product,
         "server": server,
-        "api": {"reason": response.get("reason"), "message": response.get("msg") or "no response"},
+        "api": {
+            "reason": response.get("reason"),
+            "message": response.get("msg") or "no response",
+            "message_parts": response.get("msg_parts"),
+        },
         "running": running,
         "resume": resume,
         "name": _erlang_name(server, resume, nodes),

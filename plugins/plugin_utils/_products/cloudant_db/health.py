@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ....module_utils._errors import split_remedy
+from ....module_utils._errors import error_in, split_remedy
 from ..._node.checks import blocker_messages, finding
 from ..._records import Facts, Finding, HostVars, Severity
 from ..._versions import same
@@ -54,7 +54,7 @@ def _failed_query_findings(cluster: Facts, excused: Sequence[str]) -> list[Findi
     nodes = cluster.get("nodes")
     if nodes and len(nodes) <= len(excused):  # no node is left that must respond
         return []
-    message, _remedy = split_remedy(cluster.get("msg") or "no cluster member responded")
+    message = error_in(cluster, "no cluster member responded").description
     return [finding("cluster-unchecked", "error", message, FIX_CLUSTER)]
 
 

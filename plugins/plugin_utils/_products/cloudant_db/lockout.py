@@ -17,7 +17,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ....module_utils._clients.usage import client_name, listing, span
-from ....module_utils._couchdb.api.transport import LOCKOUT, LOCKOUT_REMEDY
+from ....module_utils._couchdb.api.transport import LOCKED, LOCKOUT_REMEDY
 from ....module_utils._couchdb.observe.clients import FILTERED, WRONG_PASSWORD
 from ....module_utils._evidence import not_checked
 from ....module_utils._version_rules.couchdb import LOGIN_LOCKOUT
@@ -36,7 +36,7 @@ QUIET_SECONDS = 10
 
 def is_lockout(message: str) -> bool:
     """Return whether an error message reports a lockout."""
-    return LOCKOUT in message
+    return LOCKED in message
 
 
 def with_lockout_named(findings: Sequence[Finding]) -> list[Finding]:

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ....module_utils._errors import split_remedy
+from ....module_utils._errors import error_in
 from ..._node.checks import finding, of_restart
 from ..._plan.paths import PRODUCTS
 from ..._records import Facts, Finding
@@ -111,7 +111,7 @@ def _other_target(resume: Facts) -> Finding:
 
 
 def _api_unreachable(node: DbNode) -> Finding:
-    message, _remedy = split_remedy(node["api"]["message"])
+    message = error_in(node["api"], key="message").description
     return finding(
         API_FAILURES.get(node["api"]["reason"], "api-unreachable"),
         "error",
@@ -140,7 +140,7 @@ def _no_balancer() -> Finding:
 
 
 def _balancer_unreachable(page: Facts) -> Finding:
-    message, _remedy = split_remedy(page.get("msg") or "A load balancer is unreachable")
+    message = error_in(page, "A load balancer is unreachable").description
     return finding(
         "balancer-unreachable",
         "error",

@@ -20,7 +20,7 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Any, TypedDict
 from urllib.parse import urlsplit
 
-from ....module_utils._errors import problem_of
+from ....module_utils._errors import error_in
 from ..._records import Facts, HostVars
 
 ADDRESS = re.compile(r"\binet6? ([0-9a-fA-F.:]+)")
@@ -137,7 +137,7 @@ def _balancer_state(name: str, page: Facts, listing: Facts, process: Facts, virt
 def backend_servers(statistics: Facts) -> BackendServers:
     """Return the servers in a result of haproxy_info, or its error."""
     if "backends" not in statistics:
-        error = problem_of(statistics.get("msg") or "its statistics cannot be read")
+        error = error_in(statistics, "its statistics cannot be read").problem
         return {"error": error, "servers": [], "up": []}
     servers = []
     up = []

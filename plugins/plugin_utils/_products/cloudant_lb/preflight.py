@@ -18,7 +18,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ....module_utils._errors import problem_of
+from ....module_utils._errors import error_in
 from ....module_utils._evidence import not_checked, unknown
 from ....module_utils._packages.order import is_newer
 from ..._node.changes import is_current
@@ -191,7 +191,7 @@ def _statistics_findings(own: BalancerState) -> list[Finding]:
 
 
 def _no_response(id_: str, url: str, response: Facts) -> Finding:
-    cause = problem_of(response.get("msg") or "no reason was given")
+    cause = error_in(response).problem
     variable = f"cloudant_lb_{id_.replace('-', '_')}"
     return finding(id_, "error", f"{url} does not return 2xx: {cause}", f"correct {variable}")
 

@@ -19,7 +19,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from ....module_utils._couchdb.api.names import USERS
-from ....module_utils._errors import problem_of
+from ....module_utils._errors import error_in
 from ....module_utils._text import plural
 from ....module_utils._verdict import ACCEPT_PARTIAL
 from ..._records import Facts
@@ -78,7 +78,7 @@ class Assessment:
             self._add_problem(ACCEPT_PARTIAL, "skipped after too many other databases failed")
         elif result.get("failed"):
             id_ = LOSS if result.get("reason") == "not-found" else ACCEPT_PARTIAL
-            self._add_problem(id_, problem_of(result["msg"]))
+            self._add_problem(id_, error_in(result).problem)
         else:
             self._assess_documents(result)
             self._assess_properties(result["properties"])

@@ -18,7 +18,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from ....module_utils._couchdb.api.names import REPLICATOR, is_replicator
-from ....module_utils._errors import name_list, split_remedy
+from ....module_utils._errors import error_in, name_list
 from ..._node.checks import finding
 from ..._records import Facts, Finding
 from ..cloudant_db.health import of_cluster
@@ -74,7 +74,7 @@ def preflight(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts], gr
 
 def _unreachable(side: str, group: str, info: Facts, is_moved: bool) -> Finding:
     prefix = GROUPS[side]
-    cause, _remedy = split_remedy(info.get("msg") or "it has no hosts")
+    cause = error_in(info, "it has no hosts").description
     return finding(
         "old-cluster-unreachable" if side == "old" else "new-cluster-unreachable",
         "warning" if is_moved else "error",

@@ -18,7 +18,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from ....module_utils._errors import problem_of, split_remedy
+from ....module_utils._errors import error_in
 from ....module_utils._version_rules.influxdb import (
     BASIC_BACKUPS,
     CHECKS_TLS_MODES,
@@ -155,8 +155,7 @@ def _api_problem(finding_id: str) -> Callable[[InfluxNode, Target], str | None]:
             return None
         if _api_failure(node) is NEEDS_CERTIFICATE:
             return mutual_tls.PROBLEM
-        message = str(api.get("message") or "")
-        return problem_of(message) or "The HTTP API could not be queried"
+        return error_in(api, "The HTTP API could not be queried", key="message").problem
 
     return inspect
 
@@ -256,8 +255,8 @@ def _package_mismatch(node: InfluxNode, target: Target) -> str | None:
 
 
 def _config_unreadable(node: InfluxNode, target: Target) -> str | None:
-    if error := node.get("config_error"):
-        problem, _remedy = split_remedy(error)
+    if node.get("config_error"):
+        problem = error_in(node, key="config_error").description
         return f"The configuration {node['config_path']} cannot be used: {problem}"
     if not node.get("settings"):
         return f"The configuration {node['config_path']} was not read"
@@ -265,7 +264,7 @@ def _config_unreadable(node: InfluxNode, target: Target) -> str | None:
 
 
 def _config_remedy(node: InfluxNode, target: Target) -> str:
-    _problem, remedy = split_remedy(node.get("config_error") or "")
+    remedy = error_in(node, key="config_error").remedy
     if not remedy:
         remedy = "correct the file and check that influxd starts with it"
     return f"{remedy}; if influxd reads another file, set influxdb_config_path to it"
@@ -276,7 +275,7 @@ def _rollback_none(node: InfluxNode, target: Target) -> str | None:
     if rollback["available"]:
         return None
     reason = str(rollback.get("reason") or "")
-    return problem_of(reason) or "No package of the running version is available"
+    return reason or "No package of the running version is available"
 
 
 def backup_bytes(kind: str, shards: Facts) -> int:

@@ -68,7 +68,8 @@ def configured(info: InfluxNode, config: Facts, path: str, on_host: Callable[[st
         text = slurp_text(config, path)
         node["settings"] = influxdb_settings.settings(text, info["environment"], defaults_version, path, on_host)
     except FleetError as error:
-        return {**node, "config_error": str(error)}
+        node.update(error.fields("config_error"))
+        return node
     return {**node, "directories": package_directories(node), "keeps_unit": keeps_unit(node)}
 
 
@@ -102,7 +103,12 @@ def add_server_info(node: InfluxNode, info: Facts | None, shards: Facts | None, 
     info = info or {}
     shards = shards or {}
     server = info if "version" in info else None
-    api = {"reached": bool(server), "reason": info.get("reason"), "message": info.get("msg")}
+    api = {
+        "reached": bool(server),
+        "reason": info.get("reason"),
+        "message": info.get("msg"),
+        "message_parts": info.get("msg_parts"),
+    }
     if info.get("running"):
         api["version"] = info["running"]
     metastore_files = shards.get("metastore") or {"raft": False, "meta": False, "peers": []}

@@ -16,6 +16,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from ....module_utils._errors import error_in
 from ..._node.changes import is_current
 from ..._node.checks import finding, of_restart
 from ..._node.installation import of_repositories
@@ -103,6 +104,7 @@ def _with_preflight_facts(node: InfluxNode, merged: Facts, rollback_package: Pac
         complete["config_findings"] = []
     else:
         complete["config_error"] = node["config_error"] or merged.get("msg")
+        complete["config_error_parts"] = node.get("config_error_parts") or merged.get("msg_parts")
     return complete
 
 
@@ -186,7 +188,7 @@ def resumable(resume: Change, target: str) -> list[Finding]:
 def rollback_source(node: InfluxNode, package: PackageInfo | StagedPackage) -> dict[str, Any]:
     """Return the fact rollback, given the rollback package or the error."""
     if "source" not in package:
-        return {"available": False, "reason": str(package.get("msg") or "")}
+        return {"available": False, "reason": error_in(package, "").problem}
     package_version = str(package.get("version") or "")
     if not same(package_version, node["version"]):
         reason = f"fleet_rollback_package holds {package.get('version')}, the node runs {node['version']}"

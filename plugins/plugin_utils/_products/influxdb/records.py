@@ -26,6 +26,7 @@ class InfluxNode(Server, total=False):
     """The fact influxdb_node, which node.py builds."""
 
     config_error: str | None
+    config_error_parts: Facts | None  # see FleetError.fields()
     server: Any  # the result of influxdb_info; None if the query failed
     api: Facts  # reached, and the reason and message of a failure
     owners: Facts  # of the meta, data and wal directories

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from ....module_utils._errors import name_list, problem_of
+from ....module_utils._errors import error_in, name_list
 from ....module_utils._evidence import not_checked, unknown
 from ....module_utils._version_rules.influxdb import TASKS_NEED_ORG, V2
 from ..._node.checks import finding, some
@@ -89,7 +89,7 @@ def api_findings(node: Node2, severity: Severity = "error") -> list[Finding]:
     if has_other_finding:
         return []
     failure = API_FAILURES.get(node["api"]["reason"], UNREACHABLE)
-    return [finding(failure.id, severity, problem_of(node["api"]["message"]), failure.remedy, subjects=[])]
+    return [finding(failure.id, severity, error_in(node["api"], key="message").problem, failure.remedy, subjects=[])]
 
 
 def storage_findings(node: Node2) -> list[Finding]:
@@ -120,11 +120,7 @@ def storage_gaps(node: Node2) -> list[Finding]:
         f"compare bolt-path and engine-path in {node['config_path']} with ls -l /proc/{node['service']['pid']}/fd,"
         " then add storage-unchecked to fleet_accept"
     )
-    return [
-        unknown(
-            "storage-unchecked", question, problem_of(node["storage_error"]), remedy, subjects=[node["config_path"]]
-        )
-    ]
+    return [unknown("storage-unchecked", question, node["storage_error"], remedy, subjects=[node["config_path"]])]
 
 
 def metadata_findings(node: Node2, version: str, severity: Severity = "error") -> list[Finding]:

@@ -50,6 +50,7 @@ def node_record(node_info: Facts, backup_kind: str) -> Node2:
         **info,
         "config_path": description.get("config_path", "of InfluxDB 2"),  # messages say "The configuration PATH"
         "config_error": None if saved else v2.get("msg"),
+        "config_error_parts": v2.get("msg_parts"),
         "settings": description.get("settings"),
         "resume": resume,
         "version": version,

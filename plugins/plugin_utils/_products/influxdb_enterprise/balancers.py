@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ....module_utils._errors import split_remedy
+from ....module_utils._errors import error_in
 from ..._node.checks import finding
 from ..._records import Facts, Finding
 from ..influxdb.records import EnterpriseNode
@@ -43,8 +43,7 @@ def balancer_findings(results: Sequence[Facts], others: Sequence[Facts] = ()) ->
 
 def _failure_finding(result: Facts) -> Finding:
     id_ = REFUSALS.get(result.get("reason", ""), "balancer-unreachable")
-    _problem, own_remedy = split_remedy(result.get("msg", ""))
-    if own_remedy:
+    if error_in(result).remedy:
         return refused(id_, result)
     return refused(id_, result, "correct influxdb_enterprise_balancers")
 

@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ....module_utils._errors import split_remedy
+from ....module_utils._errors import error_in, split_remedy
 from ....module_utils._evidence import not_checked, release_note, unknown
 from ....module_utils._influxdb.api.metadata import INTERNAL
 from ....module_utils._influxdb.api.timestamps import parse_time
@@ -123,10 +123,8 @@ def _unfinished_upgrade_finding(resume: Change) -> Finding:
 
 def refused(id_: str, result: Facts, advice: str = "") -> Finding:
     """Return a failed module's message as an error finding. advice replaces the module's own remedy."""
-    message, remedy = split_remedy(result.get("msg") or "no reason was given")
-    if advice:
-        remedy = advice
-    return finding(id_, "error", message, remedy or "fix that and run again")
+    error = error_in(result)
+    return finding(id_, "error", error.description, advice or error.remedy or "fix that and run again")
 
 
 # The node

@@ -79,7 +79,7 @@ def configured(info: NodeInfo, config: Facts, path: str, note: Slurped, hosts: S
         node["inputs"] = inputs(text, path)
         node["settings"] = settings(text, path)
     except FleetError as error:
-        node["config_error"] = str(error)
+        node.update(error.fields("config_error"))
     return node
 
 
@@ -95,7 +95,15 @@ def _may_have_served(info: NodeInfo, installed: str, resume: Change | None) -> b
 def add_server_info(node: LegacyNode, result: Facts) -> LegacyNode:
     """Add the result of influxdb_legacy_info, which may have failed."""
     if "version" not in result or "metadata" not in result:
-        return {**node, "server": None, "api": {"reason": result.get("reason"), "message": result.get("msg")}}
+        return {
+            **node,
+            "server": None,
+            "api": {
+                "reason": result.get("reason"),
+                "message": result.get("msg"),
+                "message_parts": result.get("msg_parts"),
+            },
+        }
     version = node["version"] if node["resume"] else result["version"]
     server = {key: result[key] for key in ("version", "metadata", "shards", "storage")}
     return {**node, "version": version, "server": server}

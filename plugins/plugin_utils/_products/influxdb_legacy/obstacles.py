@@ -17,7 +17,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from ....module_utils._errors import name_list, problem_of
+from ....module_utils._errors import error_in, name_list
 from ....module_utils._evidence import unknown
 from ....module_utils._influxdb.legacy.shard_space import MICROSECONDS, shard_duration
 from ....module_utils._text import plural
@@ -44,7 +44,7 @@ class _TimeRange(NamedTuple):
 def check_data(result: Facts) -> Iterator[Finding]:
     """Yield the findings about series and points that 0.8 does not migrate."""
     if "migration" not in result:
-        cause = problem_of(result.get("msg") or "no reason was given")
+        cause = error_in(result).problem
         message = f"The series of 0.7 could not be inspected: {cause}"
         yield finding(
             "migration-unchecked",

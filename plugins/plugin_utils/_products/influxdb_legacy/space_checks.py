@@ -16,7 +16,7 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from ....module_utils._errors import FleetError, split_remedy
+from ....module_utils._errors import FleetError
 from ....module_utils._influxdb.legacy import shard_space
 from ....module_utils._influxdb.legacy.client import segment
 from ....module_utils._influxdb.legacy.shard_regex import EVERYTHING, check_regex, shape
@@ -173,12 +173,14 @@ def _problem_with(value: str, validate: Callable[[str], object]) -> _Problem | N
     try:
         validate(value)
     except FleetError as error:
-        text = str(error)
-        for module_name, server_name in shard_space.NAMES:
-            text = text.replace(module_name, server_name)
-        message, remedy = split_remedy(text)
-        return _Problem(message, remedy)
+        return _Problem(_with_server_names(error.description), _with_server_names(error.remedy))
     return None
+
+
+def _with_server_names(text: str) -> str:
+    for module_name, server_name in shard_space.NAMES:
+        text = text.replace(module_name, server_name)
+    return text
 
 
 def _check_combination(owner: str, spaces: list[Space], data_age: str | None) -> Iterator[Finding]:

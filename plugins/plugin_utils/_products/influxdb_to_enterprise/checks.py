@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ....module_utils._errors import problem_of, split_remedy
+from ....module_utils._errors import abridged, error_in
 from ....module_utils._evidence import not_checked, unknown
 from ....module_utils._release import is_open_cluster
 from ....module_utils._version_rules.influxdb import PORTABLE_BACKUPS
@@ -65,11 +65,7 @@ def migration_findings(
     transfer     the result of influxdb_transfer in check mode, with the key joins added
     """
     if move["error"]:
-        # The module's remedy names its own options.
-        error = move["error"].replace(
-            "set username and password", "set influxdb_admin_user and influxdb_admin_password"
-        )
-        return [refused("api-unreachable", {"msg": error})]
+        return [refused("api-unreachable", error_in(move, key="error").fields())]
     if "problems" not in cluster:
         return [refused("cluster-unchecked", cluster)]
     if not move["data_nodes"]:
@@ -119,7 +115,7 @@ def directory_findings(server: InfluxNode) -> list[Finding]:
     """
     if fact(server, "shards.elsewhere") is None:
         question = "whether the configured directories hold the data that the server serves"
-        cause = problem_of(server.get("folders_error", "they were not inspected"))
+        cause = abridged(server.get("folders_error", "they were not inspected"))
         return [
             unknown(
                 "shards-unchecked",
@@ -154,7 +150,7 @@ def _transfer_findings(move: Migration, transfer: Facts) -> list[Finding]:
     if transfer.get("reason") == "source" and databases(move):
         findings.append(refused("source-unusable", transfer))
     elif "msg" in transfer and not is_planned:  # staging repeats this check before any copy
-        findings.append(not_checked("whether the data can be copied", problem_of(transfer["msg"])))
+        findings.append(not_checked("whether the data can be copied", error_in(transfer).problem))
     return findings
 
 
@@ -196,12 +192,12 @@ def _restore_findings(move: Migration, restore: Facts) -> list[Finding]:
     if dry_run.get("reason") == "anti-entropy-enabled":
         return [refused("anti-entropy-enabled", dry_run)]
     if dry_run.get("reason") == "anti-entropy-unchecked":
-        message, remedy = split_remedy(dry_run["msg"])
+        error = error_in(dry_run)
         return [
-            finding("anti-entropy-unchecked", "blocker", message, remedy, subjects=["anti-entropy"]),
+            finding("anti-entropy-unchecked", "blocker", error.description, error.remedy, subjects=["anti-entropy"]),
             _untested_restore(restore),
         ]
-    if problem := problem_of(dry_run.get("msg", "")):
+    if problem := error_in(dry_run, "").problem:
         return [_unavailable_restore(problem)]
     if not restore["databases"]:
         return []
@@ -237,7 +233,7 @@ def _user_findings(metadata_check: Facts, users: Facts) -> list[Finding]:
     missing = [name for name in metadata_check["without_password"] if name not in copied_with_hash]
     if not missing:
         return []
-    cause = problem_of(users.get("msg") or "the cluster does not accept them")
+    cause = error_in(users, "the cluster does not accept them").problem
     message = f"The cluster lacks the users {some(missing)}, and their password hashes cannot be copied: {cause}"
     remedy = "give their passwords in influxdb_to_enterprise_passwords, or accept to do without these users"
     return [finding("password-missing", "blocker", message, remedy, subjects=missing)]

@@ -22,7 +22,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from ....module_utils._errors import name_list
+from ....module_utils._errors import error_in, name_list
 from ....module_utils._evidence import unknown
 from ....module_utils._influxdb.api.metadata import INTERNAL
 from ....module_utils._influxdb.cluster.survival import held_only_by
@@ -68,7 +68,7 @@ def input_findings(node: InfluxNode, package: PackageInfo, config: Facts) -> lis
         message = f"The upgrade to {node['resume']['target']} is unfinished"
         findings.append(finding("swap-unfinished", "error", message, "finish it, or run dbfleet.upgrade.recover"))
     if "error" in config:
-        findings.append(refused("join-config", {"msg": config["error"]}))
+        findings.append(refused("join-config", error_in(config, key="error").fields()))
     return findings
 
 

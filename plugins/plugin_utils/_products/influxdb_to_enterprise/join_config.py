@@ -103,7 +103,7 @@ def config_facts(file: Facts, node: InfluxNode, options: Facts, member: Facts | 
     try:
         return _describe_data_node(file, node, options, member)
     except FleetError as error:
-        return {"error": str(error)}
+        return error.fields("error")
 
 
 def _describe_data_node(file: Facts, node: InfluxNode, options: Facts, member: Facts | None) -> dict[str, Any]:

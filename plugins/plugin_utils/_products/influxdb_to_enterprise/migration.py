@@ -11,6 +11,7 @@ from collections.abc import Mapping, Sequence
 from fnmatch import fnmatchcase
 from typing import Any, TypedDict
 
+from ....module_utils._errors import FleetError, error_in
 from ....module_utils._influxdb.api.metadata import INTERNAL
 from ....module_utils._text import plural
 from ....module_utils._verdict import objection
@@ -33,6 +34,7 @@ class Migration(TypedDict):
 
     api: Facts  # the server's endpoint
     error: str | None  # why its metadata is unknown
+    error_parts: Facts | None  # see FleetError.fields()
     note: Facts  # the state file: made (the databases that the migration created), stopping, moved
     stopped: bool  # by an interrupted run
     metadata: Facts  # the selected databases and users
@@ -48,6 +50,16 @@ def _cluster_version(cluster: Facts) -> str:
     """Return the cluster's version, or an empty string if it is mixed or unknown."""
     versions = list(cluster.get("versions") or ())
     return str(versions[0]) if len(versions) == 1 else ""
+
+
+def _server_error(node: Facts) -> FleetError:
+    if node["config_error"]:
+        return error_in(node, key="config_error")
+    error = error_in(node["api"], key="message")
+    if node["api"].get("reason") == "credentials":  # the module's remedy names its own options
+        remedy = "set influxdb_admin_user and influxdb_admin_password to those of a user created WITH ALL PRIVILEGES"
+        return FleetError(error.problem, error.expected, remedy)
+    return error
 
 
 def _selected(metadata: Facts, patterns: Sequence[str]) -> dict[str, Any]:
@@ -84,16 +96,17 @@ def describe_migration(
     """
     if node["server"]:
         metadata = _selected(node["server"]["metadata"], options["databases"])
-        error = None
+        error: Facts = {}
     else:
         metadata = {"databases": [], "users": []}
-        error = node["config_error"] or node["api"]["message"]
+        error = _server_error(node).fields()
     state = read_note(state_file)
     is_stopped = bool(state.get("stopping")) and not node["server"] and not node["config_error"]
     host_by_address = members_of(cluster, hosts, hostvars)
     return {
         "api": dict(api),
-        "error": error,
+        "error": error.get("msg"),
+        "error_parts": error.get("msg_parts"),
         "note": state,
         "stopped": is_stopped,
         "metadata": metadata,

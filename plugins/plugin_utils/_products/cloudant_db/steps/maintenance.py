@@ -25,7 +25,7 @@ from ...._node import live_process, outage
 from ...._node.gates import fail_on, poll, require_no_blockers
 from ...._records import Result
 from ...._records.change import Service
-from ...._steps.errors import ModuleError, reason
+from ...._steps.errors import ModuleError, error_of, reason
 from ...._versions import same
 from ...cloudant.local import balancer_error
 from ..health import not_serving
@@ -70,10 +70,10 @@ def _optional_in_rollback(db: CloudantDb) -> Iterator[None]:
             raise
         if not db.fleet.failure and not db.node["resume"]:  # the rollback of a finished upgrade
             raise
-        _warn(db, str(error))
+        _warn(db, error)
 
 
-def _warn(db: CloudantDb, error: str) -> None:
+def _warn(db: CloudantDb, error: FleetError) -> None:
     console.show(f"{db.host.name}  the rollback continues after an error: {problem_of(error)}")
 
 
@@ -204,9 +204,9 @@ def _set_debconf(db: CloudantDb, mode: str) -> Result:
 
 def continue_undrained(db: CloudantDb) -> None:
     """Fail because the node could not be drained, except in the automatic rollback of a swap that has begun."""
-    error = reason(db.variables["ansible_failed_result"])
+    error = error_of(db.variables["ansible_failed_result"])
     if not db.fleet.failure or not db.swap_begun:
-        raise FleetError(error)
+        raise error
     # The swap stops the server, and the old version starts in maintenance mode.
     _warn(db, error)
 
@@ -300,7 +300,7 @@ def withdraw(db: CloudantDb, is_isolated: bool = False) -> None:
         else:
             _return_to_maintenance(db)
     except ModuleError as error:  # it must not hide the reason for the withdrawal
-        console.show(f"{db.host.name}  the node could not be taken out of service: {problem_of(str(error))}")
+        console.show(f"{db.host.name}  the node could not be taken out of service: {error.problem}")
         return
     outage.begin(db.fleet, ends_with_swap=db.is_single, since=began)
 

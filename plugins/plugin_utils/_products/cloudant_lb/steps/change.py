@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from .....module_utils._errors import FleetError, problem_of
 from ...._node.packages import locate_rollback_package
-from ...._steps.errors import reason
+from ...._steps.errors import error_of, reason
 from ..peers import holder_names
 from ..records import noted
 from ..scope import Balancer
@@ -93,9 +93,9 @@ def verify(lb: Balancer) -> None:
 
 def continue_if_automatic(lb: Balancer) -> None:
     """Fail a requested rollback with the failed task's reason. In an automatic one, only note that reason."""
-    error = reason(lb.variables["ansible_failed_result"])
+    error = error_of(lb.variables["ansible_failed_result"])
     if not lb.fleet.failure:
-        raise FleetError(error)
+        raise error
     # A failed version must not stay because no peer takes over, or because it cannot start again.
     lb.fleet.swap = noted(lb.fleet.swap, f"The rollback continued after an error: {problem_of(error)}.")
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from .....module_utils._errors import FleetError, problem_of
+from .....module_utils._errors import FleetError, error_in
 from .....module_utils._verdict import ACCEPT_PARTIAL
 from ...._records import Result
 from ..scope import InfluxDB
@@ -54,7 +54,7 @@ def catch_up(db: InfluxDB, **options: Any) -> Result:
         **options,
     )
     if "missed" not in result:  # the module has failed
-        missed = f"Any task or continuous query that was due during the restart: {problem_of(result['msg'])}"
+        missed = f"Any task or continuous query that was due during the restart: {error_in(result).problem}"
         result = {"made_up": [], "missed": [missed], "findings": []}
     fleet.findings += result["findings"]
     earlier = fleet.scheduled_work

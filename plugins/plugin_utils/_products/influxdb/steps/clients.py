@@ -6,20 +6,14 @@
 
 from __future__ import annotations
 
-import time
 from typing import Any
 
+from .....module_utils._clients.usage import new_usage
 from .....module_utils._http.connection import base_url
-from ...._records.node import Usage
 from ...._steps.modules import NODE_SERVICE
 from ..clients import Move
 from ..row_conditions import affected_objects
 from ..scope import InfluxServer
-
-
-def unknown_usage(cause: str) -> Usage:
-    """Return the usage of a server whose clients could not be read."""
-    return {"time": time.time(), "uses": [], "sources": [], "gaps": [cause], "horizons": []}
 
 
 def check_clients(db: InfluxServer, target: str, **details: Any) -> None:
@@ -33,7 +27,7 @@ def check_clients(db: InfluxServer, target: str, **details: Any) -> None:
         result = db.host.attempt(NODE_SERVICE, state="surveyed", product=db.observer, **db.survey, **db.local_options)
         fleet.usage = result.get("usage", {})
         why_no_usage = result.get("msg") or "the server's log and counters could not be read"
-    usage = fleet.usage or unknown_usage(why_no_usage)
+    usage = fleet.usage or new_usage(gaps=[why_no_usage])
 
     url = base_url({"host": db.host.address, "port": fleet.outer_port(http["port"]), "ssl": http["https"]})
     affected = affected_objects(db.node, db.data_check, target, usage)

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from .....module_utils._errors import split_remedy
+from .....module_utils._errors import error_in
 from ...._node.checks import finding
 from ...._records import Facts
 from ...._records.node import Change
@@ -43,8 +43,10 @@ def old_package(db: InfluxServer, change: Change, name: str, service: str | None
     if service and not package.get("failed"):
         package = locate(service=service)
     if package.get("failed"):
-        problem, remedy = split_remedy(package["msg"])
-        fleet.findings += [finding("rollback-none", "error", problem, remedy or "fix that and run again")]
+        error = error_in(package)
+        fleet.findings += [
+            finding("rollback-none", "error", error.description, error.remedy or "fix that and run again")
+        ]
     return str(package.get("path") or "")
 
 

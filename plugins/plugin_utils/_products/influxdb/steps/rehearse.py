@@ -9,6 +9,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+from .....module_utils._clients.usage import new_usage
 from .....module_utils._errors import FleetError
 from .....module_utils._evidence import not_checked
 from ...._ansible import console
@@ -29,7 +30,6 @@ from ..scope import InfluxDB
 from ..start import start_needs
 from ..trial import trial_lines, trial_outcome, trial_refusal, trial_report
 from ..trial_queries import input_findings
-from .clients import unknown_usage
 from .trial import run_trial, trial_id
 
 PROBE = f"echo machine=reached; {PLATFORM_PROBE}"
@@ -132,7 +132,7 @@ def _find_request_log(db: InfluxDB) -> list[Finding]:
     if db.observer != "influxdb":  # 2.x has no request log
         return []
     survey = db.host.attempt(NODE_SERVICE, state="surveyed", product=db.observer, **db.survey, **db.local_options)
-    usage = survey.get("usage") or unknown_usage(reason(survey))
+    usage = survey.get("usage") or new_usage(gaps=[reason(survey)])
     db.fleet.usage = {**usage, "sources": []}  # so that the trial still tries every grant
     causes = usage["gaps"] + [horizon["cause"] for horizon in usage["horizons"] if not horizon["endpoints"]]
     if not causes:

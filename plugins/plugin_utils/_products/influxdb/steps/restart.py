@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from .....module_utils._errors import problem_of
+from .....module_utils._errors import error_in
 from .....module_utils._host.restart import EDITED
 from ..checks import check
 from ..node import has_raft
@@ -49,7 +49,7 @@ def _differing_settings(db: InfluxServer, product: str) -> list[str]:
         **db.local_options,
     )
     if "differs" not in result:
-        return [f"its settings cannot be compared: {problem_of(result['msg'])}"]
+        return [f"its settings cannot be compared: {error_in(result).problem}"]
     return result["differs"]
 
 

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 import posixpath
 
-from .....module_utils._errors import problem_of, split_remedy
+from .....module_utils._errors import FleetError, error_in, problem_of
 from .....module_utils._evidence import not_checked, unknown
 from ...._node.checks import finding, of_restart
 from ...._plan.unknowns import can_inspect
@@ -81,19 +81,18 @@ def _check_losses(db: InfluxDB2, change: Change) -> Facts:
         db.lost = losses["lost"]
         db.fleet.findings += checks.loss_findings(losses, change["source"])
     else:
-        db.fleet.findings += [_unknown_losses(db, losses["msg"])]
+        db.fleet.findings += [_unknown_losses(db, error_in(losses))]
     return losses
 
 
-def _unknown_losses(db: InfluxDB2, error: str) -> Finding:
+def _unknown_losses(db: InfluxDB2, error: FleetError) -> Finding:
     """Return the finding for metadata that could not be compared with that from before the upgrade."""
     question = "which objects the rollback loses, and which logins it makes valid again"
     cause = problem_of(error)
     if db.node["resume"]:  # an interrupted change must be able to end
         return not_checked(question, cause)
-    _problem, own_remedy = split_remedy(error)
-    if own_remedy:  # the snapshot does not help then
-        return finding("metadata-unreadable", "error", cause, own_remedy)
+    if error.remedy:  # the snapshot does not help then
+        return finding("metadata-unreadable", "error", cause, error.remedy)
     if db.restores:
         remedy = "add metadata-unchecked to fleet_accept, and afterwards revoke again what you have revoked since the upgrade"
         return unknown("metadata-unchecked", question, cause, remedy, subjects=["rollback"])

@@ -16,7 +16,17 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.dbfleet.upgrade.tests.tools import interfaces
 
 ROOT = Path(__file__).parents[5]
-COMMON_RESULTS = {"changed", "failed", "msg", "diff", "warnings", "ansible_facts", "module_stdout", "module_stderr"}
+COMMON_RESULTS = {
+    "changed",
+    "failed",
+    "msg",
+    "msg_parts",
+    "diff",
+    "warnings",
+    "ansible_facts",
+    "module_stdout",
+    "module_stderr",
+}
 KEYED = {"cloudant_copies_info.copies.shards", "influxdb_shard_info.owners"}
 """Dictionaries whose "contains" describes each of their values. RETURN has no syntax for that."""
 TYPES = {"str": str, "path": str, "bool": bool, "int": int, "float": (int, float), "list": list, "dict": dict}

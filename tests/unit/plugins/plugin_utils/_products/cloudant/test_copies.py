@@ -54,7 +54,7 @@ def over_http(cluster: Any, subject: str | None) -> Result:
     try:
         found = sync.compare(params, cluster.connect, True, lambda: 0.0, lambda seconds: None)
     except FleetError as error:
-        return {**error.facts, "msg": str(error)}
+        return {**error.facts, **error.fields()}
     return {key: value for key, value in found.items() if key not in ("changed", "seconds", "requests", "round")}
 
 

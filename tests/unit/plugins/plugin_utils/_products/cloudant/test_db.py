@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated import cloudant as deprecated
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import changes as node_changes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import checks
@@ -318,8 +319,8 @@ def test_a_single_node_needs_no_balancer_and_reports_downtime() -> None:
         ({"seen": {"balancers": [{"stats_url": "u", "server": None, "status": None}]}}, []),
         ({"seen": {"balancers": [{"stats_url": "u", "server": "db1", "status": "DOWN"}]}}, ["balancer-server-down"]),
         ({"seen": {"balancers": [{"stats_url": "u", "server": "db1", "status": "MAINT"}]}}, ["balancer-server-down"]),
-        ({"reason": "match", "msg": "None is. What to do: w."}, ["balancer-server"]),
-        ({"reason": "check", "msg": "L4OK. What to do: w."}, ["balancer-check"]),
+        ({"reason": "match", **FleetError("None is", remedy="w").fields()}, ["balancer-server"]),
+        ({"reason": "check", **FleetError("L4OK", remedy="w").fields()}, ["balancer-check"]),
         ({"reason": "no-effect", "msg": "x"}, ["maintenance-unsure"]),
         ({"reason": "unreachable", "msg": "x"}, []),
     ],
@@ -415,7 +416,7 @@ def test_a_check_of_another_page_is_seen_in_the_log(
         ({"files": [ini("[couchdb]\nuuid = \n")]}, []),
         ({"files": []}, ["configuration-locked"]),
         ({"files": [ini("[couchdb]\nuuid = a\n", writable=False)]}, ["configuration-locked"]),
-        ({"shards": {"msg": "401. What to do: w."}}, ["copies-unread"]),
+        ({"shards": FleetError("401", remedy="w").fields()}, ["copies-unread"]),
     ],
 )
 def test_a_configuration_that_would_fail_in_the_middle_is_found(changes: dict[str, Any], expected: list[str]) -> None:

@@ -128,14 +128,14 @@ def test_an_automatic_rollback_records_the_state_from_before_the_upgrade(variabl
 
 
 def test_an_automatic_rollback_continues_after_a_failed_failover():
-    failed = {"msg": "No response. Expected: a peer. What to do: run again."}
+    failed = FleetError("No response", "a peer", "run again").fields()
     lb, _modules = balancer(fleet_failure=FAILURE, fleet_swap=SWAP, ansible_failed_result=failed)
     change.continue_if_automatic(lb)
     assert lb.fleet.swap["notes"] == ["The rollback continued after an error: No response."]
 
 
 def test_a_requested_rollback_stops_after_a_failed_failover():
-    lb, _modules = balancer(direction="rollback", ansible_failed_result={"msg": "No. What to do: run again."})
+    lb, _modules = balancer(direction="rollback", ansible_failed_result=FleetError("No", remedy="run again").fields())
     with pytest.raises(FleetError, match=r"^No\. What to do: run again\.$"):
         change.continue_if_automatic(lb)
 

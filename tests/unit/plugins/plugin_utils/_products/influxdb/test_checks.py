@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.checks import (
     BACKUP_KINDS,
     CHECKS,
@@ -86,9 +87,10 @@ def test_nothing_is_found_on_a_node_without_a_fault() -> None:
     assert told(GOOD) == []
 
 
-def silent(reason: str | None, message: str | None = None) -> dict[str, Any]:
+def silent(reason: str | None, message: str | FleetError | None = None) -> dict[str, Any]:
     """Return what is known of a server that gave no answer."""
-    return {"reached": False, "reason": reason, "message": message}
+    fields = message.fields("message") if isinstance(message, FleetError) else {"message": message}
+    return {"reached": False, "reason": reason, **fields}
 
 
 STRANGER = {"pid": 9, "user": "root", "service": False}
@@ -461,7 +463,7 @@ def test_the_remedy_for_foreign_files_is_a_command() -> None:
         (
             {
                 "api": silent(
-                    "credentials", "The server refuses the credentials: x. Expected: an administrator. What to do: y."
+                    "credentials", FleetError("The server refuses the credentials: x", "an administrator", "y")
                 )
             },
             "The server refuses the credentials: x",
@@ -470,7 +472,7 @@ def test_the_remedy_for_foreign_files_is_a_command() -> None:
         (
             {
                 "api": silent(
-                    "tls", "https://a:1 cannot be trusted: why. Expected: a valid certificate. What to do: set ca_path."
+                    "tls", FleetError("https://a:1 cannot be trusted: why", "a valid certificate", "set ca_path")
                 )
             },
             "https://a:1 cannot be trusted: why",
@@ -484,7 +486,7 @@ def test_the_remedy_for_foreign_files_is_a_command() -> None:
         (
             {
                 "api": silent(
-                    "unreachable", "http://a:1 does not answer: timed out. Expected: a server. What to do: check ssl."
+                    "unreachable", FleetError("http://a:1 does not answer: timed out", "a server", "check ssl")
                 )
             },
             "http://a:1 does not answer: timed out",
@@ -493,14 +495,14 @@ def test_the_remedy_for_foreign_files_is_a_command() -> None:
         (
             {
                 "api": silent(
-                    "server", "http://a:1 answers 404: no. Expected: an answer. What to do: see the log of the server."
+                    "server", FleetError("http://a:1 answers 404: no", "an answer", "see the log of the server")
                 )
             },
             "http://a:1 answers 404: no",
             "influxdb_api_port",
         ),
         (
-            {"config_error": "The port is 'x'. Expected: a number. What to do: correct it.", "settings": None},
+            {**FleetError("The port is 'x'", "a number", "correct it").fields("config_error"), "settings": None},
             "The configuration /etc/influxdb/influxdb.conf cannot be used: The port is 'x'. Expected: a number",
             "correct it; if influxd reads another file, set influxdb_config_path to it",
         ),
@@ -509,7 +511,7 @@ def test_the_remedy_for_foreign_files_is_a_command() -> None:
             {
                 "rollback": {
                     "available": False,
-                    "reason": "It cannot be had. cache: none. Expected: one. What to do: name path.",
+                    "reason": "It cannot be had. cache: none",
                 }
             },
             "It cannot be had. cache: none",

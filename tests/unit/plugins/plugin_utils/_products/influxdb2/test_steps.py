@@ -245,7 +245,9 @@ def test_a_rollback_undoes_the_later_of_two_changes_to_one_version():
 
 LOSSES = {"influxdb2_change_info": {"lost": ["Token a"], "regain_access": ["User b"]}}
 UNREADABLE = {"influxdb2_change_info": {"failed": True, "msg": "It cannot be read"}}
-WITHOUT_RECORD = {"influxdb2_change_info": {"failed": True, "msg": "It cannot be read. What to do: restore it."}}
+WITHOUT_RECORD = {
+    "influxdb2_change_info": {"failed": True, **FleetError("It cannot be read", remedy="restore it").fields()}
+}
 WITHOUT_TOKEN = {"influxdb2_change_info": {**NO_LOSSES, "loses_token": True}}
 EDITED = {"node_service": {"compared": ["settings"], "changes": [{"text": "TLS is on", "status": "edited"}]}}
 OPEN = {**CONVERSION, "old": {**V1, "settings": {**V1["settings"], "requires_login": False}}}

@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise import balancers
 
 LB1 = {"stats_url": "http://lb1/stats", "stats_password": "secret", "backend": "influxdb"}
@@ -33,7 +34,7 @@ def look(balancer: dict[str, str], out: bool = False, others_up: tuple[str, ...]
     ],
 )
 def test_a_balancer_that_refuses_is_an_error(reason: str, expected: str) -> None:
-    refused = {"item": LB1, "reason": reason, "msg": "It refuses. Expected: more. What to do: mend it."}
+    refused = {"item": LB1, "reason": reason, **FleetError("It refuses", "more", "mend it").fields()}
     [found] = balancers.balancer_findings([refused, look(LB2)])
     assert found == {"id": expected, "severity": "error", "message": "It refuses. Expected: more", "remedy": "mend it"}
 

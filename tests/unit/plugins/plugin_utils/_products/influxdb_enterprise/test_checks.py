@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.influxdb_enterprise import is_draining
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.settings import Lookup
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise import checks
@@ -108,7 +109,7 @@ def test_replicated_shards_need_hinted_handoff(owners: int, target: str, directi
 
 
 def test_a_cluster_that_cannot_be_queried_is_an_error() -> None:
-    silent = {"msg": "No leader. What to do: start the others."}
+    silent = FleetError("No leader", remedy="start the others").fields()
     assert found(node(DATA), silent) == [("cluster-unchecked", "error")]
     change = {"id": "influxdb_enterprise_1_2-1.1.5-1.2.5", "source": "1.1.5", "target": "1.2.5"}
     told = checks.preflight(node(DATA), "1.2.5", silent, DRAINED, [node(DATA), node(META, resume=change)], {})
@@ -140,7 +141,7 @@ def test_a_key_that_others_can_read_is_an_error_for_versions_that_check_it(
 
 
 def test_a_backup_that_cannot_be_made_is_an_error() -> None:
-    refusal = {"failed": False, "msg": "There is no room. What to do: make some."}
+    refusal = {"failed": False, **FleetError("There is no room", remedy="make some").fields()}
     [one] = checks.backup_findings(refusal)
     assert (one["id"], one["severity"], one["message"], one["remedy"]) == (
         "backup-refused", "error", "There is no room", "make some",

@@ -97,7 +97,7 @@ MIGRATED: dict[str, Any] = {
 }
 REFUSED: dict[str, Any] = {
     "reason": "credentials",
-    "msg": "The server answers 401. Expected: a cluster administrator. What to do: x.",
+    **FleetError("The server answers 401", "a cluster administrator", "x").fields(),
 }
 NOTE = {"id": "influxdb_legacy-0.7.3-0.8.3", "source": "0.7.3", "target": "0.8.3"}
 DIED: dict[str, Any] = {"id": NOTE["id"], "finished": False, "running": False}
@@ -234,7 +234,11 @@ def test_a_change_under_way_goes_on_from_the_former_version_whatever_runs(runnin
 def test_partial_response_is_discarded(answer: dict[str, Any]) -> None:
     node = known(answer)
     assert (node["server"], node["version"]) == (None, "0.7.3")
-    assert node["api"] == {"reason": answer.get("reason"), "message": answer.get("msg")}
+    assert node["api"] == {
+        "reason": answer.get("reason"),
+        "message": answer.get("msg"),
+        "message_parts": answer.get("msg_parts"),
+    }
 
 
 # Where it answers
@@ -517,7 +521,7 @@ def test_stopped_server_is_reported_as_well_as_unreachable() -> None:
 def test_a_server_that_could_not_be_asked_is_an_error_with_the_right_advice(
     reason: str | None, expected: str, advice: str
 ) -> None:
-    [found] = preflight(known({"reason": reason, "msg": "It said no. Expected: an answer. What to do: x."}))
+    [found] = preflight(known({"reason": reason, **FleetError("It said no", "an answer", "x").fields()}))
     assert (found["id"], found["severity"], found["message"]) == (expected, "error", "It said no")
     assert advice in found["remedy"]
 

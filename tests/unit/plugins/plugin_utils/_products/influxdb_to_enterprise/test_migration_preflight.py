@@ -147,7 +147,7 @@ def test_subscriptions_are_named() -> None:
 
 
 def test_an_unreachable_side_is_an_error() -> None:
-    silent = {"msg": "No leader. What to do: start one."}
+    silent = FleetError("No leader", remedy="start one").fields()
     assert findings(node={**NODE, "server": None}) == [("api-unreachable", "error")]
     assert findings(cluster=silent) == [("cluster-unchecked", "error")]
     assert findings(trial=silent) == [("cluster-unchecked", "error")]
@@ -231,7 +231,7 @@ def test_only_selected_databases_with_shards_get_a_backup() -> None:
         ("1.11.9-c1.11.9", {"databases": []}, None, ""),
         ("1.11.9-c1.11.9", {"joins": True}, "error", "join"),
         ("1.11.9-c1.11.9", {"version": "1.4.3"}, "error", "not 1.4.3"),
-        ("1.11.9-c1.11.9", {"dry_run": {"msg": "No such file. What to do: x"}}, "error", "No such file"),
+        ("1.11.9-c1.11.9", {"dry_run": FleetError("No such file", remedy="x").fields()}, "error", "No such file"),
         ("1.3.9-c1.3.9", {}, "error", "not 1.3.9-c1.3.9"),
         ("1.8.11-c1.2.0", {"databases": []}, "error", "InfluxDB Cluster"),
     ],
@@ -271,7 +271,7 @@ def test_the_plan_says_how_shards_travel_and_which_files_stay_behind(target: str
 )
 def test_data_nodes_that_are_not_ready_stop_a_restore(reason: str, expected: tuple[str, str]) -> None:
     cluster = {**CLUSTER, "versions": {"1.11.9-c1.11.9": []}}
-    dry_run = {"msg": "Not ready. What to do: wait", "reason": reason}
+    dry_run = {**FleetError("Not ready", remedy="wait").fields(), "reason": reason}
     restore = {"databases": ["app"], "version": "1.8.10", "joins": False, "dry_run": dry_run}
     first = checks.migration_findings(move(cluster=cluster), cluster, NOTHING, restore=restore)[0]
     assert (first["id"], first["severity"]) == expected
