@@ -23,6 +23,7 @@ import re
 
 from ..._errors import FleetError
 from ..._version_rules.influxdb import PADS_FIELDS, RESTART_HIDES_NAMES, UNPADDED_FIELDS
+from ..api.durations import SECONDS
 from ..api.metadata import version_tuple
 from ..api.query import quote
 from ..api.selection import Selection  # noqa: F401 (read by type comments)
@@ -41,7 +42,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 NAME = r'("(?:[^"\\]|\\.)*"|[^\s."]*)'
 RESAMPLING = re.compile(r" RESAMPLE (.*?) BEGIN .*? INTO (?:{0}\.)??(?:{0}\.)?{0} FROM .*time\((\w+)".format(NAME))
 """Its groups: the RESAMPLE clause; the database, policy and measurement after INTO; the interval of GROUP BY."""
-SECONDS = {"s": 1, "m": 60, "h": 3600, "d": 86400, "w": 604800}
 MISREAD_NAME = re.compile(r"[ ,]|\\$")
 """A measurement with a space or a comma, or one that the server has cut off at its comma."""
 

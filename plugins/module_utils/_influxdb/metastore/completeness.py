@@ -23,6 +23,7 @@ from ansible.module_utils.common.text.converters import container_to_text, to_na
 
 from ..._errors import FleetError
 from ..._host.paths import list_dir, path_text
+from ..api.durations import NANOSECONDS
 from ..api.metadata import INTERNAL, masked_destinations
 from ..formats.meta_file import shards_of
 from ..formats.shards import subdirectories
@@ -40,7 +41,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 # How Go writes a duration (time.Duration.String).
 DURATION = re.compile(r"^-?(?:\d+(?:\.\d+)?(?:h|ms|m|s|us|\xb5s|ns))+$")
 DURATION_PART = re.compile(r"(\d+)(?:\.(\d+))?(h|ms|m|s|us|\xb5s|ns)")
-NANOSECONDS = {"h": 3600 * 10**9, "m": 60 * 10**9, "s": 10**9, "ms": 10**6, "us": 10**3, u"\xb5s": 10**3, "ns": 1}
 
 
 def differences(shown, metastore):

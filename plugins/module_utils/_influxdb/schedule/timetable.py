@@ -12,6 +12,7 @@ import re
 import time
 
 from ..._errors import FleetError
+from ..api.durations import SECONDS
 
 try:
     from typing import List, Sequence, Set, Union  # noqa: F401 (read by type comments)
@@ -19,7 +20,6 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 DURATION_PART = re.compile(r"(\d+)(mo|ms|[a-z])")
-SECONDS = {"s": 1, "m": 60, "h": 3600, "d": 86400, "w": 7 * 86400}
 YEAR_ONE = -62135596800
 """The server aligns an interval to the zero time of Go, so that a week begins on Monday."""
 MACROS = {

@@ -15,13 +15,14 @@ __metaclass__ = type
 
 import re
 
+from ..api.durations import NANOSECONDS
+
 try:
     from typing import Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 _DURATION_PART = re.compile(u"(\\d+(?:\\.\\d+)?)(ns|us|\u00b5s|ms|s|m|h)")
-_NANOSECONDS = {"ns": 1, "us": 10**3, u"\u00b5s": 10**3, "ms": 10**6, "s": 10**9, "m": 60 * 10**9, "h": 3600 * 10**9}
 _SIZE = re.compile(r"([+-]?(?:\d+\.?\d*|\.\d+))\s*((?:[kmgtpe]i?)?b?)$")
 _EXPONENTS = {"k": 1, "m": 2, "g": 3, "t": 4, "p": 5, "e": 6}
 
@@ -35,7 +36,7 @@ def nanoseconds(text):
     matched_text = "".join(number + unit for number, unit in parts)
     if not parts or matched_text != text:
         return None
-    return float(sum(float(number) * _NANOSECONDS[unit] for number, unit in parts))
+    return float(sum(float(number) * NANOSECONDS[unit] for number, unit in parts))
 
 
 def size_in_bytes(text):

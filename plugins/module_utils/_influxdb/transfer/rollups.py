@@ -17,6 +17,8 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ..api.durations import NANOSECONDS
+
 try:
     from typing import Any, Dict, Iterable, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
@@ -25,7 +27,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 _NAME = br'(?:"(?:[^"\\]|\\.)*"|[^\s."]*)'
 INTO = re.compile(br" INTO (?:(?:(%s)\.)?(%s)\.)?(%s) FROM " % (_NAME, _NAME, _NAME))
 PERIOD = re.compile(br"(?: FOR | EVERY |\btime\()(\d+)(ns|u|ms|s|m|h|d|w)\b")
-SECONDS = {b"ns": 1e-9, b"u": 1e-6, b"ms": 1e-3, b"s": 1, b"m": 60, b"h": 3600, b"d": 86400, b"w": 604800}
 ANY_MEASUREMENT = b":MEASUREMENT"
 """After INTO, this stands for the name of each measurement that the query reads."""
 
@@ -85,6 +86,5 @@ def _reach(text):
     """Return the sum of a query's periods in nanoseconds."""
     total = 0
     for number, unit in PERIOD.findall(text):
-        seconds = int(number) * SECONDS[unit]
-        total += int(seconds * 10**9)
+        total += int(number) * NANOSECONDS[unit.decode("ascii")]
     return total

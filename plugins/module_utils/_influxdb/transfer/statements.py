@@ -17,6 +17,8 @@ import collections
 import decimal
 import re
 
+from ..api.durations import NANOSECONDS
+
 try:
     from typing import Any, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
@@ -29,17 +31,6 @@ NUMBER = "number"
 TEXT = "text"
 DOT = Token(TEXT, u".")
 
-NANOSECONDS = {
-    u"ns": 1,
-    u"u": 10**3,
-    u"\u00b5": 10**3,
-    u"ms": 10**6,
-    u"s": 10**9,
-    u"m": 60 * 10**9,
-    u"h": 3600 * 10**9,
-    u"d": 24 * 3600 * 10**9,
-    u"w": 168 * 3600 * 10**9,
-}
 DURATION_PART = u"(\\d+)(ns|ms|[u\u00b5smhdw])"
 TOKEN = re.compile(
     u"|".join(
