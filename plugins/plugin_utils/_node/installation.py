@@ -134,7 +134,9 @@ def of_installation(survey: InstallInfo, candidate: PackageInfo) -> list[Finding
     findings += _check_policy(package, survey, candidate)
     findings += _check_pins(package, survey)
     findings += _check_service_files(package, survey)
-    findings += [finding("link-unsafe", "blocker", *split_remedy(error)) for error in survey.get("unsafe_links", ())]
+    for error in survey.get("unsafe_links", ()):
+        message, remedy = split_remedy(error)
+        findings.append(finding("link-unsafe", "blocker", message, remedy, subjects=[message]))
     findings += [_unreplaceable_finding(file) for file in survey["fixed"]]
     return findings
 

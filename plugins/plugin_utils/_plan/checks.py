@@ -74,6 +74,7 @@ def path_findings(node: Node, path: Path) -> Iterable[Finding]:
             "blocker",
             f"This collection predates {node.product} {' and '.join(newer)} and has no checks for its changes",
             "Update the collection, or read the release notes and add version-untested to fleet_accept",
+            subjects=tuple(newer),
         )
     if path.one_way:
         yield Finding(
@@ -82,6 +83,7 @@ def path_findings(node: Node, path: Path) -> Iterable[Finding]:
             "blocker",
             f"Rollback is impossible: {path.one_way}",
             "If that is acceptable, add one-way to fleet_accept",
+            subjects=(path.id,),
         )
 
 

@@ -186,7 +186,9 @@ def _plan_unreachable(node: Node, options: Options) -> _NodePlan:
     remedy = "Restore the connection, or exclude the node with --limit"
     if options.direction == FORWARD and options.skip_refused == "0":
         remedy += ". To continue without it, even in its own cluster, add node-unreachable to fleet_accept"
-    blocker = Finding(node.name, "node-unreachable", "blocker", f"The node cannot be reached: {cause}", remedy)
+    blocker = Finding(
+        node.name, "node-unreachable", "blocker", f"The node cannot be reached: {cause}", remedy, subjects=()
+    )
     entry = plan_entry(node, options, REFUSED, blocker.message)
     return _NodePlan(entry, [mark_accepted(blocker, node.accept)])
 

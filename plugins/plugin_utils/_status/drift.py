@@ -60,7 +60,7 @@ def _next_start(node: Facts) -> Iterator[Finding]:
     if package_state in UNCONFIGURED:
         message = f"The package {node['package']['name']} is {package_state}"
         remedy = "run dpkg --force-confold --configure -a, or install the package again with that option"
-        yield finding("package-unconfigured", "blocker", message, remedy)
+        yield finding("package-unconfigured", "blocker", message, remedy, subjects=[package_state])
     if not service["exists"]:
         remedy = "reinstall the package (dpkg --force-confold -i) and enable the unit; or set the role's variable for the service's name"
         yield finding("service-unknown", "error", f"There is no service {service['name']}", remedy)
@@ -81,7 +81,9 @@ def _next_start(node: Facts) -> Iterator[Finding]:
         yield finding("shards-elsewhere", "error", message, remedy)
     if service["active"] and not service["enabled"]:
         remedy = "enable it, or add service-disabled to fleet_accept if something else starts it"
-        yield finding("service-disabled", "blocker", f"The service {service['name']} does not start at boot", remedy)
+        yield finding(
+            "service-disabled", "blocker", f"The service {service['name']} does not start at boot", remedy, subjects=[]
+        )
 
 
 def _dpkg_state(package: Facts) -> str:

@@ -4,11 +4,23 @@
 
 """Files from before 0.6.0 have only sentences where later ones have fields."""
 
+import json
+from pathlib import Path
+
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan import subjects
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.verification import problem_findings
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.decisions import decisions
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build, load
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils.test_rewording import (
+    conclusions,
+    late_run,
+    lost_points,
+    replanned,
+)
 
+STORED = Path(__file__).parents[2] / "fixtures" / "stored-wording"
 LOST = "Shards in db ({}) are missing on their owner d1:8088, which returns incomplete results"
 CLIENTS = "2.x does not implement DELETE: {}"
 FUTURE = "0.8 does not migrate points with future times: {} (database db)"
@@ -82,3 +94,23 @@ def test_a_damaged_shard_cannot_hide_in_a_long_list():
 def test_a_plan_without_thousands_separators_shows_the_same_number():
     assert was_shown("x", "1,200 users change", ["1200 users change"])
     assert not was_shown("x", "1,201 users change", ["1200 users change"])
+
+
+def stored(name):
+    return (STORED / name).read_text(encoding="utf-8")
+
+
+@pytest.mark.parametrize(("points", "verdict"), [(1, "go"), (12_000, "go"), (9_000_000, "refused")])
+def test_a_stored_plan_limits_the_loss_that_it_approves(points, verdict):
+    assert replanned(json.loads(stored("plan.json")), lost_points(a=points)).verdict == verdict
+
+
+def test_a_stored_report_leads_to_the_same_conclusions():
+    statuses, outcome, steps, notes = conclusions(load(stored("report-late.json"), "report.json"))
+    assert (statuses, outcome, steps) == conclusions(build({}, *late_run()))[:3]
+    assert notes[0].startswith("tsi1 indexes") and notes[-1].startswith("A default differs")
+
+
+def test_a_stored_report_leads_to_the_same_decisions():
+    lines = list(decisions(load(stored("report-unreviewed.json"), "report.json"), ["values-extra"]))
+    assert "values-extra (b)" in lines[1] and "new review" in lines[2]

@@ -12,7 +12,12 @@ import sys
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import without_secrets
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import (
+    FleetError,
+    error_in,
+    problem_of,
+    without_secrets,
+)
 
 MODULE = """
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run_module
@@ -94,3 +99,25 @@ def test_where_secrets_are_masked(secret, result, expected):
     masked = without_secrets(result, {"password": secret}, {secret})
     assert masked.pop("invocation") == {"module_args": {"password": "VALUE_SPECIFIED_IN_NO_LOG_PARAMETER"}}
     assert masked == expected
+
+
+def test_the_fields_of_an_error_cross_a_result_whatever_they_quote():
+    error = FleetError("No database 'a. What to do: b'", "one", "create it")
+    received = error_in(json.loads(json.dumps(error.fields())))
+    assert (problem_of(received), received.expected, received.remedy) == (
+        "No database 'a. What to do: b'",
+        "one",
+        "create it",
+    )
+
+
+def test_a_replaced_message_does_not_keep_the_fields():
+    error = error_in(dict(FleetError("Slow", remedy="wait").fields(), msg="Timed out."))
+    assert (error.problem, error.remedy) == ("Timed out", "")
+
+
+@pytest.mark.parametrize("key", ["msg", "obstacle"])
+def test_the_fields_of_an_error_are_masked(key):
+    result = without_secrets(FleetError("Bad s3cret", "no s3cret", "change s3cret").fields(key), {}, ["s3cret"])
+    assert "s3cret" not in json.dumps(result)
+    assert error_in(result, key=key).remedy == "change ********"
