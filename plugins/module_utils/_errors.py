@@ -88,11 +88,11 @@ def error_in(record, default="no reason was given", key="msg"):
 
 
 def problem_of(error):
-    # type: (Any) -> str
+    # type: (Exception) -> str
     """Return what went wrong, without the expectation and the remedy."""
     if isinstance(error, FleetError):
         return error.problem
-    return abridged("%s" % (error,))
+    return ("%s" % (error,)).rstrip(".")
 
 
 def split_remedy(text):

@@ -14,7 +14,16 @@ HOST = {
 
 
 def damage(points):
-    return [{"id": "data-damaged", "severity": "blocker", "message": f"Shard 1 lost {points} points", "remedy": "fix"}]
+    return [
+        {
+            "id": "data-damaged",
+            "severity": "blocker",
+            "message": f"Shard 1 lost {points} points",
+            "remedy": "fix",
+            "subjects": ["1"],
+            "amount": points,
+        }
+    ]
 
 
 def save(fleet, **extra):

@@ -22,7 +22,7 @@ from ...module_utils._verdict import accepted_ids
 from .._inputs.values import target_version
 from .._node.changes import is_over, path_of, read_note
 from .._node.inventory import cluster_of
-from .._node.product import recorded_change
+from .._node.product import Routine, recorded_change
 from .._plan.paths import PATHS
 from .._products.registry import BY_ROLE
 from .._records import Facts, Finding, HostVars
@@ -79,6 +79,9 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
     unreachable_reason = ""
     if not is_reachable:
         unreachable_reason = str(facts.get("fleet_unreachable") or LOST)
+    side_effects = []
+    if node:
+        side_effects = footprint(facts, direction)
 
     return {
         # A path that moves data takes the version of the destination cluster.
@@ -94,7 +97,8 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
         "rollback_removed": _rollback_removed(facts, version),
         "snapshot_bytes": node.get("snapshot_bytes") or 0,
         "revision": list(node.get("revision") or ()),
-        "footprint": footprint(facts, direction) if node else [],
+        "footprint": [str(effect) for effect in side_effects],
+        "routine_footprint": [str(effect) for effect in side_effects if isinstance(effect, Routine)],
         "idle_footprint": idle_footprint(facts) if node else [],
         "hold": facts.get("fleet_hold_state") or "",
         "failed_phase": facts.get("fleet_failed_phase") or "",
@@ -119,7 +123,7 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
 
 def footprint(facts: Facts, direction: str = "upgrade") -> list[str]:
     """List what a run installs, edits, starts or leaves besides the package. docs/security.md has the reasons."""
-    lines = ["Keeps its state, backups and packages in the state directory (fleet_state_dir)"]
+    lines: list[str] = [Routine("Keeps its state, backups and packages in the state directory (fleet_state_dir)")]
     product = BY_ROLE.get(facts.get("fleet_role") or "")
     if not product:
         return lines

@@ -119,13 +119,18 @@ def recorded_change(facts: Facts) -> Facts:
     return recovery.get("unfinished") or recovery.get("last") or {}
 
 
-def if_rolled_back(lines: Iterable[str]) -> Iterator[str]:
-    """Reword the side effects of a rollback for the plan of an upgrade, which is rolled back if it fails.
+class Routine(str):
+    """A side effect that the compact plan leaves out: the run's own files and processes, or what only a failure leads to.
 
-    _plan/routine.py knows the routine side effects by their first word.
+    What a run edits, installs or converts is a plain string, and is always shown.
     """
+
+
+def if_rolled_back(lines: Iterable[str], loses_writes: bool = False) -> Iterator[str]:
+    """Reword the side effects of a rollback for the plan of an upgrade, which is rolled back if it fails."""
     for line in lines:
-        yield f"A rollback {line[0].lower()}{line[1:]}"
+        text = f"A rollback {line[0].lower()}{line[1:]}"
+        yield text if loses_writes else Routine(text)
 
 
 def _container_footprint(container: Container, has_target: bool) -> Iterator[str]:
@@ -136,7 +141,7 @@ def _container_footprint(container: Container, has_target: bool) -> Iterator[str
         yield f"Edits the image in {' or '.join(selection['files'])}"
     yield f"Replaces the container {selection['name']} in a detached process, and removes no volume"
     yield "Gives the data to the user of the image that starts, if that is another one"
-    yield f"Runs temporary containers, and keeps a copy of the configuration in {selection['root']}"
+    yield Routine(f"Runs temporary containers, and keeps a copy of the configuration in {selection['root']}")
 
 
 def package_footprint(facts: Facts) -> Iterator[str]:
@@ -145,7 +150,7 @@ def package_footprint(facts: Facts) -> Iterator[str]:
     if facts.get("fleet_runtime"):
         yield "Pulls the image, and saves the running one in the state directory"
     elif not packages.get("old"):
-        yield "Rebuilds the installed package for a rollback, unless it is staged or cached"
+        yield Routine("Rebuilds the installed package for a rollback, unless it is staged or cached")
     yield from swap_footprint(facts)
     displaced: list[DisplacedPackage] = facts.get("fleet_displaced") or []
     for package in displaced:
@@ -159,8 +164,10 @@ def swap_footprint(facts: Facts) -> Iterator[str]:
         yield from _container_footprint(facts["fleet_runtime"], has_target=bool(packages.get("new")))
         return
     installation: InstallInfo = facts.get("fleet_installation") or {}
-    yield "Runs the change as a detached process, with temporary drop-ins in /run/systemd; a slow start adds one to /etc/systemd"
+    yield Routine(
+        "Runs the change as a detached process, with temporary drop-ins in /run/systemd; a slow start adds one to /etc/systemd"
+    )
     for path in installation.get("kept", ()):
-        yield f"Keeps {path} in place of the package's"
+        yield Routine(f"Keeps {path} in place of the package's")
     if installation.get("noexec"):
-        yield "Runs the new binary for its tests from a temporary copy in /usr/lib/dbfleet"
+        yield Routine("Runs the new binary for its tests from a temporary copy in /usr/lib/dbfleet")

@@ -200,6 +200,7 @@ class Node:
     hooks: tuple[Hook, ...]
     revision: tuple[str, ...] = ()
     footprint: tuple[str, ...] = ()
+    routine_footprint: tuple[str, ...] = ()
     idle_footprint: tuple[str, ...] = ()  # if the node keeps its version
     hold: str = ""  # held or due, if fleet_hold applies
     excluded: str = ""  # why the run must not change it
@@ -257,6 +258,7 @@ def read_node(entry: Any) -> Node:
         hooks=_read_hooks(data),
         revision=tuple(data.texts("revision")),
         footprint=tuple(data.texts("footprint")),
+        routine_footprint=tuple(data.texts("routine_footprint")),
         idle_footprint=tuple(data.texts("idle_footprint")),
         hold=data.text("hold"),
         excluded=data.text("excluded"),
@@ -350,6 +352,7 @@ class PlannedNode:
     footprint: tuple[str, ...] = ()
     hold: str = ""  # held or due, if fleet_hold applies
     reason_kind: str = ""
+    routine_footprint: tuple[str, ...] = field(default=(), compare=False)  # only for the terminal
 
     @property
     def image(self) -> str:

@@ -215,6 +215,7 @@ def _plan_upgrade(node: Node, options: Options, path: Path) -> _NodePlan:
         backup_id=f"{path.id}-{number(node.version)}-{number(node.target_version)}",
         package=node.package,
         footprint=node.footprint,
+        routine_footprint=node.routine_footprint,
     )
     findings = [*path_findings(node, path), *node_findings(node, path), *package_findings(node, path)]
     return _NodePlan(entry, [mark_accepted(finding, node.accept) for finding in findings])

@@ -52,7 +52,9 @@ def plan_rollback(node: Node, options: Options) -> PlannedNode:
     if stopping:
         entry = plan_entry(node, options, REFUSED, stopping[0].message)
     elif change:
-        entry = replace(plan_entry(node, options, UPGRADE), footprint=node.footprint)
+        entry = replace(
+            plan_entry(node, options, UPGRADE), footprint=node.footprint, routine_footprint=node.routine_footprint
+        )
     else:
         entry = plan_entry(node, options, NOTHING, "There is no change to roll back")
 

@@ -47,6 +47,7 @@ class PlannerNode(TypedDict, total=False):
     hook_sha256: dict[str, str]  # of their files
     revision: list[str]
     footprint: list[str]
+    routine_footprint: list[str]
     idle_footprint: list[str]
     hold: str
     excluded: str

@@ -21,6 +21,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from ....module_utils._errors import split_remedy
 from ....module_utils._text import plural
 from ..._node.checks import finding
+from ..._node.product import Routine
 from ..._records import Facts, Finding, Result
 from ..._records.packages import PackageInfo
 
@@ -255,4 +256,6 @@ def _describe_lag(pair: Facts) -> str:
 def installer_footprint() -> Iterator[str]:
     """List what the installer changes on a node, for the plan."""
     yield "Regenerates the configuration with the vendor's uninstaller and installer, which leave /root/cloudant"
-    yield "Runs them from a temporary directory in /usr/lib/dbfleet, if /tmp or the state directory is mounted noexec"
+    yield Routine(
+        "Runs them from a temporary directory in /usr/lib/dbfleet, if /tmp or the state directory is mounted noexec"
+    )

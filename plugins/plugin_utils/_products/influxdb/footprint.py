@@ -15,16 +15,20 @@ from ansible.module_utils.parsing.convert_bool import boolean
 
 from ....module_utils._version_rules.influxdb import COMPACTS_SERIES_FILES
 from ..._inputs.values import target_version
-from ..._node.product import if_rolled_back, package_footprint, recorded_change, swap_footprint
+from ..._node.product import Routine, if_rolled_back, package_footprint, recorded_change, swap_footprint
 from ..._records import Facts
 from ..._records.change import ConfigChanges
 from ..._versions import parse
 from .node import has_raft
 
 SNAPSHOT = (
-    "Keeps a snapshot of the data as hard links, in the state directory or in DATA_DIR.dbfleet-snapshots",
-    "Starts a detached process that lists the data files when the server accepts connections again, and then ends",
-    "Starts another on a single server with scheduled work, which notes deletes until the backfill or for an hour",
+    Routine("Keeps a snapshot of the data as hard links, in the state directory or in DATA_DIR.dbfleet-snapshots"),
+    Routine(
+        "Starts a detached process that lists the data files when the server accepts connections again, and then ends"
+    ),
+    Routine(
+        "Starts another on a single server with scheduled work, which notes deletes until the backfill or for an hour"
+    ),
 )
 RESTORES_SNAPSHOT = (
     "Replaces the data and the metadata with the snapshot, and moves the current files to PATH.dbfleet-newer-N"
@@ -96,7 +100,7 @@ def _rollback_writes(is_raft: bool) -> Iterator[str]:
 
 def _test_servers(facts: Facts) -> str:
     test_data = "some of them on clones of the data" if facts.get("influxdb_tries") else "on empty directories"
-    return f"Starts test servers on loopback ports, {test_data}"
+    return Routine(f"Starts test servers on loopback ports, {test_data}")
 
 
 def is_enabled(facts: Facts, variable: str) -> bool:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ....module_utils._version_rules.influxdb import V1_PREFIX
-from ..._node.product import if_rolled_back, package_footprint, recorded_change, swap_footprint
+from ..._node.product import Routine, if_rolled_back, package_footprint, recorded_change, swap_footprint
 from ..._records import Facts
 from ..influxdb.footprint import (
     RESTORES_SNAPSHOT,
@@ -88,4 +88,4 @@ def _backfill_of_tasks(facts: Facts) -> Iterator[str]:
 def _verification(facts: Facts) -> Iterator[str]:
     yield from SNAPSHOT
     if facts.get("influxdb_tries"):
-        yield "Starts test servers on loopback ports, on clones of the data"
+        yield Routine("Starts test servers on loopback ports, on clones of the data")

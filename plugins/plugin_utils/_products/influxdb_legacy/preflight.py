@@ -19,7 +19,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
-from ....module_utils._errors import FleetError, problem_of
+from ....module_utils._errors import FleetError, error_in, problem_of
 from ....module_utils._influxdb.legacy.migration import FREE_SPACE_FACTOR, go_duration
 from ....module_utils._text import plural
 from ..._node.checks import finding, rollback_package_findings, some
@@ -131,7 +131,7 @@ def _unfinished_upgrade_finding(resume: Change) -> Finding:
 
 def _api_failure_finding(node: LegacyNode) -> Finding:
     failure = API_FAILURES.get(node["api"]["reason"], API_FAILURES["unreachable"])
-    message = problem_of(node["api"]["message"] or "the server was not queried")
+    message = error_in(node["api"], "the server was not queried", key="message").problem
     return finding(failure.id, "error", message, failure.remedy)
 
 
@@ -284,4 +284,4 @@ def _check_finished_migration(node: LegacyNode, records: Sequence[str]) -> Itera
     elif node["server"]["storage"]["old_shards"] and not has_verified_migration(records):
         message = "The shards of 0.7 are marked as migrated, but the migration was not verified"
         remedy = "compare the data with that of 0.7; then add migration-unproved to fleet_accept"
-        yield finding("migration-unproved", "blocker", message, remedy)
+        yield finding("migration-unproved", "blocker", message, remedy, subjects=[])

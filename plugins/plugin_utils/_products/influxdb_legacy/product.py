@@ -40,7 +40,7 @@ def footprint(facts: Facts) -> Iterator[str]:
         yield "Replaces the configuration while clients are turned away, and puts it back"
         yield "Creates shard spaces, migrates the data into them, and leaves the shards of 0.7 with a marker in each"
     yield from cleanup_footprint(facts)
-    yield from if_rolled_back([RESTORES_DATA])
+    yield from if_rolled_back([RESTORES_DATA], loses_writes=True)
 
 
 def rollback_footprint(facts: Facts) -> Iterator[str]:

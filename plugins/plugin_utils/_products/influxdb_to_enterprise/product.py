@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..._node.product import Product, if_rolled_back, summary_of
+from ..._node.product import Product, Routine, if_rolled_back, summary_of
 from ..._records import Facts
 from .join_facts import JOIN_PATH
 from .scope import ToEnterprise
@@ -17,7 +17,7 @@ from .steps import copy, detection, join, preflight, rollback
 
 def footprint(facts: Facts) -> Iterator[str]:
     """Yield what a migration does on the server's host and in the cluster, for the plan."""
-    yield "Starts a detached process that transfers and compares the data"
+    yield Routine("Starts a detached process that transfers and compares the data")
     yield "Creates the databases, policies, users, grants and continuous queries in the cluster, and writes the points there"
     if facts.get("influxdb_to_enterprise_conflicts") == "overwrite":
         yield "Overwrites the cluster's values where they differ from the server's, and keeps no copy of them"

@@ -14,6 +14,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import release_note
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster.problems import shard_problems
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.detection import plan_nodes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.history import read_attempts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.hook_findings import read_findings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.results import report_nodes
@@ -23,6 +24,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_complete
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan import review
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import read_plan
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.routine import without_routine
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_to_new_cluster.checks import (
     findings_naming,
 )
@@ -214,3 +216,15 @@ def test_an_earlier_attempt_is_still_recognized():
     entry = {"time": 1, "run_id": "r", "phase": "upgrade", "event": "started", "status": "", "detail": "Any text"}
     [attempt] = read_attempts(json.dumps({**entry, "data": _attempt(fleet, "upgrade")}) + "\nclock=2")
     assert (attempt.source, attempt.target) == ("1.3.9", "1.4.3")
+
+
+def test_the_compact_plan_shows_the_same_side_effects():
+    facts = {
+        "fleet_role": "influxdb_legacy",
+        "fleet_node": {"version": "0.8.3"},
+        "fleet_wish": {"accept": [], "hooks": {}, "target_version": "0.8.8"},
+    }
+    [detected] = plan_nodes(["a"], {"a": facts}, "upgrade")
+    effects = {key: [text.upper() for text in detected[key]] for key in ("footprint", "routine_footprint")}
+    [shown] = without_routine(plan(node("a", **effects))).nodes[0].footprint
+    assert shown.startswith("A ROLLBACK RESTORES THE DATA")

@@ -9,6 +9,7 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.detection import footprint, idle_footprint
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import Routine
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import read_plan
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.table import table
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files
@@ -115,7 +116,16 @@ def test_what_every_plan_has_takes_one_line_and_stays_whole_in_the_report():
         {**FACTS, "fleet_packages": {"old": {}}, "influxdb_uses_snapshot": True, "influxdb_catch_up": False}
     )
     seen = {"id": "clients-seen", "severity": "warning", "message": "Telegraf writes", "remedy": "wait"}
-    made = plan(node("a", footprint=[*usual, "Edits a file"], findings=[seen], hooks={"preflight": "own.yml"}))
+    routine = [effect for effect in usual if isinstance(effect, Routine)]
+    made = plan(
+        node(
+            "a",
+            footprint=[*usual, "Edits a file"],
+            routine_footprint=routine,
+            findings=[seen],
+            hooks={"preflight": "own.yml"},
+        )
+    )
     compact = table(made, is_compact=True)
     assert [line for line in compact.splitlines() if line.startswith("  ")] == [
         "  - Edits a file",

@@ -8,11 +8,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import if_rolled_back
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.planner import make_plan
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.table import table
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy.product import RESTORES_DATA
 
 
 def node(name: str, cluster: str = "", **facts: Any) -> dict[str, Any]:
@@ -159,10 +157,3 @@ def test_a_small_fleet_gets_one_estimate_and_each_remedy_once():
     text = shown(sized("a", 2), sized("b", 90))
     assert "Information\n  estimate (a, b): Expect 90 s (example from b; the others vary)\n\n" in text
     assert "  users (a): user2 changes\n  users (b): user90 changes\n    What to do: tell them\n" in text
-
-
-def test_the_compact_plan_recognizes_the_products_own_words_for_a_rollback():
-    footprint = list(if_rolled_back([RESTORES_DATA, "Rewrites an index"]))
-    text = table(make_plan([node("a", target_version="1.4.3", footprint=footprint)], {}), is_compact=True)
-    assert footprint[0] in " ".join(text.split())
-    assert footprint[1] not in text
