@@ -296,6 +296,16 @@ def test_recover_during_and_after_the_swap(three: Cluster) -> None:
     noticed_nothing(load, three.couches())
 
 
+def test_a_member_without_ssh_is_returned_to_service(three: Cluster) -> None:
+    kill_at(three.start(), step("cloudant_db.catch_up"))
+    wait_for_workers(three)
+    assert three.up() == [MAINTENANCE, OK, OK]
+    closed_port = "{{ 9 if inventory_hostname == 'db1' else 22 }}"
+    for accept, status in (([], MAINTENANCE), (["verification-partial"], OK)):
+        run = three.run("--limit", "db1", playbook="recover", ansible_port=closed_port, fleet_accept=accept)
+        assert three.up() == [status, OK, OK], run.text
+
+
 def test_check_upgrade_and_rollback_with_packages_that_edit_the_configuration(three: Cluster) -> None:
     """The packages remove db1's maintenance flag, reset db2's cookie and rename db3. Each would still respond as healthy."""
     effects = {node: three.effects(node) for node in NODES}

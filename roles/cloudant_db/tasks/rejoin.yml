@@ -3,6 +3,13 @@
 - name: Wait until the node has rejoined the cluster
   dbfleet.upgrade.fleet_step: {step: cloudant_db.await_cluster}
 
+# Release 0.4.0 may have left it so.
+- name: Disable the maintenance mode of a single node
+  ansible.builtin.import_tasks: set_mode.yml
+  when: cloudant_db_admitted and cloudant_db_members[0].up.status != 'ok'
+  vars:
+    __cloudant_db_mode: disabled
+
 - name: Compare the data with the baseline
   dbfleet.upgrade.fleet_step: {step: cloudant_db.compare_node}
 
@@ -15,6 +22,12 @@
 
 - name: Apply the _security changes that the node missed
   dbfleet.upgrade.fleet_step: {step: cloudant_db.apply_missed_security}
+
+- name: Let the node answer outside the load balancers (nolb)
+  ansible.builtin.import_tasks: set_mode.yml
+  when: cloudant_db_flavour == 'couchdb' and not cloudant_db_admitted
+  vars:
+    __cloudant_db_mode: nolb
 
 - name: Compare the service, and wait for the last missed writes
   dbfleet.upgrade.fleet_step: {step: cloudant_db.compare_service}

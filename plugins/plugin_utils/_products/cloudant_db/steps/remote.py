@@ -17,7 +17,7 @@ from ...._steps.errors import reason
 from ..detection import DbNode, addresses
 from ..health import stranded
 from ..scope import CloudantDb
-from .rejoin import catch_up_unverified, require_same_security, sync_over_http
+from .rejoin import require_same_security, sync_over_http
 
 
 def find_stranded(db: CloudantDb) -> None:
@@ -33,6 +33,7 @@ def find_stranded(db: CloudantDb) -> None:
 
 def await_sync(db: CloudantDb) -> None:
     """Require the operator's consent, and that a member has caught up and has its peers' _security objects."""
+    db.returns_unverified = False
     if ACCEPT_PARTIAL not in db.fleet.accept:
         problem = "Without SSH, its data and its service cannot be compared with those before the change"
         raise FleetError(problem, remedy=f"restore SSH and run again, or add {ACCEPT_PARTIAL} to fleet_accept")
@@ -43,7 +44,7 @@ def await_sync(db: CloudantDb) -> None:
     except FleetError as error:
         raise FleetError(f"{error} If you know that it has caught up, add sync-unproved to fleet_accept") from error
     require_same_security(db)
-    catch_up_unverified(db, db.stranded)
+    db.returns_unverified = True
 
 
 def report_recovery(db: CloudantDb) -> None:
