@@ -71,7 +71,9 @@ class DataNodes(object):
             try:
                 status = json.loads(to_text(_get(dict(target, ssl=ssl), "/status").content))
                 own_address = status["tcpAddr"]
-                meta_addresses = status["metaAddrs"] if status["nodeStatus"] == "joined" else []
+                meta_addresses = []
+                if status["nodeStatus"] == "joined":
+                    meta_addresses = status["metaAddrs"]
                 self._http_ports[address.lower()] = _port_of(status["httpAddr"])
             except (FleetError, ValueError, KeyError, TypeError):
                 continue
