@@ -14,9 +14,9 @@ and it must first catch up. Every failure that leaves the node out of service sa
 
 from __future__ import annotations
 
-from .....module_utils._errors import FleetError, problem_of
+from .....module_utils._errors import FleetError
 from .....module_utils._verdict import ACCEPT_PARTIAL
-from ...._steps.errors import reason
+from ...._steps.errors import error_of, reason
 from ..health import not_serving
 from ..lockout import is_lockout
 from ..scope import CloudantDb
@@ -92,7 +92,7 @@ def prepare_unverified_return(db: CloudantDb) -> None:
 
 def add_failed_return(db: CloudantDb) -> None:
     """Append why an unverified node stays out of service to the rollback's error."""
-    problem = problem_of(reason(db.variables["ansible_failed_result"]))
+    problem = error_of(db.variables["ansible_failed_result"]).problem
     db.rollback_error += f" The node could not return to service: {problem}."
 
 

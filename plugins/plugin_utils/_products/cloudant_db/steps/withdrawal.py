@@ -11,10 +11,10 @@ from __future__ import annotations
 
 import time
 
-from .....module_utils._errors import problem_of
+from .....module_utils._errors import FleetError
 from ...._ansible import console
 from ...._node import outage
-from ...._steps.errors import ModuleError, reason
+from ...._steps.errors import ModuleError, error_of
 from ..scope import CloudantDb
 from .maintenance import IN_MAINTENANCE, NO_ROLLBACK, OUT_OF_ROTATION, stop_server
 
@@ -41,7 +41,7 @@ def withdraw(db: CloudantDb, is_isolated: bool = False) -> None:
     try:
         stop_server(db)
     except ModuleError as error:
-        _warn_not_withdrawn(db, str(error))
+        _warn_not_withdrawn(db, error)
         return
     outage.begin(db.fleet, ends_with_swap=db.is_single, since=began)
 
@@ -55,7 +55,7 @@ def record_withdrawal(db: CloudantDb) -> None:
     db.withdraws = False
     result = db.variables["__cloudant_db_withdrawal" if db.is_couchdb else "__cloudant_db_cast_withdrawal"]
     if "after" not in result:
-        _warn_not_withdrawn(db, reason(result))
+        _warn_not_withdrawn(db, error_of(result))
         return
     db.admitted = False
     db.is_nolb = False
@@ -64,6 +64,6 @@ def record_withdrawal(db: CloudantDb) -> None:
     outage.begin(db.fleet, since=time.time() - result["seconds"])
 
 
-def _warn_not_withdrawn(db: CloudantDb, error: str) -> None:
+def _warn_not_withdrawn(db: CloudantDb, error: FleetError) -> None:
     # A failure would hide the reason for the withdrawal.
-    console.show(f"{db.host.name}  the node could not be taken out of service: {problem_of(error)}")
+    console.show(f"{db.host.name}  the node could not be taken out of service: {error.problem}")

@@ -753,7 +753,7 @@ def test_the_stop_of_a_withdrawn_node_counts_as_downtime(monkeypatch):
         return {}
 
     db, _modules = node({"node_hold": slow_stop}, cloudant_db_node=SINGLE, cloudant_db_admitted=True)
-    maintenance.withdraw(db)
+    withdrawal.withdraw(db)
     assert outage.total(db.fleet)["downtime"] == 20
 
 
