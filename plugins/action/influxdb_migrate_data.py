@@ -15,6 +15,7 @@ from ..module_utils._errors import FleetError
 from ..module_utils._host.progress import Deadline, speed
 from ..module_utils._influxdb.legacy.migration import OPTIONS, timeout_error
 from ..plugin_utils._ansible.follower import FollowingAction
+from ..plugin_utils._ansible.secret_arguments import secret_arguments
 from ..plugin_utils._batches import resumable
 from ..plugin_utils._records import Result
 from ..plugin_utils._report.progress import format_progress
@@ -37,7 +38,8 @@ class ActionModule(FollowingAction):
     wait = WAIT
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
-        return resumable.run_module(self.task.name, task_vars or {}, lambda: self._run_and_clean_up(tmp, task_vars))
+        with secret_arguments(self, task_vars or {}):
+            return resumable.run_module(self.task.name, task_vars or {}, lambda: self._run_and_clean_up(tmp, task_vars))
 
     def _run_and_clean_up(self, tmp: str | None, task_vars: dict[str, Any] | None) -> Result:
         result = super().run(tmp, task_vars)

@@ -14,6 +14,7 @@ from ansible.plugins.action.normal import ActionModule as NormalAction
 
 from ..plugin_utils._ansible.action import Base
 from ..plugin_utils._ansible.processes import playbook_alive
+from ..plugin_utils._ansible.secret_arguments import secret_arguments
 from ..plugin_utils._batches import resumable
 from ..plugin_utils._records import Result
 
@@ -23,4 +24,5 @@ class ActionModule(Base, NormalAction):
         # A worker outlives a killed playbook, and would continue its loop during a recovery.
         if not playbook_alive():
             raise AnsibleActionFail("ansible-playbook has exited")
-        return resumable.run_module(self.task.name, task_vars or {}, partial(super().run, tmp, task_vars))
+        with secret_arguments(self, task_vars or {}):
+            return resumable.run_module(self.task.name, task_vars or {}, partial(super().run, tmp, task_vars))

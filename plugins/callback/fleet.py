@@ -168,7 +168,8 @@ class CallbackModule(Callback):
             return
         self.show_warnings(event)
         self._track_phase(event)
-        if event.result.get(SET_ASIDE):
+        results = [event.result, *event.result.get("results", ())]
+        if any(isinstance(part, Mapping) and part.get(SET_ASIDE) for part in results):
             self._set_aside.add(event.host)
         elif not event.task.run_once:
             self._set_aside.discard(event.host)

@@ -83,7 +83,7 @@ options:
   force:
     description:
       - Migrate although the shard spaces expire or hide old points, or the free disk space is below 1.2 times the old shards' size.
-      - Otherwise the spaces are checked before the start and again at the end.
+      - Otherwise the spaces are checked before the start and again at the end. With nothing left to migrate, a short retention only warns.
     type: bool
     version_added: 0.6.0
     default: false

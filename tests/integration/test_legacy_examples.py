@@ -126,8 +126,12 @@ def test_old_points_are_not_migrated_into_a_short_retention(node, spaces, migrat
     assert (refusal(migration), node.marked()) == ("shard-spaces", [])
     keep_forever(node)
     migration.run()
-    assert refusal(spaces, NINETY_DAYS) == "data"
     assert ages(node, "measured.rain") == [1, 400]
+    spaces.run(NINETY_DAYS)
+    node.wait(lambda: len(node.get("/cluster/shards").json) == 1, "nothing expires")
+    for confirmation in node.folder.glob("db/shard_db/*/VERIFIED-*"):
+        confirmation.unlink()
+    migration.run()
 
 
 @real
@@ -181,3 +185,35 @@ def test_a_space_that_is_created_in_a_cut_off_migration_expires_nothing(node, sp
 def test_future_points_are_refused_while_0_7_can_still_export_them(node, migration):
     write(node, "forecast", 1, -1)
     assert refusal(migration, check=True) == "future-points"
+
+
+@real
+def test_points_behind_a_narrower_space_are_missed(node, migration):
+    for series in ("cpu", "mx"):
+        write(node, series, 40)
+    upgrade(node)
+    node.post("/cluster/shard_spaces/north", {"name": "all", "regex": "/.*/"})
+    node.post("/cluster/shard_spaces/north", {"name": "upper", "regex": "/^[[:upper:]]/", "retentionPolicy": "7d"})
+    node.migrate()
+    node.post("/cluster/shard_spaces/north", {"name": "m", "regex": "/^m/"})
+    write(node, "my", 40)
+    assert (refusal(migration), ages(node, "mx")) == ("shard-spaces", [])
+    unmark(node)
+    node.migrate()
+    migration.run()
+    assert ages(node, "mx") == [40]
+
+
+@real
+def test_a_client_may_delete_migrated_points(node, migration):
+    for series in ("cpu", "mx", "my"):
+        write(node, series, 40)
+    upgrade(node)
+    node.post("/cluster/shard_spaces/north", {"name": "all", "regex": "/.*/"})
+    node.post("/cluster/shard_spaces/north", {"name": "m", "regex": "/^m/"})
+    node.migrate()
+    node.wait(lambda: ages(node, "my"), "the points are not written")
+    node.query("north", "delete from mx")
+    node.query("north", "drop series my")
+    assert ages(node, "mx") == []
+    migration.run()

@@ -71,7 +71,6 @@
         validate_certs: "{{ influxdb_legacy_validate_certs }}"
         ca_path: "{{ influxdb_legacy_ca_path or omit }}"
         username: "{{ influxdb_legacy_admin_user | string }}"
-        password: "{{ influxdb_legacy_admin_password | string }}"
         timeout: "{{ influxdb_legacy_timeout | int }}"
       loop: "{{ influxdb_legacy_spaces_to_create | default([]) }}"
       loop_control:
@@ -80,7 +79,9 @@
       register: __influxdb_legacy_previous
       # A loop continues after a failure. The next run would then create the missing space out of order.
       when: __influxdb_legacy_position == 0 or __influxdb_legacy_previous.spaces is defined
-      no_log: true  # display_args_to_stdout would show the password
+      vars:
+        __fleet_secret_arguments:
+          password: "{{ influxdb_legacy_admin_password | string }}"
 
     - name: Require the planned spaces in the planned order
       dbfleet.upgrade.fleet_step: {step: influxdb_legacy.verify_spaces}
@@ -114,10 +115,11 @@
     validate_certs: "{{ influxdb_legacy_validate_certs }}"
     ca_path: "{{ influxdb_legacy_ca_path or omit }}"
     username: "{{ influxdb_legacy_admin_user | string }}"
-    password: "{{ influxdb_legacy_admin_password | string }}"
     timeout: "{{ influxdb_legacy_timeout | int }}"
   register: __influxdb_legacy_migration
-  no_log: true  # display_args_to_stdout would show the password
+  vars:
+    __fleet_secret_arguments:
+      password: "{{ influxdb_legacy_admin_password | string }}"
   when: influxdb_legacy_procedure.migrates
 
 - name: Record the upgrade result

@@ -17,6 +17,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import re
+from functools import partial
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
@@ -27,8 +28,8 @@ from ..._version_rules.influxdb import MIGRATING_VERSIONS, V0_7
 from .client import ARGUMENTS, STILL_0_7, parse_version
 from .forecast import LEAD, Series, expected_errors, read_indexes  # noqa: F401 (read by type comments)
 from .log import RotatingLog
-from .old_points import first_times
-from .placement import AGAIN, require_kept
+from .old_points import read_points
+from .placement import AGAIN, Placement, catch_all_warnings
 from .storage import STORAGE_ARGUMENTS, Storage
 
 try:
@@ -56,6 +57,8 @@ START_LIMIT = 10.0
 SYNC_LIMIT = 120.0
 """The most seconds to wait for the server to apply the migrated points."""
 SYNC_PAUSE = 0.1
+POLL_GAP = 3600.0
+"""The most seconds between two polls of one task, with a lost connection."""
 SHOWN = 5
 """The most names or log lines in one message."""
 
@@ -140,6 +143,7 @@ class Migration(object):
             self._require_databases()
             self._refuse_unmigratable()
             self._require_disk_space()
+            self._check_points(checks_spaces=False)
             return dict(self._result(changed=True), warnings=[STILL_0_7])
         is_later_version = parse_version(version) > parse_version(MIGRATING_VERSIONS[-1])
         if is_later_version and not self._unmarked():
@@ -153,30 +157,39 @@ class Migration(object):
         if self._marks:
             self._require_log()
 
+        warnings = []  # type: List[str]
         is_due = bool(self._unmarked())
         if is_due and self._may_start:
             self._verify()
             self._refuse_unmigratable()
             self._require_disk_space()
-            self._require_kept()
+            warnings = self._check_points(checks_spaces=not self._is_forced)
         if is_due and not check_mode:
             self.start()
             self.wait(limit)
         if not self._unmarked():
-            # Without start, the migration may have ended between two polls of the action.
-            has_waited = is_due or not self._may_start
-            self._conclude(records=has_waited and not check_mode)
-        return dict(self._result(changed=is_due), warnings=self._retention_warnings())
+            has_waited = is_due or self._has_ended_between_polls()
+            warnings = self._conclude(has_waited, check_mode)
+        warnings += self._retention_warnings()
+        warnings += catch_all_warnings(self._client.spaces())
+        return dict(self._result(changed=is_due), warnings=warnings)
 
-    def _conclude(self, records):
-        # type: (bool) -> None
-        """Verify a migration that has marked every shard. records: whether to note the success for later runs."""
+    def _has_ended_between_polls(self):
+        # type: () -> bool
+        """Return whether this may be a later call of the action, which does not allow those to start."""
+        ended_at = max(self._storage.marker_times().values())
+        return not self._may_start and self._clock() - ended_at < POLL_GAP
+
+    def _conclude(self, has_waited, check_mode):
+        # type: (bool, bool) -> List[str]
+        """Verify a migration that has marked every shard, and return warnings. What force accepts stays accepted."""
         self._verify()
-        if records:
+        if has_waited and not check_mode:
             self._await_writes()
-        self._require_kept()
-        if records:
+        warnings = self._check_points(checks_spaces=not self._is_forced, is_past=not has_waited)
+        if (has_waited or self._is_forced) and not check_mode:
             self._storage.record_verified()
+        return warnings
 
     def _retention_warnings(self):
         # type: () -> List[str]
@@ -312,7 +325,7 @@ class Migration(object):
 
     def _refuse_unmigratable(self):
         # type: () -> None
-        """Refuse the series and points that 0.8 cannot migrate. The server would skip most of them without an error."""
+        """Refuse the series that 0.8 cannot migrate. The server would skip most of them without an error."""
         if self._skips_unmigratable:
             return
         unmigratable = self._unmigratable(self._storage.old_shards())
@@ -324,17 +337,30 @@ class Migration(object):
                 reason="series-names",
             )
 
+    def _check_points(self, checks_spaces, is_past=False):
+        # type: (bool, bool) -> List[str]
+        """Read each old shard once. Refuse future points and those that the spaces lose, and return warnings."""
         databases = [to_text(name) for name in self._client.databases()]
+        placement = None
+        if checks_spaces:
+            placement = Placement(self._client, databases, self._storage.marker_times(), self._clock())
         future = set()  # type: Set[Series]
         for shard in self._storage.old_shards():
-            if not shard["marked"]:
-                future.update(first_times(shard, databases, since=self._clock() + LEAD))
+            select = partial(placement.select, shard["id"]) if placement else None
+            future_from = None
+            if not shard["marked"] and not self._skips_unmigratable:
+                future_from = self._clock() + LEAD
+            points = read_points(shard, databases, select, future_from)
+            future.update(points.future)
+            if placement:
+                placement.add(shard["id"], points.first_times)
         if future:
             raise FleetError(
                 "0.8 does not migrate the points with future times in " + _series_list(sorted(future)),
                 remedy="export them with 0.7, or wait until they are past; set skip_unmigratable to migrate without them",
                 reason="future-points",
             )
+        return placement.require_kept(is_past) if placement else []
 
     def _require_disk_space(self):
         # type: () -> None
@@ -348,14 +374,6 @@ class Migration(object):
             template = "The migrated shards are written beside the old ones and need about {0}, but {1} are free"
             message = template.format(byte_size(needed), byte_size(free))
             raise FleetError(message, remedy="free disk space in data_dir; force skips this check", reason="disk-space")
-
-    def _require_kept(self):
-        # type: () -> None
-        if self._is_forced:
-            return
-        now = self._clock()
-        began = min([now] + self._storage.marker_times())
-        require_kept(self._client, self._storage.old_shards(), began, now)
 
     def _require_log(self):
         # type: () -> None

@@ -12,6 +12,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import struct
 
 from ansible.module_utils.common.text.converters import to_text
@@ -22,7 +23,7 @@ from .fingerprint_counts import SECOND
 from .forecast import COLUMN_PREFIX, SERIES_PREFIX, UNMIGRATABLE, Series
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -30,35 +31,64 @@ TIME = struct.Struct(">Q")
 EPOCH = 1 << 63
 """What 0.7 adds to a time in microseconds, so that negative ones sort first."""
 END_OF_TIME = b"\xff" * TIME.size
+LONGEST_SHARD = 366 * 86400
+"""The seconds that a shard is taken to span at most. Its files do not say, and 0.7's defaults are 7 and 30 days."""
+
+OldPoints = collections.namedtuple("OldPoints", ["first_times", "future"])
+"""first_times: the Unix time of the first point, by Series. future: the Series that have future points."""
 
 
-def first_times(shard, databases, since=None, select=list):
-    # type: (Dict[str, Any], List[str], Optional[float], Callable[[List[Series]], List[Series]]) -> Dict[Series, float]
-    """Return the Unix time of the first point, or the first since a time, of each migratable series that has one.
+def read_points(shard, databases, select, future_from):
+    # type: (Dict[str, Any], List[str], Optional[Callable[[List[Series]], List[Series]]], Optional[float]) -> OldPoints
+    """Read the migratable series of a shard in one pass. Its log costs up to a second, and a column milliseconds.
 
-    select returns those of the shard's series that are wanted. Each of their columns costs milliseconds.
+    select returns the series whose first times are wanted. future_from is a Unix time. None skips either part.
     """
-    start = b""
-    if since is not None:
-        start = TIME.pack(EPOCH + int(since * SECOND))
-    times = {}  # type: Dict[Series, float]
 
     def collect(reader):
-        # type: (leveldb.Reader) -> None
+        # type: (leveldb.Reader) -> OldPoints
         columns = _columns(reader, databases)
-        listed = sorted({series for _column_id, series in columns})
-        wanted = set(select(listed))
-        for column_id, series in columns:
-            if series not in wanted:
-                continue
-            entry = next(reader.between(column_id + start, column_id + END_OF_TIME), None)
-            if entry:
-                (stored,) = TIME.unpack_from(entry.key, len(column_id))
-                moment = (stored - EPOCH) / SECOND
-                times[series] = min(moment, times.get(series, moment))
+        wanted = set()  # type: Set[Series]
+        if select:
+            listed = sorted({series for _column_id, series in columns})
+            wanted.update(select(listed))
+        may_have_future = future_from is not None and not _ends_before(reader, columns, future_from)
 
-    leveldb.read(os_path(shard["path"]), collect)
-    return times
+        points = OldPoints({}, set())
+        for column_id, series in columns:
+            moment = _first_time(reader, column_id) if series in wanted else None
+            if moment is not None:
+                points.first_times[series] = min(moment, points.first_times.get(series, moment))
+            if may_have_future and _first_time(reader, column_id, future_from) is not None:
+                points.future.add(series)
+        return points
+
+    if select is None and future_from is None:
+        return OldPoints({}, set())
+    result = leveldb.read(os_path(shard["path"]), collect)  # type: OldPoints
+    return result
+
+
+def _ends_before(reader, columns, moment):
+    # type: (leveldb.Reader, List[Tuple[bytes, Series]], float) -> bool
+    """Return whether one point rules out points from a time on, unless its own column shows a longer shard."""
+    for column_id, _series in columns:
+        first = _first_time(reader, column_id)
+        if first is not None:
+            end = first + LONGEST_SHARD
+            return end < moment and _first_time(reader, column_id, end) is None
+    return True
+
+
+def _first_time(reader, column_id, since=None):
+    # type: (leveldb.Reader, bytes, Optional[float]) -> Optional[float]
+    """Return the Unix time of a column's first point, or of its first since a time."""
+    start = b"" if since is None else TIME.pack(EPOCH + int(since * SECOND))
+    entry = next(reader.between(column_id + start, column_id + END_OF_TIME), None)
+    if entry is None:
+        return None
+    (stored,) = TIME.unpack_from(entry.key, len(column_id))
+    return float(stored - EPOCH) / SECOND
 
 
 def _columns(reader, databases):

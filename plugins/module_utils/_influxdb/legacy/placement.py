@@ -8,8 +8,8 @@ The server migrates without an error into a space that then expires the points, 
 change while it migrates, so the check is made before the start and at the end.
 
 The evidence is the first points of the series in this node's old shards, and the server's lists of spaces and shards.
-Of a space that neither expires nor hides anything, only a sample is read. A point is queried only if a hidden space may
-hold it, because clients may delete points. An expression that only Go can read may or may not match.
+Of a space that expires nothing, only a sample is read. Points are queried only if two spaces may hold them: see
+hidden_points.py. An expression that only Go can read may or may not match.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -18,19 +18,17 @@ __metaclass__ = type
 
 import collections
 import time
-from functools import partial
 
-from ansible.module_utils.common.text.converters import to_native, to_text
+from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError, name_list
-from .fingerprint_counts import SECOND, one_of
 from .forecast import Series  # noqa: F401 (read by type comments)
-from .old_points import first_times
-from .shard_regex import matches, relation
-from .shard_space import FOREVER, expires_within, of_database, ordered, shard_end
+from .hidden_points import Point, is_returned, probes
+from .shard_regex import EVERYTHING, matches, shape
+from .shard_space import FOREVER, expires_within, of_database, ordered, same_length, shard_end
 
 try:
-    from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -39,42 +37,82 @@ AGAIN = "remove the MIGRATED files of these shards and run again, which restores
 SAMPLE = 20
 """Series for each old shard and space. They reveal the shards that an earlier, shorter retention has deleted."""
 
-_Route = collections.namedtuple("_Route", ["spaces", "hidden", "is_matched"])
-"""spaces: those that a series may go to. hidden: those that match it too, but that no series reaches."""
+_Route = collections.namedtuple("_Route", ["spaces", "hidden", "is_matched", "unreadable"])
+"""spaces: those that a series may go to. hidden: the later ones that may match it too. unreadable: the expressions
+that leave its space open."""
 
 
-def require_kept(client, old_shards, began, now):
-    # type: (Any, List[Dict[str, Any]], float, float) -> None
-    """Fail if points of the old shards are, or would be, hidden or deleted. began: when the migration did, or now."""
-    spaces = ordered(client.spaces())
-    shards = client.shards()
-    names = [to_text(name) for name in client.databases()]
-    databases = {name: _Database(client, name, spaces, shards) for name in names}
-    for old_shard in old_shards:
-        for series, moment in first_times(old_shard, names, select=partial(_select, databases)).items():
-            database = databases[series.database]
-            database.add_point(series.name, moment, began)
-            if old_shard["marked"]:
-                database.add_migrated_point(series.name, moment, old_shard["id"], now)
-    for name in names:
-        databases[name].refuse_unmatched()
-        databases[name].refuse_expired()
-        databases[name].refuse_lost()
+def catch_all_warnings(server_spaces):
+    # type: (List[Dict[str, Any]]) -> List[str]
+    """Warn of the databases in which one write can make the server create the space default."""
+    exposed = {space["database"] for space in server_spaces}
+    for space in server_spaces:
+        if space["name"] == "default" or shape(space["regex"]) == EVERYTHING:
+            exposed.discard(space["database"])
+    if not exposed:
+        return []
+    template = (
+        "No shard space of {0} is for /.*/. The first write to an unmatched series creates one that hides all stored"
+        " points. To prevent that, change the regex of the oldest space to /.*/"
+    )
+    return [template.format(name_list(sorted(exposed)))]
 
 
-def _select(databases, listed):
-    # type: (Dict[str, _Database], List[Series]) -> List[Series]
-    """Return those series of an old shard that are at risk, and a sample of the others."""
-    selected = []
-    counts = collections.defaultdict(int)  # type: Dict[Tuple[str, ...], int]
-    for series in listed:
-        route = databases[series.database].route(series.name)
-        group = (series.database,) + tuple(space["name"] for space in route.spaces)
-        counts[group] += 1
-        may_expire = any(space["retention_policy"] not in FOREVER for space in route.spaces)
-        if may_expire or route.hidden or counts[group] <= SAMPLE:
-            selected.append(series)
-    return selected
+class Placement(object):
+    """Collects the first points of the old shards, and judges them. marker_times are by the id of the shard."""
+
+    def __init__(self, client, databases, marker_times, now):
+        # type: (Any, List[str], Dict[str, float], float) -> None
+        spaces = ordered(client.spaces())
+        shards = client.shards()
+        self._databases = {name: _Database(client, name, spaces, shards) for name in databases}
+        self._marker_times = marker_times
+        self._now = now
+
+    def select(self, old_shard_id, listed):
+        # type: (str, List[Series]) -> List[Series]
+        """Return those series of an old shard that may expire, and a sample of the others if it is migrated."""
+        sample_size = SAMPLE if old_shard_id in self._marker_times else 0
+        selected = []
+        counts = collections.defaultdict(int)  # type: Dict[Tuple[str, ...], int]
+        for series in listed:
+            route = self._databases[series.database].route(series.name)
+            group = (series.database,) + tuple(space["name"] for space in route.spaces + route.hidden)
+            counts[group] += 1
+            may_expire = any(space["retention_policy"] not in FOREVER for space in route.spaces)
+            if may_expire or counts[group] <= sample_size:
+                selected.append(series)
+        return selected
+
+    def add(self, old_shard_id, first_times):
+        # type: (str, Dict[Series, float]) -> None
+        migrated_at = min(self._now, self._marker_times.get(old_shard_id, self._now))
+        for series, moment in first_times.items():
+            database = self._databases[series.database]
+            point = Point(migrated_at, series.name, moment, old_shard_id)
+            database.add_point(point)
+            if old_shard_id in self._marker_times:
+                database.add_migrated_point(point, self._now)
+
+    def require_kept(self, is_past):
+        # type: (bool) -> List[str]
+        """Fail if points are, or would be, hidden or deleted. Return warnings.
+
+        is_past: the migration ended before this task, so a retention may have been shortened on purpose since.
+        """
+        warnings = []
+        for _name, database in sorted(self._databases.items()):
+            database.refuse_unmatched()
+            try:
+                database.refuse_expired()
+                database.refuse_unreadable()
+            except FleetError as error:
+                if not is_past:
+                    raise
+                warnings.append(str(error))
+            warnings += database.find_hidden()
+            database.refuse_lost()
+        return warnings
 
 
 class _Database(object):
@@ -89,6 +127,10 @@ class _Database(object):
         self._routes = {}  # type: Dict[str, _Route]
         # The oldest time, by the names of space and series.
         self._expired = {}  # type: Dict[Tuple[str, str], float]
+        self._unreadable = set()  # type: Set[str]
+        # By the names of the space that should hold them, and of a later one that may.
+        self._suspects = collections.defaultdict(list)  # type: Dict[Tuple[str, str], List[Point]]
+        self._live_owners = None  # type: Optional[Dict[str, Optional[str]]]
         self._lost_series = set()  # type: Set[str]
         self._lost_shards = set()  # type: Set[str]
 
@@ -99,46 +141,98 @@ class _Database(object):
             self._routes[series] = _route(series, self._spaces)
         return self._routes[series]
 
-    def add_point(self, series, moment, began):
-        # type: (str, float, float) -> None
-        for space in self.route(series).spaces:
-            if _is_expired(space, moment, began):
-                key = (space["name"], series)
-                self._expired[key] = min(moment, self._expired.get(key, moment))
+    def add_point(self, point):
+        # type: (Point) -> None
+        route = self.route(point.series)
+        expiring = [space for space in route.spaces if _is_expired(space, point.moment, point.migrated_at)]
+        if expiring and route.unreadable:
+            self._unreadable.update(route.unreadable)
+        elif expiring:
+            key = (expiring[0]["name"], point.series)
+            self._expired[key] = min(point.moment, self._expired.get(key, point.moment))
 
-    def add_migrated_point(self, series, moment, old_shard_id, now):
-        # type: (str, float, str, float) -> None
-        """Note a point as lost if its space has no shard for its time, or if it went to a space that is hidden now."""
-        route = self.route(series)
-        has_aged_out = any(_is_expired(space, moment, now) for space in route.spaces)
-        if has_aged_out or moment > now:
+    def add_migrated_point(self, point, now):
+        # type: (Point, float) -> None
+        """Note a point as lost if its space has no shard for its time, or as suspect if a later space has one too."""
+        route = self.route(point.series)
+        has_aged_out = any(_is_expired(space, point.moment, now) for space in route.spaces)
+        was_future = point.moment > point.migrated_at
+        if has_aged_out or was_future:
             return
-        holders = {shard["spaceName"] for shard in self._shards if shard["startTime"] <= moment < shard["endTime"]}
-        has_shard = any(space["name"] in holders for space in route.spaces)
-        may_be_hidden = any(space["name"] in holders for space in route.hidden)
-        if not has_shard or (may_be_hidden and not self._returns_point(series, moment)):
-            self._lost_series.add(series)
-            self._lost_shards.add(old_shard_id)
+        covering = [shard for shard in self._shards if shard["startTime"] <= point.moment < shard["endTime"]]
+        holders = {shard["spaceName"] for shard in covering}
+        if not any(space["name"] in holders for space in route.spaces):
+            self._lost_series.add(point.series)
+            self._lost_shards.add(point.old_shard_id)
+            return
+        for space in route.hidden:
+            if space["name"] in holders:
+                self._suspects[route.spaces[0]["name"], space["name"]].append(point)
 
-    def _returns_point(self, series, moment):
-        # type: (str, float) -> bool
-        microseconds = round(moment * SECOND)
-        template = u"select * from {0} where time > {1:.0f}u and time < {2:.0f}u limit 1"
-        statement = template.format(one_of([series]), microseconds - 1, microseconds + 1)
-        return any(table["points"] for table in self._client.query(self._name, statement))
+    def find_hidden(self):
+        # type: () -> List[str]
+        """Note the suspects that a newer space hides as lost. Warn if the server cannot tell them from deleted ones."""
+        unclear = set()
+        for (_owner, holder), points in sorted(self._suspects.items()):
+            for point in probes(points):
+                is_hidden = self._is_hidden(point, holder)
+                if is_hidden:
+                    self._lost_series.add(point.series)
+                    self._lost_shards.update(suspect.old_shard_id for suspect in points)
+                elif is_hidden is None:
+                    unclear.add(point.series)
+        if not unclear:
+            return []
+        template = "Migrated points of {0} (database {1}) are missing. Unless a client deleted them, a newer shard space hides them"
+        return [template.format(name_list(sorted(unclear)), self._name)]
+
+    def _is_hidden(self, point, holder):
+        # type: (Point, str) -> Optional[bool]
+        """Return whether a point is only in the later space holder, or None if that is unknown."""
+        if is_returned(self._client, self._name, point, beside=[]):
+            return False
+        if self._live_owners is None:
+            listed = self._client.series(self._name, u"/.*/")
+            self._live_owners = {series: _owner_of(_route(series, self._spaces)) for series in listed}
+        if point.series not in self._live_owners:  # a client has dropped it
+            return False
+
+        residents = [series for series, owner in self._live_owners.items() if owner == holder]
+        if not residents:
+            # Its shard is then one of hidden series, unless it had series of its own.
+            reached = {space["name"] for route in self._routes.values() for space in route.spaces}
+            return None if holder in reached else True
+        if is_returned(self._client, self._name, point, beside=[min(residents)]):
+            return True
+        return False if same_length(self._spaces) else None
 
     def refuse_unmatched(self):
         # type: () -> None
         """Refuse series for which the server would create the space default, unless that has nothing to hide."""
-        unmatched = sorted(series for series, route in self._routes.items() if not route.is_matched)
         others_get_data = bool(self._shards) or any(route.spaces for route in self._routes.values())
         # An existing space of that name gets the points, but queries do not look there.
         has_default = any(space["name"] == "default" for space in self._spaces)
+        unmatched = sorted(series for series, route in self._routes.items() if not route.spaces)
         if unmatched and (others_get_data or has_default):
             raise FleetError(
-                "No shard space of {0} is known to match {1}".format(self._name, name_list(unmatched)),
+                "No shard space of {0} matches {1}".format(self._name, name_list(unmatched)),
                 "a space for every series, or the server creates one that hides the points of all others",
                 "add a space for these series, or remove the empty spaces and create one for /.*/ first; force skips this check",
+                reason="shard-spaces",
+            )
+
+    def refuse_unreadable(self):
+        # type: () -> None
+        """Refuse the expressions that only Go can read, if they decide whether a series expires or has a space."""
+        deciding = set(self._unreadable)
+        for route in self._routes.values():
+            if not route.is_matched:
+                deciding.update(route.unreadable)
+        if deciding:
+            template = "The expression {0} cannot be evaluated, so it is unknown whether the shard spaces of {1} keep all old points"
+            raise FleetError(
+                template.format(name_list(sorted(deciding)), self._name),
+                remedy="write it with plain classes such as [A-Z], or check the spaces yourself and set force",
                 reason="shard-spaces",
             )
 
@@ -149,9 +243,7 @@ class _Database(object):
         spaces = sorted({space for space, _series in self._expired})
         names = sorted({series for _space, series in self._expired})
         oldest = time.strftime("%Y-%m-%d", time.gmtime(min(self._expired.values())))
-        template = (
-            "The shard space {0} of {1} deletes points of {2} minutes after their migration. The oldest is of {3}"
-        )
+        template = "The retention of the shard space {0} of {1} deletes old points of {2}. The oldest is of {3}"
         raise FleetError(
             template.format(name_list(spaces), self._name, name_list(names), oldest),
             remedy="give the space a longer retention_policy, or set force if those points are not needed",
@@ -176,15 +268,22 @@ class _Database(object):
 def _route(series, spaces):
     # type: (str, List[Dict[str, Any]]) -> _Route
     candidates = []
+    unreadable = []  # type: List[str]
     for index, space in enumerate(spaces):
         is_match = matches(space["regex"], series)
-        if is_match is not False:
+        if is_match is None:
             candidates.append(space)
-        if is_match:
-            later = [other for other in spaces[index + 1 :] if matches(other["regex"], series)]
-            hidden = [other for other in later if relation(space["regex"], other["regex"]) in ("same", "covers")]
-            return _Route(candidates, hidden, is_matched=True)
-    return _Route(candidates, [], is_matched=False)
+            unreadable.append(space["regex"])
+        elif is_match:
+            hidden = [other for other in spaces[index + 1 :] if matches(other["regex"], series) is not False]
+            return _Route(candidates + [space], hidden, is_matched=True, unreadable=unreadable)
+    return _Route(candidates, [], is_matched=False, unreadable=unreadable)
+
+
+def _owner_of(route):
+    # type: (_Route) -> Optional[str]
+    """Return the name of the only space that a series may go to."""
+    return route.spaces[0]["name"] if len(route.spaces) == 1 else None
 
 
 def _is_expired(space, moment, now):

@@ -33,8 +33,28 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 UNSUPPORTED_IN_GO = re.compile(r"\(\?(?:[=!(#]|<[=!]|P=)|\\[1-9Z]")
 """Look-arounds, conditionals, comments and backreferences, which Python supports and Go does not."""
-GO_ONLY = re.compile(r"\\[pPQECz]|\[\[:|\(\?[a-zA-Z]*[U-]|.\(\?[a-zA-Z]+\)")
+GO_ONLY = re.compile(r"\\[pPQECz]|\[:\^?[a-z]+:\]|\(\?[a-zA-Z]*[U-]|.\(\?[a-zA-Z]+\)")
 """Go syntax that Python cannot validate."""
+
+POSIX_CLASSES = {
+    "[:alnum:]": "0-9A-Za-z",
+    "[:alpha:]": "A-Za-z",
+    "[:ascii:]": r"\x00-\x7f",
+    "[:blank:]": r"\t-\t\x20-\x20",
+    "[:cntrl:]": r"\x7f\x00-\x1f",
+    "[:digit:]": "0-9",
+    "[:graph:]": "!-~",
+    "[:lower:]": "a-z",
+    "[:print:]": " -~",
+    "[:punct:]": r"!-/:-@\[-`{-~",
+    "[:space:]": r" \t-\r",
+    "[:upper:]": "A-Z",
+    "[:word:]": "_0-9A-Za-z",
+    "[:xdigit:]": "0-9A-Fa-f",
+}
+"""Each ends with a range, so that a hyphen after it stays a hyphen."""
+ESCAPE_OR_CLASS = re.compile(r"\\.|\[\^?\]?(?:\[:[a-z]+:\]|\\.|[^\]\\])*\]")
+ESCAPE_OR_POSIX_CLASS = re.compile(r"\\.|(?!^)\[:[a-z]+:\]")
 
 TOKEN = re.compile(
     r"(?P<gap>\.\*)|(?P<any>\.)|(?P<start>\^)|(?P<end>\$)|\\(?P<escaped>[^\w\s])|(?P<plain>[^\\.*+?^$()\[\]{}|])"
@@ -84,16 +104,23 @@ def matches(regex, name):
     """Return whether the server would match a series name, or None if Python may read the expression differently."""
     pattern = parts_of(regex)
     folds_unicode = pattern.ignores_case and NON_ASCII.search(pattern.text)
-    if folds_unicode or GO_ONLY.search(pattern.text):
+    text = ESCAPE_OR_CLASS.sub(lambda match: _without_posix_classes(match.group()), pattern.text)
+    if folds_unicode or GO_ONLY.search(text):
         return None
     # Go's classes, such as \w, are ASCII. So are those of Python 2.7, which lacks the flag.
     flags = getattr(re, "ASCII", 0)
     if pattern.ignores_case:
         flags |= re.IGNORECASE
     try:
-        return bool(re.search(pattern.text, name, flags))
+        return bool(re.search(text, name, flags))
     except re.error:
         return None
+
+
+def _without_posix_classes(text):
+    # type: (str) -> str
+    """Spell out the POSIX classes within a pair of brackets. Python would read their names as characters."""
+    return ESCAPE_OR_POSIX_CLASS.sub(lambda match: POSIX_CLASSES.get(match.group(), match.group()), text)
 
 
 def check_regex(regex):

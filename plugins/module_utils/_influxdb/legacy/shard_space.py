@@ -8,7 +8,7 @@ A series goes to the first space whose regular expression matches its name, and 
 matches, the server creates a catch-all space "default", which then shadows all others.
 
 Queries read a series from its first space only, and removing a space destroys its data. So without force, a change is
-refused if it takes a series from a space that has shards, expires shards, or removes a space that has some. The server
+refused if it takes a series from a space that has shards, or removes a space that has some. The server
 says which series an expression matches. It does not know those that are still in the shards of 0.7: see placement.py.
 A change counts once the server shows it.
 
@@ -207,14 +207,12 @@ class ShardSpace(object):
             self._require_changeable()
         current = ordered(self._client.spaces())
         predicted = self._predict(current, after)
+        shards = self._client.shards()
         if not force:
-            shards = self._client.shards()
             for database in differing:
                 self._refuse_hiding(database, current, predicted, shards)
-            for space in updated:
-                self._refuse_expiry(before[space["database"]], space, shards)
         problems = findings(predicted, [to_native(database) for database in self._databases], None)
-        warnings = _finding_warnings(problems, check_mode)
+        warnings = _finding_warnings(problems, check_mode) + self._expiry_warnings(updated, shards)
 
         if not check_mode:
             for database in differing:
@@ -305,6 +303,21 @@ class ShardSpace(object):
         shards = self._client.shards()
         return [shard for shard in shards if shard["spaceName"] == self._name and shard["database"] in databases]
 
+    def _expiry_warnings(self, spaces, shards):
+        # type: (List[Space], List[Dict[str, Any]]) -> List[str]
+        """Warn of the existing shards that the server deletes under the new retention policies."""
+        now = time.time()
+        expired = []
+        for space in spaces:
+            for shard in of_database(shards, space["database"]):
+                if shard["spaceName"] == self._name and expires_within(space, now - shard["endTime"]):
+                    expired.append(shard)
+        if not expired:
+            return []
+        databases = sorted({shard["database"] for shard in expired})
+        template = "With this retention_policy, the server deletes {0} of the shard space {1} within minutes"
+        return [template.format(plural(len(expired), "shard"), self._label(*databases))]
+
     # Refusals
 
     def _require_changeable(self):
@@ -341,21 +354,6 @@ class ShardSpace(object):
                 "that each existing series keeps its space, because the server moves no points",
                 "correct name or regex; set force if queries need not return those points",
                 reason="data",
-            )
-
-    def _refuse_expiry(self, old, new, shards):
-        # type: (Space, Space, List[Dict[str, Any]]) -> None
-        """Refuse a retention policy that deletes shards which the current one keeps."""
-        now = time.time()
-        ends = [shard["endTime"] for shard in of_database(shards, new["database"]) if shard["spaceName"] == self._name]
-        lost = [end for end in ends if expires_within(new, now - end) and not expires_within(old, now - end)]
-        if lost:
-            template = "With this retention_policy, the server would delete {0} of the shard space {1} within minutes"
-            raise FleetError(
-                template.format(plural(len(lost), "shard"), self._label(new["database"])),
-                remedy="set a longer retention_policy, or set force if that data is to be destroyed",
-                reason="data",
-                shards=len(lost),
             )
 
     def _refuse_loss(self, spaces, force):

@@ -86,9 +86,10 @@ class Storage(object):
         return usage.f_bavail * usage.f_frsize
 
     def marker_times(self):
-        # type: () -> List[float]
-        """Return when the marked shards were migrated."""
-        return [os.path.getmtime(os.path.join(path, MARKER)) for path in self._shards(OLD) if _is_marked(path)]
+        # type: () -> Dict[str, float]
+        """Return when each marked shard was migrated, by its id."""
+        marked = [path for path in self._shards(OLD) if _is_marked(path)]
+        return {path_text(os.path.basename(path)): os.path.getmtime(os.path.join(path, MARKER)) for path in marked}
 
     def old_shards(self):
         # type: () -> List[Dict[str, Any]]

@@ -262,3 +262,13 @@ def test_sizes_use_the_unit_of_the_total(total: int, done: int, rate: int, expec
 def test_the_diff_is_that_of_the_first_call() -> None:
     node = Node([late(1, diff="all shards"), {**over(1), "diff": "the rest"}])
     assert node.follow()["diff"] == "all shards"
+
+
+def test_long_scans_before_and_after_the_migration_are_no_stall() -> None:
+    class Scanning(Node):
+        def ask(self, limit: float, start: bool) -> dict[str, Any]:
+            if start or len(self.answers) == 1:
+                self.time += 7200
+            return super().ask(limit, start)
+
+    assert "failed" not in Scanning([late(0), late(0), over(0)]).follow(stall_timeout=60)

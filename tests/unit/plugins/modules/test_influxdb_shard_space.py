@@ -262,7 +262,6 @@ def with_data(running):
 @pytest.mark.parametrize(
     ("values", "words"),
     [
-        ({"retention_policy": "1y"}, "delete 1 shard"),
         ({"name": "short_trem", "regex": "/.*/"}, "points of Total, cpu,"),
         ({"name": "some", "regex": "/^(cpu|mem)/"}, "points of cpu,"),
         ({"regex": "/^[A-Zc]/"}, "points of cpu,"),
@@ -270,7 +269,7 @@ def with_data(running):
         ({"name": "short_term", "regex": "/^mem/"}, "points of cpu,"),
     ],
 )
-def test_hiding_or_expiring_points_needs_force(with_data, values, words):
+def test_hiding_points_needs_force(with_data, values, words):
     for check_mode in (True, False):
         error = failure(with_data, check_mode=check_mode, **values)
         assert error.facts["reason"] == "data" and words in str(error)
@@ -285,9 +284,12 @@ def test_a_change_that_keeps_every_point_needs_no_force(with_data, values):
     assert change(with_data, **values)["changed"]
 
 
-def test_shards_that_await_their_deletion_prevent_no_change(with_data):
-    with_data.node.spaces = [dict(LONG_TERM, retentionPolicy="1d")]
-    assert change(with_data, retention_policy="2d")["changed"]
+@pytest.mark.parametrize(("retention", "count"), [("1y", 1), ("200y", 0)])
+def test_a_retention_policy_that_expires_shards_is_warned_of(with_data, retention, count):
+    for check_mode in (True, False):
+        result = change(with_data, check_mode, retention_policy=retention)
+        assert result["changed"]
+        assert sum("deletes 1 shard" in text for text in result["warnings"]) == count
 
 
 def test_check_mode_predicts_a_change_before_0_8_is_installed(running):

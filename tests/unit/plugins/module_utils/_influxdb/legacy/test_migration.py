@@ -14,6 +14,7 @@ import time
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy import leveldb
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.client import Client
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.connection import connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.migration import Migration, go_duration
@@ -219,7 +220,7 @@ def test_check_mode_finds_a_typing_error_while_0_7_runs(setting, mistake):
 
 
 def test_force_warns_of_a_limited_retention(setting):
-    space = {"database": "test", "name": "week", "retentionPolicy": "7d"}
+    space = {"database": "test", "name": "week", "regex": "/.*/", "retentionPolicy": "7d"}
     setting.node.spaces = [space, dict(space, name="all", retentionPolicy="inf")]
     assert [text.partition(":")[0] for text in setting.ensure(check_mode=True, force=True)["warnings"]] == [
         "The shard space week of test keeps data for 7d"
@@ -574,7 +575,8 @@ def test_spaces_that_would_lose_points_need_force(recorded, spaces, shards):
         [space("/.*/", "95d")],  # the point is older, but not the end of its shard
         [space("/^cpu/", "1d"), space("/.*/")],
         [space("/^ev/"), space("/.*/", "1d")],
-        [space("/^ev/")],
+        [space("/^[[:upper:]]/", "7d"), space("/.*/")],
+        [space(r"/\p{Lu}/"), space("/.*/")],
     ],
 )
 def test_spaces_that_keep_every_point_are_accepted(recorded, spaces):
@@ -582,24 +584,139 @@ def test_spaces_that_keep_every_point_are_accepted(recorded, spaces):
     assert recorded.ensure(check_mode=True)["warnings"] == []
 
 
-def test_a_space_that_appears_during_the_migration_fails_it_until_the_points_are_back(recorded):
+def answer_queries(monkeypatch, names, answer):
+    """Let the server list names, and return a point of the series in answer(statement). Return the statements."""
+    statements = []
+
+    def query(_client, _database, statement):
+        statements.append(statement)
+        if statement.startswith("list series"):
+            return [{"columns": ["name"], "points": [[name] for name in names]}]
+        return [{"name": name, "points": [[1]]} for name in answer(statement)]
+
+    monkeypatch.setattr(Client, "query", query)
+    return statements
+
+
+def migrated_on(setting, day, *shards):
+    prove(setting, *shards)
+    moment = WRITTEN + day * DAY
+    for shard in shards:
+        os.utime(os.path.join(setting.folders.path, "db/shard_db", shard, "MIGRATED"), (moment, moment))
+
+
+def test_a_space_that_appears_during_the_migration_fails_it_until_the_points_are_back(recorded, monkeypatch):
     node = recorded.node
     node.spaces = [space("/^ev/")]
     node.shards = [shard_in("/^ev/")]
     recorded.steps.insert(0, lambda: node.spaces.insert(0, space("/.*/")))
     assert "migrated shards 00001 " in str(recorded.failure())
     node.shards.append(shard_in("/.*/"))
-    node.answers["GET", "/db/app/series"] = (200, "[]")
+    answer_queries(monkeypatch, ["events"], lambda _statement: [])
     assert recorded.failure().facts["reason"] == "shard-spaces"
-    node.answers["GET", "/db/app/series"] = (200, '[{"points": [[1]]}]')
+    answer_queries(monkeypatch, ["events"], lambda _statement: ["events"])
     assert not recorded.ensure()["changed"]
+
+
+def test_points_behind_a_narrower_space_are_told_from_deleted_ones(recorded, monkeypatch):
+    migrated_on(recorded, 99, "00003", "00002", "00001")
+    recorded.node.spaces = [space("/^ev/"), space("/.*/")]
+    recorded.node.shards = [shard_in("/^ev/"), shard_in("/.*/")]
+    answer_queries(monkeypatch, ["cpu", "events"], lambda statement: ["events"] if "cpu" in statement else [])
+    assert "Points of events" in str(recorded.failure())
+    for names in ([], ["cpu", "events"]):
+        answer_queries(monkeypatch, names, lambda statement: ["cpu"] if "cpu" in statement else [])
+        assert recorded.ensure()["warnings"] == []
+    recorded.node.spaces[0]["shardDuration"] = "1h"
+    assert "Unless a client deleted" in recorded.ensure()["warnings"][0]
+
+
+def test_few_of_many_series_are_queried(recorded, monkeypatch):
+    migrated_on(recorded, 99, "00003", "00002", "00001")
+    recorded.node.databases = ["metrics"]
+    recorded.node.spaces = [space(regex, database="metrics") for regex in ("/.+/", "/.*/")]
+    recorded.node.shards = [dict(shard_in(name), database="metrics") for name in ("/.+/", "/.*/")]
+    statements = answer_queries(monkeypatch, [], lambda _statement: [])
+    recorded.ensure()
+    assert len(statements) == 6
 
 
 def test_points_that_aged_out_after_their_migration_are_no_loss(recorded):
-    prove(recorded, "00003", "00002", "00001")
-    os.utime(os.path.join(recorded.folders.path, "db/shard_db/00001/MIGRATED"), (WRITTEN + DAY, WRITTEN + DAY))
+    migrated_on(recorded, 1, "00001")
     recorded.node.spaces = [space("/.*/", "30d")]
+    assert recorded.ensure(check_mode=True)["warnings"] == []
+
+
+def test_each_shard_is_judged_at_the_time_of_its_own_migration(recorded):
+    migrated_on(recorded, 1, "00003", "00002")
+    recorded.node.spaces = [space("/.*/", "30d")]
+    assert (recorded.failure().facts["reason"], recorded.node.changes()) == ("shard-spaces", [])
+    migrated_on(recorded, 100, "00001")
+    assert recorded.failure(start=False).facts["reason"] == "shard-spaces"
+
+
+@pytest.mark.parametrize("start", [True, False])
+def test_a_retention_that_was_shortened_later_only_warns(recorded, start):
+    migrated_on(recorded, 70, "00003", "00002", "00001")
+    recorded.node.spaces = [space("/.*/", "7d")]
+    result = recorded.ensure(start=start)
+    assert not result["changed"] and "deletes old points of events" in result["warnings"][0]
+
+
+def test_a_loss_that_force_has_accepted_stays_accepted(recorded):
+    migrated_on(recorded, 70, "00003", "00002", "00001")
+    recorded.node.spaces = [space("/.*/")]
+    recorded.ensure(force=True, check_mode=True)
+    assert recorded.failure().facts["reason"] == "shard-spaces"
+    recorded.ensure(force=True)
     assert not recorded.ensure()["changed"]
+
+
+def test_spaces_without_a_catch_all_are_warned_of(recorded):
+    recorded.node.spaces = [space("/^ev/")]
+    recorded.node.shards = [shard_in("/^ev/")]
+    for check_mode in (True, False):
+        [warning] = recorded.ensure(check_mode=check_mode)["warnings"]
+        assert "No shard space of app is for /.*/" in warning
+
+
+@pytest.mark.parametrize("spaces", [[space(r"/\pL/", "7d"), space("/.*/")], [space(r"/\pL/")]])
+def test_a_deciding_expression_that_only_go_reads_is_named(recorded, spaces):
+    recorded.node.spaces = spaces
+    assert r"/\pL/ cannot be evaluated" in str(recorded.failure())
+
+
+def test_a_slow_scan_reads_each_shard_once_and_uses_up_no_limit(recorded, monkeypatch):
+    read = leveldb.read
+    parsed = []
+
+    def slow_read(directory, function, logged=b""):
+        recorded.now += 3600
+        if not logged and not recorded.node.changes():
+            parsed.append(directory)
+        return read(directory, function, logged)
+
+    monkeypatch.setattr(leveldb, "read", slow_read)
+    recorded.node.spaces = [space("/.*/")]
+    recorded.node.shards = [shard_in("/.*/")]
+    assert recorded.ensure(limit=5)["changed"]
+    assert len(parsed) == 3
+
+
+def test_one_old_point_rules_out_future_ones(recorded, monkeypatch):
+    between = leveldb.Reader.between
+    lookups = []
+
+    def counted(reader, *keys):
+        lookups.append(keys)
+        return between(reader, *keys)
+
+    monkeypatch.setattr(leveldb.Reader, "between", counted)
+    monkeypatch.setattr(Migration, "_unmigratable", lambda _self, _shards: [])
+    recorded.node.databases = ["metrics"]
+    recorded.now = WRITTEN + 400 * DAY
+    recorded.ensure(check_mode=True)
+    assert len(lookups) < 10
 
 
 def test_future_points_are_refused_or_skipped(recorded):
@@ -611,4 +728,4 @@ def test_future_points_are_refused_or_skipped(recorded):
 def test_every_series_of_an_expiring_space_is_read(recorded):
     recorded.node.databases = ["metrics"]
     recorded.node.spaces = [space("/.*/", "1d", database="metrics")]
-    assert " and 142 more " in str(recorded.failure(skip_unmigratable=True))
+    assert " and 142 more." in str(recorded.failure(skip_unmigratable=True))

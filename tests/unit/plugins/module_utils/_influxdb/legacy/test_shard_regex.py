@@ -11,6 +11,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.shard_regex import (
     check_regex,
+    matches,
     query_regex,
     relation,
 )
@@ -118,3 +119,22 @@ def test_relation_of_two_expressions(one, other, expected):
 
 def test_a_final_backslash_does_not_escape_the_end_of_a_query():
     assert query_regex(r"/C:\\/") == r"/C:\x5c/"
+
+
+@pytest.mark.parametrize(
+    ("regex", "name", "expected"),
+    [
+        ("/^[[:upper:]]/", "cpu", False),
+        ("/^[[:upper:]]/i", "cpu", True),
+        ("/^[^[:upper:]]/", "cpu", True),
+        ("/^[_[:digit:][:upper:]]+$/", "A_1", True),
+        ("/^[[:word:]-~]$/", "-", True),
+        ("/^[[:word:]-~]$/", "|", False),
+        ("/^[[:punct:]]+$/", "[]^.", True),
+        ("/[[:^upper:]]/", "cpu", None),
+        (r"/\[[:upper:]]/", "cpu", None),
+        (r"/\p{Lu}/", "cpu", None),
+    ],
+)
+def test_posix_classes_are_evaluated(regex, name, expected):
+    assert matches(regex, name) is expected
