@@ -13,6 +13,7 @@ from ..._node.product import (
     Health,
     Installation,
     Product,
+    Routine,
     api_health,
     crosses,
     degraded_by,
@@ -67,17 +68,19 @@ def rollback_footprint(facts: Facts) -> Iterator[str]:
 
 def _restart_footprint(facts: Facts) -> Iterator[str]:
     """List what a change of CouchDB does in either direction."""
-    yield "Keeps your ini files and vm.args in place of the package's, without the lines that an earlier run left there"
+    yield Routine(
+        "Keeps your ini files and vm.args in place of the package's, without the lines that an earlier run left there"
+    )
     yield "Creates temporary databases named dbfleet_view_check_*, unless cloudant_db_check_views is false"
     node = facts.get("cloudant_db_node") or {}
     if len(node.get("nodes", ())) != 1:
         yield "Sets maintenance mode in the last ini file until the node has caught up"
-        yield "Starts internal replication with _sync_shards"
+        yield Routine("Starts internal replication with _sync_shards")
         yield "Copies _security objects that the node missed from its peers"
     if summary_of(facts).get("package_manager") == "dpkg":
         yield "Sets the debconf answer couchdb/mode to none during the installation"
     if summary_of(facts).get("package_manager") == "rpm" and crosses(facts, NOUVEAU.at).before:
-        yield "Runs the rpm's script that restarts couchdb-nouveau, if that service is active"
+        yield Routine("Runs the rpm's script that restarts couchdb-nouveau, if that service is active")
 
 
 def health(node: Facts) -> Health:
