@@ -17,7 +17,7 @@ import test_archives as archives
 import yaml
 from runs import Run
 from test_influxdb_to_enterprise import ADMIN, Cluster, Server, load_production, production_server, real_server
-from triggers import kill_at, module, step
+from triggers import kill_at, step
 
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.clients.influxdb_api import Influx
@@ -221,7 +221,6 @@ def test_killed_runs_resume_in_both_directions_with_rpm(fleet: Callable[..., Any
     )
     assert server.move().wait().statuses() == {"old1": "nothing"}
 
-    kill_at(server.move(playbook="rollback"), module("influxdb_cluster_member"))
     kill_at(server.move(playbook="rollback"), step("influxdb_to_enterprise.restore_server"))
     verified(server.move(playbook="recover"))
     assert (server.version("old1"), server.sh("old1", FILES)) == ("1.4.3", files)

@@ -49,20 +49,11 @@
             via: cast
             <<: *node
           when: cloudant_db_flavour == 'cloudant'
-          register: __cloudant_db_cast
 
         - name: Wait until the load balancers send no requests to the node
           dbfleet.upgrade.fleet_step: {step: cloudant_db.await_drain}
           when: cloudant_db_flavour == 'cloudant'
       rescue:
-        # CAST has no nolb mode that would have drained the node first.
-        - name: Disable maintenance mode with CAST, because the node still gets requests
-          dbfleet.upgrade.cloudant_maintenance:
-            state: disabled
-            via: cast
-            <<: *node
-          when: cloudant_db_flavour == 'cloudant' and __cloudant_db_cast is succeeded
-
         - name: Continue only if a failed version must be replaced
           dbfleet.upgrade.fleet_step: {step: cloudant_db.continue_undrained}
 

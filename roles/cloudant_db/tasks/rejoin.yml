@@ -3,13 +3,6 @@
 - name: Wait until the node has rejoined the cluster
   dbfleet.upgrade.fleet_step: {step: cloudant_db.await_cluster}
 
-# Release 0.4.0 may have left it so.
-- name: Disable the maintenance mode of a single node
-  ansible.builtin.import_tasks: set_mode.yml
-  when: cloudant_db_admitted and cloudant_db_members[0].up.status != 'ok'
-  vars:
-    __cloudant_db_mode: disabled
-
 - name: Compare the data with the baseline
   dbfleet.upgrade.fleet_step: {step: cloudant_db.compare_node}
 
@@ -23,12 +16,8 @@
 - name: Apply the _security changes that the node missed
   dbfleet.upgrade.fleet_step: {step: cloudant_db.apply_missed_security}
 
-- name: Let the node answer outside the load balancers (nolb)
-  ansible.builtin.import_tasks: set_mode.yml
-  when: cloudant_db_flavour == 'couchdb' and not cloudant_db_admitted
-  vars:
-    __cloudant_db_mode: nolb
-
+# The step calls cloudant_maintenance itself: nolb for the comparison, and maintenance mode again if that fails.
+# As separate tasks, they would let a rejected node answer clients until its batch continues.
 - name: Compare the service, and wait for the last missed writes
   dbfleet.upgrade.fleet_step: {step: cloudant_db.compare_service}
 

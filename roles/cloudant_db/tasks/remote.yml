@@ -11,17 +11,6 @@
     - name: Require consent to skip the comparison, and wait until the node has caught up
       dbfleet.upgrade.fleet_step: {step: cloudant_db.await_sync}
 
-    - name: Complete the catch-up
-      when: cloudant_db_returns_unverified
-      block:
-        - name: Let the node answer outside the load balancers (nolb)
-          ansible.builtin.import_tasks: set_mode.yml
-          vars:
-            __cloudant_db_mode: nolb
-
-        - name: Wait for the last missed writes
-          dbfleet.upgrade.fleet_step: {step: cloudant_db.catch_up_unverified}
-
     - name: Disable maintenance mode, through a peer if there is one
       dbfleet.upgrade.cloudant_maintenance:
         state: disabled
@@ -45,12 +34,5 @@
     - name: Report the recovery
       dbfleet.upgrade.fleet_step: {step: cloudant_db.report_recovery}
   rescue:
-    - name: Load the state of the failed step
-      dbfleet.upgrade.fleet_step: {step: cloudant_db.load_failure}
-
-    - name: Withdraw a failed node that answers clients
-      ansible.builtin.include_tasks: withdraw.yml
-      when: cloudant_db_withdraws | default(false)
-
     - name: Report the failed recovery
       dbfleet.upgrade.fleet_step: {step: cloudant_db.report_failed_recovery}

@@ -25,10 +25,6 @@
     - name: Record the failure
       dbfleet.upgrade.fleet_step: {step: cloudant_db.record_failure}
 
-    - name: Withdraw a failed node that answers clients
-      ansible.builtin.include_tasks: withdraw.yml
-      when: cloudant_db_withdraws | default(false)
-
     - name: Return the node to service with the version that it had
       when: cloudant_db_rolled_forward
       block:
@@ -37,38 +33,6 @@
       rescue:
         - name: Add the reason why the node cannot return
           dbfleet.upgrade.fleet_step: {step: cloudant_db.add_failure}
-
-        - name: Withdraw a failed node that answers clients
-          ansible.builtin.include_tasks: withdraw.yml
-          when: cloudant_db_withdraws | default(false)
-
-    - name: Return a node to service unverified, if its old version locks the run out
-      block:
-        - name: Require consent, and wait until the node has caught up
-          dbfleet.upgrade.fleet_step: {step: cloudant_db.prepare_unverified_return}
-
-        - name: Complete the catch-up, and end maintenance mode
-          when: cloudant_db_returns_unverified
-          block:
-            - name: Let the node answer outside the load balancers (nolb)
-              ansible.builtin.import_tasks: set_mode.yml
-              vars:
-                __cloudant_db_mode: nolb
-
-            - name: Wait for the last missed writes
-              dbfleet.upgrade.fleet_step: {step: cloudant_db.catch_up_unverified}
-
-            - name: Disable the maintenance mode of the unverified node
-              ansible.builtin.import_tasks: set_mode.yml
-              vars:
-                __cloudant_db_mode: disabled
-      rescue:
-        - name: Add the reason why the unverified node cannot return
-          dbfleet.upgrade.fleet_step: {step: cloudant_db.add_failed_return}
-
-        - name: Withdraw a failed node that answers clients
-          ansible.builtin.include_tasks: withdraw.yml
-          when: cloudant_db_withdraws | default(false)
 
     - name: Clear the maintenance state if the node still serves, and report the failure
       dbfleet.upgrade.fleet_step: {step: cloudant_db.report_failure}

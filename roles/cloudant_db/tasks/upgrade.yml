@@ -15,13 +15,6 @@
     - name: Return the node to service
       ansible.builtin.include_tasks: rejoin.yml
   rescue:
-    - name: Load the state of the failed step
-      dbfleet.upgrade.fleet_step: {step: cloudant_db.load_failure}
-
-    - name: Withdraw a failed node that answers clients
-      ansible.builtin.include_tasks: withdraw.yml
-      when: cloudant_db_withdraws | default(false)
-
     - name: Report the failure, and allow the rollback of a member that does not answer
       dbfleet.upgrade.fleet_step: {step: cloudant_db.fail_upgrade}
   always:

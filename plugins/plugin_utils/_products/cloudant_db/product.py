@@ -29,7 +29,7 @@ from ..._versions import release
 from ..cloudant.local import installer_footprint
 from . import configuration
 from .scope import CloudantDb
-from .steps import detection, maintenance, rejoin, remote, rollback, upgrade, withdrawal
+from .steps import detection, maintenance, rejoin, remote, rollback, upgrade
 from .steps.preflight import preflight
 
 REMOVES_FORMATS = "Removes 00-dbfleet-rollback.ini, if it exists and no rollback needs it"
@@ -135,8 +135,6 @@ PRODUCT = Product(
         maintenance.await_rotation,
         maintenance.complete_baseline,
         maintenance.cancel_maintenance,
-        withdrawal.load_failure,
-        withdrawal.record_withdrawal,
         maintenance.clear_state,
         maintenance.clear_records,
         rejoin.await_cluster,
@@ -145,14 +143,11 @@ PRODUCT = Product(
         rejoin.compare_checkpoints,
         rejoin.apply_missed_security,
         rejoin.compare_service,
-        rejoin.catch_up_unverified,
         rejoin.verify_cluster,
         rollback.prepare_rollback,
         rollback.undo,
         rollback.record_failure,
         rollback.add_failure,
-        rollback.prepare_unverified_return,
-        rollback.add_failed_return,
         rollback.report_failure,
         remote.find_stranded,
         remote.await_sync,

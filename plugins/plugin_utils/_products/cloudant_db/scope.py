@@ -83,8 +83,6 @@ class CloudantDb(ProductScope):
     debconf_mode = Fact("")  # the value to restore
     admitted = Fact(False)  # it serves before its first full comparison
     is_nolb = Fact(False)  # it answers clients, while /_up keeps it out of the load balancers
-    withdraws = Fact(False)  # it has failed while it answers clients, so withdraw.yml must follow
-    returns_unverified = Fact(False)  # it has caught up in maintenance mode, and returns without a comparison
     returned_at = Fact(0.0)  # when this run returned the node to service; 0.0 until then
     members = Fact[list[Facts]]([])  # the nodes of cloudant_cluster_info after the restart, this one first
     sync = Fact[Result]({})  # the result of cloudant_sync, or of the latest poll of the checkpoints

@@ -224,7 +224,10 @@ def _await_balancers(db: CloudantDb, state: str) -> str:
 
 def await_drain(db: CloudantDb) -> None:
     """Require that the load balancers stop sending requests to a node of Cloudant Local."""
-    fail_on(_await_balancers(db, "enabled"))
+    if error := _await_balancers(db, "enabled"):
+        # CAST has no nolb mode that would drain the node first, so it returns to service if it still gets requests.
+        set_mode(db, "disabled")
+        raise FleetError(error)
 
 
 def await_rotation(db: CloudantDb) -> None:
@@ -248,6 +251,32 @@ def complete_baseline(db: CloudantDb) -> None:
         db.fleet.safe_state = IN_MAINTENANCE
 
 
+def set_mode(db: CloudantDb, state: str) -> None:
+    """Set a state of cloudant_maintenance, without waiting for peers or load balancers to see it."""
+    options = {"state": state, "node": db.node["name"] or None, "wait": db.maintenance_wait}
+    if db.is_couchdb:
+        db.api_client.call("cloudant_maintenance", host=db.endpoint["host"], **options, **db.api_options)
+    else:
+        db.host.call("cloudant_maintenance", via="cast", port=db.port, ssl=db.ssl, **options, **db.client_options)
+
+
+def enter_nolb(db: CloudantDb) -> None:
+    """Let the node answer clients, while /_up keeps it out of the load balancers."""
+    set_mode(db, "nolb")
+    db.admitted = False
+    db.is_nolb = True
+    if db.fleet.safe_state:
+        db.fleet.safe_state = OUT_OF_ROTATION
+
+
+def _return_to_maintenance(db: CloudantDb) -> None:
+    set_mode(db, "enabled")
+    db.admitted = False
+    db.is_nolb = False
+    if db.fleet.safe_state:
+        db.fleet.safe_state = IN_MAINTENANCE if db.is_couchdb else NO_ROLLBACK
+
+
 def stop_server(db: CloudantDb) -> None:
     """Close the port, which clients retry. The next swap starts the server again."""
     live_process.expect_restart(db.fleet)
@@ -255,6 +284,25 @@ def stop_server(db: CloudantDb) -> None:
     db.admitted = False
     if db.fleet.safe_state:
         db.fleet.safe_state = STOPPED
+
+
+def withdraw(db: CloudantDb, is_isolated: bool = False) -> None:
+    """Take a node that failed verification into maintenance mode, or stop it if no peer can read its users for it.
+
+    A node that is neither open nor isolated is left as it is: still in maintenance mode, or back in service.
+    """
+    if not is_isolated and not db.is_open:
+        return
+    began = time.time()  # a server closes its port long before a slow stop ends
+    try:
+        if db.is_single or is_isolated:
+            stop_server(db)
+        else:
+            _return_to_maintenance(db)
+    except ModuleError as error:  # it must not hide the reason for the withdrawal
+        console.show(f"{db.host.name}  the node could not be taken out of service: {error.problem}")
+        return
+    outage.begin(db.fleet, ends_with_swap=db.is_single, since=began)
 
 
 def cancel_maintenance(db: CloudantDb) -> None:

@@ -40,8 +40,7 @@ from ..health import answers_clients, exposes_shards, is_isolated, of_cluster, r
 from ..lockout import is_lockout
 from ..scope import CloudantDb
 from ..verification import difference_message, fingerprint, may_answer, unaccepted
-from .maintenance import IN_SERVICE, mark_unverified, settle_config
-from .withdrawal import record_nolb, withdraw
+from .maintenance import IN_SERVICE, enter_nolb, mark_unverified, set_mode, settle_config, withdraw
 
 REJOIN_RETRIES = 30
 MIN_POLL_SECONDS = 2
@@ -74,7 +73,9 @@ def await_cluster(db: CloudantDb) -> None:
             withdraw(db, is_isolated=True)
         raise FleetError(error)
     db.members = cluster["nodes"]
-    if db.is_single and db.members[0]["up"]["status"] == "ok":
+    if db.is_single and db.members[0]["up"]["status"] != "ok":  # as release 0.4.0 may have left it
+        set_mode(db, "disabled")
+    if db.is_single:
         outage.end(db.fleet)
     db.admitted = db.is_single
     db.is_nolb = False
@@ -82,8 +83,6 @@ def await_cluster(db: CloudantDb) -> None:
 
 def compare_node(db: CloudantDb) -> None:
     """Compare what can be seen in maintenance mode, and fail on a difference that is not accepted."""
-    if db.is_single:  # it may have left maintenance mode only now
-        outage.end(db.fleet)
     db.observe_data("compared")
     differences = unaccepted(db.baseline, db.node, db.fleet.accept)
     # After a rollback, changed views are reported only once the node serves again, by verify_cluster.
@@ -100,7 +99,7 @@ def compare_service(db: CloudantDb) -> None:
     if not db.is_couchdb:
         return
     if not db.is_open:
-        record_nolb(db)
+        enter_nolb(db)
     try:
         _observe_service(db)
     except FleetError:
@@ -184,11 +183,11 @@ def sync_over_http(db: CloudantDb, name: str) -> None:
     db.sync = db.api_client.call("cloudant_sync", **options, **db.api_options)
 
 
-def catch_up_unverified(db: CloudantDb) -> None:
+def catch_up_unverified(db: CloudantDb, name: str) -> None:
     """Wait in the mode nolb for the last missed writes of a node that returns without a comparison."""
-    record_nolb(db)
+    enter_nolb(db)
     with _withdrawn_on_failure(db):
-        sync_over_http(db, db.stranded or db.node["name"])
+        sync_over_http(db, name)
 
 
 def compare_checkpoints(db: CloudantDb) -> None:

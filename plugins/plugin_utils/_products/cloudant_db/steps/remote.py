@@ -17,7 +17,7 @@ from ...._steps.errors import reason
 from ..detection import DbNode, addresses
 from ..health import stranded
 from ..scope import CloudantDb
-from .rejoin import require_same_security, sync_over_http
+from .rejoin import catch_up_unverified, require_same_security, sync_over_http
 
 
 def find_stranded(db: CloudantDb) -> None:
@@ -33,7 +33,6 @@ def find_stranded(db: CloudantDb) -> None:
 
 def await_sync(db: CloudantDb) -> None:
     """Require the operator's consent, and that a member has caught up and has its peers' _security objects."""
-    db.returns_unverified = False
     if ACCEPT_PARTIAL not in db.fleet.accept:
         problem = "Without SSH, its data and its service cannot be compared with those before the change"
         raise FleetError(problem, remedy=f"restore SSH and run again, or add {ACCEPT_PARTIAL} to fleet_accept")
@@ -44,7 +43,7 @@ def await_sync(db: CloudantDb) -> None:
     except FleetError as error:
         raise FleetError(f"{error} If you know that it has caught up, add sync-unproved to fleet_accept") from error
     require_same_security(db)
-    db.returns_unverified = True
+    catch_up_unverified(db, db.stranded)
 
 
 def report_recovery(db: CloudantDb) -> None:

@@ -14,9 +14,9 @@ and it must first catch up. Every failure that leaves the node out of service sa
 
 from __future__ import annotations
 
-from .....module_utils._errors import FleetError
+from .....module_utils._errors import FleetError, problem_of
 from .....module_utils._verdict import ACCEPT_PARTIAL
-from ...._steps.errors import error_of, reason
+from ...._steps.errors import reason
 from ..health import not_serving
 from ..lockout import is_lockout
 from ..scope import CloudantDb
@@ -31,7 +31,7 @@ from .maintenance import (
     mark_unverified,
     record_outage,
 )
-from .rejoin import sync_missed_security, sync_over_http
+from .rejoin import catch_up_unverified, sync_missed_security, sync_over_http
 from .upgrade import load_state
 
 
@@ -71,12 +71,8 @@ def add_failure(db: CloudantDb) -> None:
     db.rollback_error += f" {reason(db.variables['ansible_failed_result'])}"
 
 
-def prepare_unverified_return(db: CloudantDb) -> None:
-    """Let a node catch up whose old version locks the run out too, which says nothing against the node."""
-    db.returns_unverified = False
-    is_locked_out = db.restored and is_lockout(db.rollback_error)
-    if not is_locked_out:
-        return
+def _serve_unverified(db: CloudantDb) -> None:
+    """Return a node to service whose old version locks the run out too, which says nothing against the node."""
     mark_unverified(db)  # its baselines stay for recover
     db.fleet.fingerprint = {"level": "copies", "differences": [], "skipped": ["everything, because of the lockout"]}
     db.query_health()
@@ -87,17 +83,18 @@ def prepare_unverified_return(db: CloudantDb) -> None:
     # A member that has not caught up would serve stale data.
     sync_over_http(db, db.node["name"])
     sync_missed_security(db)
-    db.returns_unverified = True
-
-
-def add_failed_return(db: CloudantDb) -> None:
-    """Append why an unverified node stays out of service to the rollback's error."""
-    problem = error_of(db.variables["ansible_failed_result"]).problem
-    db.rollback_error += f" The node could not return to service: {problem}."
+    catch_up_unverified(db, db.node["name"])
+    options = {"host": db.endpoint["host"], "wait": db.maintenance_wait, **db.api_options}
+    db.api_client.call("cloudant_maintenance", state="disabled", **options)
 
 
 def report_failure(db: CloudantDb) -> None:
     """Fail with the rollback's error, and with the node's state if it is out of service."""
+    if db.restored and is_lockout(db.rollback_error):
+        try:
+            _serve_unverified(db)
+        except FleetError as error:
+            db.rollback_error += f" The node could not return to service: {problem_of(error)}."
     clear_state(db)
     db.fleet.out_of_service = db.up_status != "ok"
     if db.fleet.out_of_service:

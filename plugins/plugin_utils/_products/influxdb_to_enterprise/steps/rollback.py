@@ -145,19 +145,19 @@ def _check_removal(db: ToEnterprise, accepted: list[str]) -> None:
     db.cluster_client.dry_run.call("influxdb_cluster_member", **options)
 
 
-def stop_data_node(db: ToEnterprise) -> None:
-    """Stop the data node, and keep others from starting it while the next task removes it from the cluster."""
-    db.endpoints = modules.endpoints(db)
+def remove_data_node(db: ToEnterprise) -> None:
+    """Stop the data node, and remove it from the cluster while nothing can start it."""
     outage.begin(db.fleet)
     # remove-data wipes a running node, including its hinted handoff queues. A stopped node keeps its files.
     db.host.call("influxdb_join", state="stopped", state_dir=db.fleet.state_dir)
-    service = db.server["service"]["name"]
-    db.host.call("node_hold", state="stopped", service=service, state_dir=db.fleet.state_dir, binary=db.fleet.binary)
-
-
-def release_data_node(db: ToEnterprise) -> None:
-    """Allow the service to start again."""
-    db.host.call("node_hold", state="released", state_dir=db.fleet.state_dir, binary=db.fleet.binary)
+    # The stopped node cannot be read. The previous step has compared its replicas.
+    options = modules.member_options(db, "absent", force=True, accept=[ACCEPT_PARTIAL])
+    hold_options = {"state_dir": db.fleet.state_dir, "binary": db.fleet.binary}
+    db.host.call("node_hold", state="stopped", service=db.server["service"]["name"], **hold_options)
+    try:
+        db.cluster_client.call("influxdb_cluster_member", **options)
+    finally:
+        db.host.call("node_hold", state="released", **hold_options)
 
 
 def keep_data_node(db: ToEnterprise) -> None:

@@ -103,13 +103,13 @@ def test_it_fails_without_progress(catch_up):
         catch_up(BusyCluster(missed=200, rate=0))
 
 
-@pytest.mark.parametrize("step", [rejoin.compare_service, rejoin.catch_up_unverified])
+@pytest.mark.parametrize("step", [rejoin.compare_service, lambda db: rejoin.catch_up_unverified(db, C)])
 def test_a_member_without_the_last_missed_writes_does_not_return(monkeypatch, step):
     monkeypatch.setattr(rejoin, "exposes_shards", Mock(return_value=True))
     behind = {"failed": True, "msg": "behind"}
-    db, _modules = node({"node_service": {"objection": ""}, "cloudant_sync": behind})
+    db, modules = node({"cloudant_maintenance": {}, "node_service": {"objection": ""}, "cloudant_sync": behind})
     db.members = [{"name": C}]
     db.baseline = {"replicated": True}
     with pytest.raises(FleetError, match="behind"):
         step(db)
-    assert db.withdraws
+    assert [call["state"] for call in modules.arguments("cloudant_maintenance")] == ["nolb", "enabled"]

@@ -35,7 +35,6 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant
     remote,
     rollback,
     upgrade,
-    withdrawal,
 )
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils import evidence
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import ROLES, scripted
@@ -221,27 +220,22 @@ def modes_and_comparisons(modules):
 
 @pytest.mark.parametrize("upgrading", [True, False])
 @pytest.mark.parametrize(
-    ("service", "is_rejected"), [(objecting(""), False), (objecting("service-changed"), True), (NO_RESPONSE, True)]
+    ("service", "calls"),
+    [
+        (objecting(""), ["nolb", "compared"]),
+        (objecting("service-changed"), ["nolb", "compared", "enabled"]),
+        (NO_RESPONSE, ["nolb", "compared", "enabled"]),
+    ],
 )
-def test_a_member_is_compared_while_it_answers_outside_the_balancers(upgrading, service, is_rejected):
-    results = {"cloudant_baseline": {"replicated": False}, "node_service": service}
+def test_a_member_is_compared_while_it_answers_outside_the_balancers(upgrading, service, calls):
+    results = {"cloudant_baseline": {"replicated": False}, "cloudant_maintenance": {}, "node_service": service}
     db, modules = node(results, cloudant_db_upgrading=upgrading, fleet_standing=maintenance.IN_MAINTENANCE)
+    is_rejected = "enabled" in calls
     rejoin.compare_node(db)
     with pytest.raises(FleetError) if is_rejected else nullcontext():
         rejoin.compare_service(db)
-    assert (modes_and_comparisons(modules), db.unverified, db.withdraws) == (["compared"], is_rejected, is_rejected)
-    assert db.fleet.safe_state == maintenance.OUT_OF_ROTATION
-
-
-@pytest.mark.parametrize(
-    ("result", "state"),
-    [({"after": {}, "seconds": 0.1}, maintenance.IN_MAINTENANCE), ({"msg": "No"}, maintenance.OUT_OF_ROTATION)],
-)
-def test_only_a_successful_withdrawal_is_reported(result, state):
-    db, _modules = node({}, fleet_standing=maintenance.OUT_OF_ROTATION, __cloudant_db_withdrawal=result)
-    db.withdraws = True
-    withdrawal.record_withdrawal(db)
-    assert (db.fleet.safe_state, db.withdraws) == (state, False)
+    assert (modes_and_comparisons(modules), db.unverified) == (calls, is_rejected)
+    assert (db.fleet.safe_state == maintenance.IN_MAINTENANCE) is is_rejected
 
 
 @pytest.mark.parametrize(
@@ -286,12 +280,12 @@ def test_cloudant_needs_its_baseline_once_the_installer_has_run(swap, restarted)
 
 
 def test_cloudant_goes_back_into_maintenance_mode_if_its_service_differs():
-    results = {"cloudant_cluster_info": HEALTHY, "node_service": objecting("any")}
-    db, _modules = node(results, cloudant_db_flavour="cloudant", cloudant_db_record=HEALTHY)
+    results = {"cloudant_cluster_info": HEALTHY, "cloudant_maintenance": {}, "node_service": objecting("any")}
+    db, modules = node(results, cloudant_db_flavour="cloudant", cloudant_db_record=HEALTHY)
     db.baseline = {"replicated": False}
     with pytest.raises(FleetError, match="any"):
         rejoin.verify_cluster(db)
-    assert db.withdraws
+    assert [(call["state"], call["via"]) for call in modules.arguments("cloudant_maintenance")] == [("enabled", "cast")]
 
 
 def test_the_service_is_compared_before_maintenance_mode_ends():
@@ -315,34 +309,36 @@ def test_a_node_that_does_not_rejoin_is_reported_with_the_reason():
 @pytest.mark.parametrize("status", ["ok", "nolb"])
 @pytest.mark.parametrize("is_single", [True, False])
 def test_only_a_single_node_may_serve_before_it_has_rejoined(is_single, status):
-    results = {"cloudant_cluster_info": {**HEALTHY, "nodes": [server(status)]}}
-    db, _modules = node(results, cloudant_db_record=HEALTHY)
+    results = {"cloudant_cluster_info": {**HEALTHY, "nodes": [server(status)]}, "cloudant_maintenance": {}}
+    db, modules = node(results, cloudant_db_record=HEALTHY)
     db.next_version = "3.2.2"
     db.node = SINGLE if is_single else NODE
     with nullcontext() if is_single else pytest.raises(FleetError, match="stale data"):
         rejoin.await_cluster(db)
-    assert db.admitted
-    assert db.withdraws is not is_single
+    single_modes = [] if status == "ok" else ["disabled"]
+    assert modes_and_comparisons(modules) == (single_modes if is_single else ["enabled"])
+    assert (db.admitted or db.is_nolb) is is_single
 
 
-def test_the_drain_of_cloudant_fails_if_a_balancer_keeps_sending_requests():
+def test_cloudant_returns_to_service_if_a_balancer_keeps_sending_requests():
     page = {
         "backends": [{"servers": [{"name": "a", "address": None, "out": False, "status": "UP", "check_code": 200}]}]
     }
-    results = {"haproxy_info": page}
+    results = {"haproxy_info": page, "cloudant_maintenance": {}}
     db, modules = node(
         results, cloudant_db_balancers=[BALANCER], cloudant_db_maintenance_wait=2, cloudant_db_flavour="cloudant"
     )
     with pytest.raises(FleetError, match="http://lb/stats shows a as UP"):
         maintenance.await_drain(db)
-    assert modules.names == ["haproxy_info"] * 3
+    assert modules.names == [*["haproxy_info"] * 3, "cloudant_maintenance"]
+    assert modules.arguments("cloudant_maintenance")[0].items() >= {"state": "disabled", "delegate": None}.items()
 
 
 def stranded_node(accept, security=()):
     results = {"cloudant_node_info": server("maintenance_mode"), "cloudant_cluster_info": {}, "cloudant_sync": {}}
     results["cloudant_security_sync"] = {"differences": list(security)}
     variables = {"cloudant_db_cluster_hosts": ["a", "b"], "fleet_accept": accept, "fleet_unreachable": "No route."}
-    db, modules = node({**results}, others={"b": {}}, **variables)
+    db, modules = node({**results, "cloudant_maintenance": {}}, others={"b": {}}, **variables)
     remote.find_stranded(db)
     return db, modules
 
@@ -351,8 +347,6 @@ def stranded_node(accept, security=()):
 def test_a_node_without_ssh_catches_up_before_it_returns(accept, syncs):
     db, modules = stranded_node([*accept, "verification-partial"])
     remote.await_sync(db)
-    if db.returns_unverified:
-        rejoin.catch_up_unverified(db)
     remote.report_recovery(db)
     assert [one["node"] for one in modules.arguments("cloudant_sync")] == ["couchdb@a"] * syncs
     assert {arguments["delegate"] for _name, arguments in modules.calls} == {"localhost"}
@@ -632,7 +626,18 @@ def test_converted_data_stops_the_rollback_also_without_an_api():
     ("nodes", "api", "calls", "status"),
     [
         (NODES[:1], LOCKED, [], "ok"),
-        (NODES, {}, ["cloudant_sync", "cloudant_security_sync"], "ok"),
+        (
+            NODES,
+            {},
+            [
+                "cloudant_sync",
+                "cloudant_security_sync",
+                "cloudant_maintenance",
+                "cloudant_sync",
+                "cloudant_maintenance",
+            ],
+            "ok",
+        ),
         (NODES, LOCKED, ["cloudant_sync"], "maintenance_mode"),
     ],
 )
@@ -643,9 +648,6 @@ def test_an_old_version_that_locks_serves_unverified_once_it_has_caught_up(nodes
     db.node, db.next_version, db.restored, db.rollback_error = {**NODE, "nodes": nodes}, "3.2.2", True, LOCKED["msg"]
     if len(nodes) > 1:
         db.host.set(fleet_accept=["verification-partial"])
-    with nullcontext() if status == "ok" else pytest.raises(FleetError):
-        rollback.prepare_unverified_return(db)
-    assert db.returns_unverified is (not api)
     with pytest.raises(FleetError, match="lockout"):
         rollback.report_failure(db)
     assert [name for name in modules.names if name in results] == calls
@@ -657,10 +659,6 @@ def test_an_old_version_that_locks_serves_unverified_once_it_has_caught_up(nodes
 def test_a_lockout_is_no_reason_to_return_a_node_to_its_balancer(nodes, configured):
     db, _modules = node({"cloudant_node_info": server("maintenance_mode")}, cloudant_db_balancers=configured)
     db.node, db.restored, db.rollback_error = {**NODE, "nodes": nodes}, True, LOCKED["msg"]
-    with pytest.raises(FleetError) as refusal:
-        rollback.prepare_unverified_return(db)
-    db.host.set(ansible_failed_result={"msg": str(refusal.value)})
-    rollback.add_failed_return(db)
     with pytest.raises(FleetError, match="verification-partial is not in fleet_accept"):
         rollback.report_failure(db)
     assert db.fleet.out_of_service
@@ -753,7 +751,7 @@ def test_the_stop_of_a_withdrawn_node_counts_as_downtime(monkeypatch):
         return {}
 
     db, _modules = node({"node_hold": slow_stop}, cloudant_db_node=SINGLE, cloudant_db_admitted=True)
-    withdrawal.withdraw(db)
+    maintenance.withdraw(db)
     assert outage.total(db.fleet)["downtime"] == 20
 
 

@@ -77,17 +77,17 @@ def test_an_unreadable_configuration_is_a_finding_and_no_secret_becomes_a_fact()
 
 def test_a_shared_secret_replaces_the_password_for_the_meta_nodes_only():
     db, modules = scope({"influxdb_cluster_member": {}, "influxdb_join": {}, "node_hold": {}}, secret="the secret")
-    rollback.compare_replicas(db)
+    rollback.remove_data_node(db)
     [call] = modules.arguments("influxdb_cluster_member")
     assert (call.get("password"), call["shared_secret"], call["data_password"]) == (None, "the secret", "the password")
-    assert call["delegate"] == "jump"
+    assert (modules.names[0], call["delegate"]) == ("influxdb_join", "jump")
 
 
 def test_nothing_can_start_a_data_node_while_it_is_removed():
-    db, modules = scope({"influxdb_join": {}, "node_hold": {}})
-    rollback.stop_data_node(db)
-    rollback.release_data_node(db)
-    assert [call["state"] for _name, call in modules.calls[1:]] == ["stopped", "released"]
+    db, modules = scope({"influxdb_cluster_member": FAILED, "influxdb_join": {}, "node_hold": {}})
+    with pytest.raises(FleetError):
+        rollback.remove_data_node(db)
+    assert [call["state"] for _name, call in modules.calls[1:]] == ["stopped", "absent", "released"]
 
 
 def test_the_comparison_copies_late_writes_once():
