@@ -44,7 +44,8 @@ options:
     description:
       - The member's C(host:port), which all other members must be able to reach. Use C(http-bind-address) of a meta
         node (8091), and C(bind-address) of a data node (8088).
-      - The cluster lists a node under its own C(hostname) setting. Any of its names adds it. A removal needs that name or its IP address.
+      - The cluster lists a node under its own C(hostname) setting. Any of its names adds it.
+        A removal needs that name, or an IP address to which it resolves.
     type: str
     required: true
   state:

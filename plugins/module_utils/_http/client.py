@@ -82,6 +82,8 @@ class HttpClient(object):
             yield self._http.getresponse()
         except TLS_ERRORS as error:
             self.close()
+            if "timed out" in str(error):  # Python 2.7 raises no socket.timeout with TLS
+                raise connection.unreachable(self.url, str(error), self._server)
             raise connection.untrusted(self.url, str(error))
         except (EnvironmentError, HTTPException) as error:
             self.close()

@@ -40,11 +40,11 @@ def require_reachable_names(members, leader_host, address, own_address):
     """Fail unless the joining node at an address and the members can use each other's names. Return warnings."""
     # A joining data node asks only the first meta node (services/meta/client.go, Status).
     first_meta = members.addresses("meta")[0]
-    if _is_loopback(first_meta):
+    if is_loopback(first_meta):
         problem = "The meta node calls itself {0}, which {1} cannot reach from another machine"
         problem = problem.format(first_meta, address)
         remedy = META_REMEDY
-    elif own_address and _is_loopback(own_address):
+    elif own_address and is_loopback(own_address):
         problem = "{0} calls itself {1}, which the members cannot reach from another machine"
         problem = problem.format(address, own_address)
         remedy = REMEDY
@@ -60,7 +60,7 @@ def require_reachable_names(members, leader_host, address, own_address):
     return ["{0}. If the nodes are on several machines, {1}".format(problem, remedy)]
 
 
-def _is_loopback(address):
+def is_loopback(address):
     # type: (str) -> bool
     host, _port = split_address(address)
     return bool(LOOPBACK.match(host))
@@ -69,7 +69,7 @@ def _is_loopback(address):
 def _machine(address, leader_host, resolve):
     # type: (str, str, Callable[[str], List[str]]) -> Set[str]
     """Return what identifies the machine that the leader reaches at an address. It is empty if that is unknown."""
-    host, _port = split_address(leader_host if _is_loopback(address) else address)
+    host, _port = split_address(leader_host if is_loopback(address) else address)
     return {THIS_MACHINE if _is_own(ip_address) else ip_address for ip_address in resolve(host)}
 
 

@@ -8,8 +8,8 @@ A cluster lists a node under the node's own hostname setting, not under the addr
 at an unlisted address is asked what it calls itself. If it does not say, the addresses are compared as this host
 resolves them. InfluxDB Enterprise documents no such request for data nodes, and gets none.
 
-A removal accepts only the listed address or an IP address: another name may be that of a member that has already left,
-and now lead to its replacement.
+A removal accepts only the listed address, or an IP address to which that resolves. Another name may be that of a member
+that has left, and lead to its replacement. And a replaced machine that starts again still has the member's name.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -17,24 +17,22 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
-import re
 
 from ..._errors import FleetError
 from ..._http import connection
 from ..._http.addresses import split_address
 from ..._release import is_open_cluster
 from .data_nodes import PROBE_TIMEOUT
+from .hostnames import is_loopback
 from .leader import meta_target
 
 try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
 
     Member = Dict[str, Any]
     Params = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
-
-IP_ADDRESS = re.compile(r"[0-9.]+$|.*:")
 
 Identity = collections.namedtuple("Identity", ["member", "own_address"])
 """The member at an address, or None; and the address under which the node is or would be listed, or None if unknown."""
@@ -50,13 +48,17 @@ def listed_member(members, kind, address):
 
 
 class Members(object):
-    """The members that the leader has listed. resolve returns the IP addresses of a host."""
+    """The members that the leader has listed. resolve returns the IP addresses of a host.
+
+    other_cluster: for each data node that was asked and is no member, the meta nodes that it has joined instead.
+    """
 
     def __init__(self, params, connect, listed, data_nodes, resolve):
         # type: (Params, Callable[[Params], Any], List[Member], Any, Callable[[str], List[str]]) -> None
         self.listed = listed
         self.data_nodes = data_nodes(params, listed)
         self.resolve = resolve
+        self.other_cluster = {}  # type: Dict[str, List[str]]
         self._params = params
         self._connect = connect
 
@@ -85,15 +87,46 @@ class Members(object):
             identity = self._compare_resolved(kind, host, port)
         if not identity.member:
             return identity
-        if to_remove and not IP_ADDRESS.match(host):
+        if to_remove and host not in self._resolved(identity.own_address):
             raise FleetError(
-                "{0} is not listed, but leads to the member {1}".format(address, identity.own_address),
-                remedy="if you mean that member, set address to " + identity.own_address,
+                "{0} is not listed, but the node there has the name of the member {1}".format(
+                    address, identity.own_address
+                ),
+                remedy="check that this member is the machine to remove, and not its replacement. Then set address to "
+                + identity.own_address,
                 reason="address",
             )
         if kind == "data":
             self.data_nodes.add_alias(identity.own_address, address)
         return identity
+
+    def _resolved(self, address):
+        # type: (str) -> Set[str]
+        host, _port = split_address(address)
+        return set(self.resolve(host))
+
+    def leads_elsewhere(self, own_address, address):
+        # type: (str, str) -> bool
+        """Return whether the name that the node at an address gives itself resolves only to other IP addresses."""
+        by_name = self._resolved(own_address)
+        reached = self._resolved(address)
+        if any(is_loopback(ip_address) for ip_address in by_name | reached):  # Debian gives its own name 127.0.1.1
+            return False
+        return bool(by_name and reached) and by_name.isdisjoint(reached)
+
+    def name_warnings(self, address, own_address):
+        # type: (str, Optional[str]) -> List[str]
+        """Warn if the members may not reach a node under its own name. They do not try that when it joins."""
+        if not own_address or is_loopback(own_address):
+            return []
+        if self.leads_elsewhere(own_address, address):
+            doubt = "resolves to another IP address"
+        elif not self._resolved(own_address) and all(self._resolved(member["address"]) for member in self.listed):
+            doubt = "does not resolve"
+        else:
+            return []
+        template = "{0} calls itself {1}, which {2} on this host. Check that the members reach it by that hostname"
+        return [template.format(address, own_address, doubt)]
 
     def _ask_data_node(self, address):
         # type: (str) -> Optional[Identity]
@@ -104,6 +137,8 @@ class Members(object):
         if status is None:
             return None
         has_joined = bool(set(status["meta_addresses"]).intersection(self.addresses("meta")))
+        if not has_joined:
+            self.other_cluster[address] = status["meta_addresses"]
         return self._identity("data", status["address"], has_joined)
 
     def _ask_meta_node(self, address):

@@ -66,9 +66,13 @@ def set_member(params, connect, check_mode, sleep, data_nodes=DataNodes, resolve
     if should_exist and member:
         if kind == "data":
             _require_joined(leader.client, members.data_nodes, member["address"])
-        return {"changed": False, "member": member}
+        unchanged = {"changed": False, "member": member}  # type: Dict[str, Any]
+        warnings = members.name_warnings(params["address"], own_address)
+        return dict(unchanged, warnings=warnings) if warnings else unchanged
     if not member and own_address:
-        _require_unlisted(members, kind, params["address"], own_address)
+        has_been_replaced = not should_exist and members.leads_elsewhere(own_address, params["address"])
+        if not has_been_replaced:
+            _require_unlisted(members, kind, params["address"], own_address)
     if not should_exist and not member:
         return _already_absent(members, params)
 
@@ -212,10 +216,12 @@ def _prepare_addition(params, connect, leader, members, own_address, check_mode)
     nodes = members.data_nodes
     _require_cluster_address(params, nodes)
     warnings = require_reachable_names(members, leader.status["host"], params["address"], own_address)
+    warnings += members.name_warnings(params["address"], own_address)
     if params["kind"] == "meta":
         # The leader itself refuses a new node that does not respond.
         _require_majority(leader.status, _query_all_meta_nodes(params, connect, leader), without="")
     else:
+        _require_no_other_cluster(members, params["address"])
         warnings += _require_empty(nodes, params["address"], params["force"], check_mode)
         warnings += _login_warnings(members, params["address"])
 
@@ -226,6 +232,17 @@ def _prepare_addition(params, connect, leader, members, own_address, check_mode)
         )
         warnings = [template.format(**params)]
     return _Change(lambda: leader.client.add(params["kind"], params["address"]), warnings)
+
+
+def _require_no_other_cluster(members, address):
+    # type: (Members, str) -> None
+    meta_nodes = members.other_cluster.get(address)
+    if meta_nodes:
+        raise FleetError(
+            "{0} has joined the cluster of {1}".format(address, name_list(meta_nodes)),
+            remedy="correct address and meta_nodes, or remove the node from that cluster first",
+            reason="address",
+        )
 
 
 def _login_warnings(members, address):

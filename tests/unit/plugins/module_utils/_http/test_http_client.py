@@ -100,3 +100,14 @@ def test_a_missing_ca_file_is_reported():
     with pytest.raises(FleetError) as caught:
         HttpClient(dict(PARAMS, host="localhost", port=1, ssl=True, ca_path="/nowhere"), "a server")
     assert caught.value.facts["reason"] == "tls" and "ca_path" in str(caught.value)
+
+
+def test_a_silent_server_is_not_blamed_on_its_certificate(request):
+    listener = socket.socket()
+    request.addfinalizer(listener.close)
+    listener.bind(("127.0.0.1", 0))
+    listener.listen(1)
+    params = dict(PARAMS, host="127.0.0.1", port=listener.getsockname()[1], ssl=True, timeout=0.1)
+    with pytest.raises(FleetError) as caught:
+        HttpClient(params, "InfluxDB").send("GET", "/")
+    assert caught.value.facts["reason"] == "unreachable"

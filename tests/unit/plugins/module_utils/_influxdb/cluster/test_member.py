@@ -20,6 +20,7 @@ META = {"id": 1, "kind": "meta", "address": "meta1:8091", "tcp_address": "meta1:
 DATA = {"id": 2, "kind": "data", "address": "data1:8088", "tcp_address": "data1:8088", "version": "1.8.11-c1.2.0"}
 META["http_address"], DATA["http_address"] = "meta1:8091", "data1:8086"
 HOSTS = {"meta1": ["192.0.2.1"], "data1": ["192.0.2.2"], "192.0.2.2": ["192.0.2.2"], "alias": ["192.0.2.2"]}
+HOSTS["192.0.2.8"] = ["192.0.2.8"]
 OWN, OTHER = {"address": "data1:8088", "error": None}, {"address": "data2:8088", "error": None}
 THIRD = dict(OTHER, address="data3:8088")
 WEEK = {"start": "2026-12-07T00:00:00Z", "end": "2026-12-14T00:00:00Z", "truncated": None}
@@ -358,7 +359,8 @@ def test_localhost_is_refused_only_between_machines(meta, own, check_mode):
     leader, nodes = Leader([dict(META, address=meta)]), calling_itself(own)
     assert "set hostname" in failure_of(leader, check_mode, nodes)["msg"]
     assert leader.asked == []
-    assert change(leader, True, nodes, address="meta1:8088")[0]["warnings"] == []
+    beside_meta = calling_itself(own.replace("data1", "meta1"))
+    assert change(leader, True, beside_meta, address="meta1:8088")[0]["warnings"] == []
     assert "set hostname" in change(leader, True, nodes, address="unresolved:8088")[0]["warnings"][0]
 
 
@@ -377,3 +379,22 @@ def test_a_leader_that_is_lost_after_the_request_leaves_a_change():
             return Leader.status(self)
 
     assert failure_of(Lost([META]))["changed"]
+
+
+def test_a_replaced_machine_does_not_stand_for_its_replacement():
+    leader = Leader([META, DATA])
+    old = {"address": "192.0.2.8:8088", "nodes": calling_itself("data1:8088", ["meta1:8091"])}
+    assert failure_of(leader, state="absent", **old)["reason"] == "address"
+    assert "another IP address" in change(leader, **old)[0]["warnings"][0]
+    old["nodes"] = calling_itself("data1:8088")
+    assert not change(leader, state="absent", **old)[0]["changed"]
+    assert leader.asked == []
+
+
+def test_a_hostname_that_does_not_resolve_is_warned_of():
+    [warning] = change(Leader([META]), True, calling_itself("typo:8088"), address="192.0.2.2:8088")[0]["warnings"]
+    assert "typo:8088, which does not resolve" in warning
+
+
+def test_check_mode_refuses_a_node_of_another_cluster():
+    assert "foreign:8091" in failure_of(Leader([META]), True, calling_itself("data1:8088", ["foreign:8091"]))["msg"]
