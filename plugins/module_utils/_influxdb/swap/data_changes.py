@@ -148,7 +148,7 @@ class Metastore(DataChange):
         # type: (Callable[[str], None]) -> bool
         keep = os.path.join(self.directory, "metastore")
         params = dict(self.params, keep=keep, timeout=RESTORE_LIMIT)
-        source = Source(os_path(params["backup"]), params["sha256"])
+        source = Source(os_path(self.params["backup"]), self.params["sha256"])
         migration = Restore(params, source, self.run_command, self.clock)
         if migration.is_restored():
             return False
