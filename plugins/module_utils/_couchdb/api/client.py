@@ -160,13 +160,25 @@ class Client(DatabaseApi):
             nodes_by_range = self._get(database, "_shards")["shards"]
             return {shard_range: sorted(nodes) for shard_range, nodes in nodes_by_range.items()}
 
-    def bulk_shards(self):
-        # type: () -> Dict[str, Dict[str, List[str]]]
-        """Return the result of shards() for every database, or {} if the clustered port does not expose the shard map."""
+    def bulk_shards(self, is_late=None):
+        # type: (Optional[Callable[[], bool]]) -> Dict[str, Dict[str, List[str]]]
+        """Return the result of shards() for every database, or {} if the clustered port does not expose the shard map.
+
+        Once is_late() is true, no further page is requested, and this raises FleetError.
+        """
         if not NODE_PROXY.applies_to(self.api()):
             return {}
+        url, database_path = self._replica("_local", "_dbs")
+
+        def fetch(path):
+            # type: (str) -> Any
+            if is_late and is_late():
+                raise FleetError("reading the shard maps takes too long", reason="timeout")
+            return self._fetch(url, path)
+
         with self._parsing("the request for shard maps"):
-            return {document["_id"]: _nodes_by_range(document) for document in self._list_shard_maps()}
+            documents = read_pages(fetch, database_path, MAPS_PER_PAGE)
+            return {document["_id"]: _nodes_by_range(document) for document in documents}
 
     def shard_maps(self):
         # type: () -> Dict[str, Dict[str, Tuple[str, List[str]]]]

@@ -19,12 +19,12 @@ from .node import KEY, SECTIONS
 from .observer import FLAGGED_VALUES
 
 try:
-    from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 TIMEOUT = 5
-"""Seconds for a request. One for a frozen member waits until Erlang drops that member."""
+"""Seconds for a request, and for all shard maps. A request for a frozen member waits until Erlang drops that member."""
 RING_SIZE = 2**32
 ONE_AT_A_TIME = "Return the other members to service, and change one at a time (serial: 1)"
 
@@ -32,8 +32,9 @@ ONE_AT_A_TIME = "Return the other members to service, and change one at a time (
 class Availability(object):
     """The cluster without the member of this Erlang name. client can be that of any member."""
 
-    def __init__(self, client, name):
-        # type: (Any, str) -> None
+    def __init__(self, client, name, clock):
+        # type: (Any, str, Callable[[], float]) -> None
+        self._clock = clock
         self._client = client
         self._name = name
         self._shard_maps = None  # type: Optional[Dict[str, Dict[str, List[str]]]]
@@ -43,8 +44,9 @@ class Availability(object):
         # type: () -> Dict[str, Dict[str, List[str]]]
         """Return the nodes by database and range. They are read once."""
         if self._shard_maps is None:
+            deadline = self._clock() + TIMEOUT
             try:
-                self._shard_maps = self._client.bulk_shards()
+                self._shard_maps = self._client.bulk_shards(lambda: self._clock() > deadline)
             except FleetError as error:
                 self._shard_maps = {}
                 self._gaps = [_unchecked(error)]

@@ -366,7 +366,7 @@ def prepare(params, connect, run, clock, sleep):
     else:
         target = _target_by_http(params, node_params, connect)
         impatient = dict(params, timeout=min(params["timeout"], TIMEOUT))
-        availability = Availability(connect(impatient), target.name)
+        availability = Availability(connect(impatient), target.name, clock)
     observers = [Node(target.client)]  # type: List[Any]
     observers += _peers(params, target.name, connect)
     observers += _balancers(params, node_params, target.name)

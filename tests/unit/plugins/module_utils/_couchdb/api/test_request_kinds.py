@@ -77,6 +77,9 @@ def test_shard_maps_are_read_in_pages(monkeypatch):
     server.on("GET /_node/_local/_dbs/.*limit=3$", {"rows": rows[:3]})
     server.on('GET /_node/_local/_dbs/.*startkey="c"', {"rows": rows[2:]})
     assert sorted(server.client().bulk_shards()) == list("abcd")
+    late_at_second_page = [True, False]
+    with pytest.raises(FleetError, match="too long"):
+        server.client().bulk_shards(late_at_second_page.pop)
 
 
 @pytest.mark.parametrize(("path", "attempts"), [("/db/_design/app/_view/v", 1), ("/db/doc", 3)])

@@ -630,7 +630,7 @@ def test_other_members_out_of_service_are_warned_of(state, others, expected, che
 def test_only_databases_without_a_complete_ring_are_named(monkeypatch):
     low, high, whole = "00000000-7fffffff", "80000000-ffffffff", "00000000-ffffffff"
     maps = {"split": {whole: [ONE], low: [TWO], high: [THREE]}, "sole": {low: [TWO], high: [ONE]}}
-    monkeypatch.setattr(Client, "bulk_shards", lambda _client: maps)
+    monkeypatch.setattr(Client, "bulk_shards", lambda _client, _is_late: maps)
     [warning] = ensure(fake_cluster()[1])["warnings"]
     assert warning.endswith("shard ranges of sole")
 
