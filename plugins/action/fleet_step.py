@@ -145,6 +145,8 @@ def _run_step(name: str, host: Host, executor: TracingExecutor) -> Result:
     except Exception as error:  # A rollback depends on the facts that the step has set so far.
         executor.show_traceback(error)
         if isinstance(error, FleetError):
+            if acceptable := error.facts.get("acceptable"):
+                Fleet(host).acceptable += acceptable
             return {**error.fields(), **error.facts, "failed": True}
         if isinstance(error, AnsibleError):
             return {"msg": str(error), "failed": True}

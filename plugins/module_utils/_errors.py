@@ -43,6 +43,7 @@ class FleetError(Exception):
     """An error for the user: the problem, the expectation and the remedy.
 
     The module returns facts, such as reason='credentials', beside the message, so that callers need not parse it.
+    The fact acceptable lists the ids with which fleet_accept would excuse the error.
     """
 
     def __init__(self, found, expected=None, remedy=None, **facts):
@@ -65,6 +66,11 @@ class FleetError(Exception):
         if not self.expected:
             return self.problem
         return self.problem + ". Expected: " + self.expected
+
+    def with_facts(self, **facts):
+        # type: (Any) -> FleetError
+        """Return an error with the same text and these facts."""
+        return FleetError(self.problem, self.expected, self.remedy, **facts)
 
     def fields(self, key="msg"):
         # type: (str) -> Any

@@ -18,10 +18,11 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import time
 
 try:
-    from typing import Any, Iterable, Mapping, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Iterable, List, Mapping, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -34,6 +35,19 @@ ROLLOUT_BLOCKERS = (RELAPSED, REJECTED)
 """The findings of an upgraded node that hold the other nodes."""
 NOT_CHECKED = "not-checked"
 RELEASE_NOTE = "release-note"
+
+Remark = collections.namedtuple("Remark", ["sentence", "subjects"])
+"""A sentence for a finding, and keys for what it is about, which have no wording, count or time."""
+
+
+def sentences_of(remarks):
+    # type: (Iterable[Remark]) -> List[str]
+    return [remark.sentence for remark in remarks]
+
+
+def subjects_of(remarks):
+    # type: (Iterable[Remark]) -> List[str]
+    return sorted({subject for remark in remarks for subject in remark.subjects})
 
 
 def finding(id_, severity, message, remedy, subjects=None, kind=""):

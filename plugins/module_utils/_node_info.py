@@ -144,7 +144,7 @@ def _describe_container(names, options, run):
     edits = []
     for path in _config_files(container, variables):
         if processes and restart.is_newer(path, processes[0]["started"]):
-            edits.append(restart.EDITED.format(path))
+            edits.append(restart.edited(path))
 
     owners = {"found": []}  # type: Dict[str, Any]
     if options.get("survey", True):
@@ -158,7 +158,7 @@ def _describe_container(names, options, run):
     return {
         "package": package_info,
         "managed_by": owners,
-        "service": dict(service_info, restart={"prevented": [], "differs": edits}),
+        "service": dict(service_info, restart=restart.record([], edits)),
         "processes": processes,
         "containers": [],
         "environment": environment,

@@ -64,6 +64,7 @@ v2:
     - Otherwise C(settings), C(config_path), C(has_config), C(shards) as M(dbfleet.upgrade.influxdb_shard_info) returns them, and
       C(server) with the C(version) or with C(msg) and C(reason).
     - If the configuration is newer than the process, C(server.pending) names the settings that a restart would change.
+      C(server.pending_subjects) has their keys.
     - C(server.start_obstacles) lists the C(tasks), C(buckets) and C(directories) with which the server would not start again.
     - C(server.unsaved_deletion) is true if only a clean stop saves the deletion of a measurement.
     - C(server.stale_passwords) lists the converted users whose replaced password still works through their v1 authorization.

@@ -68,6 +68,12 @@ damage:
   type: list
   elements: str
   sample: ["/var/lib/influxdb/data/db/autogen/78/000000001-000000001.tsm is damaged: it does not start with the TSM header"]
+damage_subjects:
+  description: The kind and the file or object of all RV(damage).
+  returned: success
+  type: list
+  elements: str
+  version_added: 0.6.0
 unserved:
   description: An example for each shard with data that is in its files but not returned by the server.
   returned: success
@@ -88,6 +94,12 @@ not_compared:
   returned: success
   type: list
   elements: str
+gap_subjects:
+  description: Keys for RV(not_compared), for comparing two results.
+  returned: success
+  type: list
+  elements: str
+  version_added: 0.6.0
 unqueried:
   description: The buckets of InfluxDB 2 that no query with O(token) reaches. Only their files are checked.
   type: list

@@ -176,6 +176,18 @@ skipped:
   returned: before ansible-core 2.21, if the task has neither failed_when nor changed_when
   type: list
   elements: str
+difference_subjects:
+  description: Keys for RV(differences), for comparing two results.
+  returned: after a comparison
+  type: list
+  elements: str
+  version_added: 0.6.0
+gap_subjects:
+  description: Keys for RV(not_compared), for comparing two results.
+  returned: after a comparison
+  type: list
+  elements: str
+  version_added: 0.6.0
 not_compared:
   description: What was not compared, or cannot be compared later, and why. Entries beyond 100 are summarized.
   returned: success

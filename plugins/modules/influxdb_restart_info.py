@@ -54,9 +54,16 @@ differs:
   returned: success
   type: list
   elements: str
+subjects:
+  description: Keys for RV(differs), which do not depend on its wording.
+  returned: success
+  type: list
+  elements: str
+  version_added: 0.6.0
 """
 
 from ..module_utils._errors import run_module
+from ..module_utils._evidence import sentences_of, subjects_of
 from ..module_utils._http.connection import LOGIN
 from ..module_utils._influxdb.observe import pending
 
@@ -80,7 +87,8 @@ ARGUMENTS = {
 
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return {"changed": False, "differs": pending.of_v1(params)}
+    changes = pending.of_v1(params)
+    return {"changed": False, "differs": sentences_of(changes), "subjects": subjects_of(changes)}
 
 
 if __name__ == "__main__":

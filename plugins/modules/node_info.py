@@ -114,7 +114,7 @@ node:
         - C(user) and C(group) of the unit, else of the running process, else of the init script; null if nothing reports them.
         - For an init script, C(active) means that its process exists, regardless of the script's status.
         - C(restart) has two lists of messages. C(prevented) says why the unit cannot start, and C(differs) how its next start would
-          differ from the running process.
+          differ from the running process. With differences, C(subjects) has their keys.
       type: dict
     processes:
       description:

@@ -209,6 +209,12 @@ unsafe_links:
   returned: success
   type: list
   elements: str
+link_errors:
+  description: RV(unsafe_links), each with C(link), C(target), C(msg) and C(msg_parts).
+  returned: success
+  type: list
+  elements: dict
+  version_added: 0.6.0
 fixed:
   description: Files that cannot be replaced and directories that cannot be written.
   returned: success

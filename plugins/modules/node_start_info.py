@@ -73,6 +73,12 @@ problems:
   returned: success
   type: list
   elements: str
+subjects:
+  description: The kind and the path or address of all RV(problems).
+  returned: success
+  type: list
+  elements: str
+  version_added: 0.6.0
 not_ready:
   description: The response with which the server fails O(ready), or an empty string.
   returned: success
@@ -83,6 +89,7 @@ not_ready:
 import time
 
 from ..module_utils._errors import run_module
+from ..module_utils._evidence import sentences_of, subjects_of
 from ..module_utils._host.start_needs import unmet
 from ..module_utils._http.ready import Probe, describe
 
@@ -122,7 +129,13 @@ def execute(params, _check_mode):
     not_ready = ""
     if params["ready"]:
         not_ready = _failure_of(Probe(**params["ready"]))
-    return {"changed": False, "problems": unmet(params), "not_ready": not_ready}
+    problems = unmet(params)
+    return {
+        "changed": False,
+        "problems": sentences_of(problems),
+        "subjects": subjects_of(problems),
+        "not_ready": not_ready,
+    }
 
 
 if __name__ == "__main__":

@@ -547,6 +547,11 @@ error:
   returned: always
   type: str
   sample: ""
+error_parts:
+  description: RV(error) as C(problem), C(expected) and C(remedy).
+  returned: if the error has an expectation or a remedy
+  type: dict
+  version_added: 0.6.0
 notes:
   description: Further messages, such as that a package script restarted the service.
   returned: always
@@ -597,7 +602,7 @@ import os
 import time
 import uuid
 
-from ..module_utils._errors import FleetError, run_module
+from ..module_utils._errors import error_in, run_module
 from ..module_utils._host.job import detach
 from ..module_utils._influxdb.conversion.options import OPTIONS as CONVERSION
 from ..module_utils._influxdb.snapshot.snapshot import FILE_OPTIONS
@@ -792,7 +797,7 @@ def swap(parameters, check_mode):
 
     is_swapped_with_error = result["outcome"] == "swapped" and bool(result["error"])
     if result["outcome"] == "failed" or is_swapped_with_error:
-        raise FleetError(result["error"], **result)
+        raise error_in(result, key="error").with_facts(**result)
     return result
 
 

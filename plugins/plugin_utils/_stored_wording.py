@@ -5,6 +5,7 @@
 """Reads from the sentences of plans, reports and journals before 0.6.0 what later ones have in fields.
 
 The texts here are those that the releases wrote. They stay as they are when a message is reworded.
+covers() also serves the hooks that give no subjects.
 """
 
 from __future__ import annotations

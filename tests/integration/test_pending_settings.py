@@ -11,6 +11,7 @@ from urllib.request import urlopen
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import sentences_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import Account
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe import pending
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import settings
@@ -38,7 +39,9 @@ def test_1x_names_the_settings_that_differ(start_server):
 
     def differs(old, new):
         server.config_file.write_text(text.replace(old, new))
-        return "; ".join(pending.of_v1({**OPTIONS, **own, "product": "influxdb", "service": "dbfleet-none"}))
+        return "; ".join(
+            sentences_of(pending.of_v1({**OPTIONS, **own, "product": "influxdb", "service": "dbfleet-none"}))
+        )
 
     assert differs('"512m"', "536870912 # a comment") == ""
     for words, edit in EDITS.items():
@@ -58,8 +61,8 @@ def test_2x_names_the_settings_that_differ(tmp_path, version):
             wanted = settings.read(
                 str(server.binary), settings.running_environment(server.process.pid), Account(0, 0, [])
             )
-            return pending.of_v2(
-                Api2({**OPTIONS, "url": server.url, "token": server.token, "bolt_path": ""}), wanted, "/"
+            return sentences_of(
+                pending.of_v2(Api2({**OPTIONS, "url": server.url, "token": server.token, "bolt_path": ""}), wanted, "/")
             )
 
         assert differs("# a comment") == []
@@ -72,4 +75,4 @@ def test_2x_names_the_settings_that_differ(tmp_path, version):
 @pytest.mark.parametrize("variant", evidence.spoiled({"config": {"log-level": "info"}}), ids=str)
 def test_influxdb_2_that_does_not_report_its_settings_is_not_unchanged(variant):
     api = SimpleNamespace(get=lambda _path: variant.sources)
-    assert pending.of_v2(api, {"log-level": "info"}, "/") == [pending.UNREPORTED]
+    assert sentences_of(pending.of_v2(api, {"log-level": "info"}, "/")) == [pending.UNREPORTED]

@@ -58,7 +58,8 @@ def _follow(link, depth):
         return target
     problem = "The symbolic link {0} belongs to uid {1}, and leads to {2}, which does not"
     remedy = "remove it; or, if the service may own the target, give the link to root: chown -h root {0}"
-    raise FleetError(problem.format(link, link_owner, target), remedy=remedy.format(link), reason="link-unsafe")
+    facts = {"reason": "link-unsafe", "link": link, "target": target}
+    raise FleetError(problem.format(link, link_owner, target), remedy=remedy.format(link), **facts)
 
 
 def _owner(path):
@@ -70,9 +71,9 @@ def _owner(path):
 
 
 def unsafe(paths):
-    # type: (List[str]) -> List[str]
+    # type: (List[str]) -> List[FleetError]
     """Return the error for each link that resolve() refuses, in these paths or below them."""
-    errors = set()
+    errors = {}
     pending = list(paths)
     searched = set()  # type: Set[str]
     while pending:
@@ -85,10 +86,10 @@ def unsafe(paths):
                 pending += [entry for entry in entries if os.path.islink(entry)]
             searched.add(path)
         except FleetError as error:
-            errors.add(str(error))
+            errors[error.facts["link"]] = error
         except OSError:  # a loop, or removed meanwhile
             continue
-    return sorted(errors)
+    return [errors[link] for link in sorted(errors)]
 
 
 @contextlib.contextmanager

@@ -19,6 +19,7 @@ __metaclass__ = type
 import os
 import re
 
+from .._evidence import Remark, sentences_of, subjects_of
 from . import procfs, unit_environment, unit_files
 
 try:
@@ -66,7 +67,7 @@ ROOT_USERS = ("", "root", "0")
 
 
 def differences(shown, process, run, root=""):
-    # type: (Dict[str, List[str]], Dict[str, Any], Callable[[List[str]], Any], str) -> List[str]
+    # type: (Dict[str, List[str]], Dict[str, Any], Callable[[List[str]], Any], str) -> List[Remark]
     """Return how the next start would differ from the running process. shown: the unit's properties."""
     proc = root + "/proc"
     pid = process["pid"]
@@ -76,30 +77,44 @@ def differences(shown, process, run, root=""):
     starts_server_directly = _is_server(root + start_command(unit)[0], root + process["exe"])
     next_variables = unit_environment.of_unit(unit, run, root)
 
-    messages = list(_account_differences(unit, shown, process, starts_server_directly))
+    remarks = list(_account_differences(unit, shown, process, starts_server_directly))
     if needs_reload:
         # A variable that the reload removes is compared as empty.
         for name in unit_environment.of_unit(shown, run, root):
             next_variables.setdefault(name, "")
         all_properties = unit_files.properties(run(["systemctl", "show", unit_files.value(shown, "Id")]).out)
-        messages += _unloaded_directives(unit, all_properties)
+        remarks += _unloaded_directives(unit, all_properties)
     if starts_server_directly and args:
-        messages += _argument_differences(start_arguments(unit, next_variables), args, process["exe"])
+        remarks += _argument_differences(start_arguments(unit, next_variables), args, process["exe"])
 
     running_variables = procfs.try_inspect(pid, "environ", procfs.variables, proc) or {}
     has_unit_changed = needs_reload or _has_unit_file_changed(shown, process, root)
     if has_unit_changed or starts_server_directly:
         is_exact = has_unit_changed and starts_server_directly
-        messages += _variable_differences(next_variables, running_variables, is_exact)
+        remarks += _variable_differences(next_variables, running_variables, is_exact)
         limits = procfs.read_text("{0}/{1}/limits".format(proc, pid))
-        messages += _lower_open_file_limit(unit_files.value(unit, "LimitNOFILE"), limits)
+        remarks += _lower_open_file_limit(unit_files.value(unit, "LimitNOFILE"), limits)
     if has_unit_changed:
-        messages += _new_sandbox(shown, pid, proc)
+        remarks += _new_sandbox(shown, pid, proc)
 
     # The absolute paths that follow -config or --config, after "=" or as the next argument.
     config_files = re.findall(r"\0--?config[=\0](/[^\0]*)", "\0".join(args))
-    messages += [EDITED.format(path) for path in config_files if is_newer(path, process["started"])]
-    return messages
+    remarks += [edited(path) for path in config_files if is_newer(path, process["started"])]
+    return remarks
+
+
+def record(prevented, remarks):
+    # type: (List[str], List[Remark]) -> Dict[str, List[str]]
+    """Return the item restart of a service, given why it cannot start and how its next start differs."""
+    result = {"prevented": prevented, "differs": sentences_of(remarks)}
+    if remarks:
+        result["subjects"] = subjects_of(remarks)
+    return result
+
+
+def edited(path):
+    # type: (str) -> Remark
+    return Remark(EDITED.format(path), ["edited|" + path])
 
 
 def is_newer(path, started):
@@ -177,13 +192,14 @@ def _has_unit_file_changed(shown, process, root):
 
 
 def _unloaded_directives(unit, loaded):
-    # type: (Dict[str, List[str]], Dict[str, List[str]]) -> List[str]
+    # type: (Dict[str, List[str]], Dict[str, List[str]]) -> List[Remark]
     """Report the directives on disk that differ from the loaded properties, and that no other check covers."""
     keys = [key for key in sorted(unit) if key not in COMPARED_WITH_PROCESS and not key.startswith(SUPERVISION)]
     differing = [key for key in keys if _normalized(unit, key) != _normalized(loaded, key)]
     if not differing:
         return []
-    return ["{0} in its unit may change with systemctl daemon-reload".format(", ".join(differing))]
+    sentence = "{0} in its unit may change with systemctl daemon-reload".format(", ".join(differing))
+    return [Remark(sentence, ["directive|" + key for key in differing])]
 
 
 def _normalized(unit, key):
@@ -206,18 +222,19 @@ def _size_in_bytes(match):
 
 
 def _new_sandbox(shown, pid, proc):
-    # type: (Dict[str, List[str]], int, str) -> List[str]
+    # type: (Dict[str, List[str]], int, str) -> List[Remark]
     """Report the unit's SANDBOX settings if the process still shares the mount namespace of init."""
     settings = [key for key in SANDBOX if unit_files.value(shown, key) not in ("", "no")]
     namespace = procfs.try_inspect(pid, "ns/mnt", os.readlink, proc)
     host_namespace = procfs.try_inspect(1, "ns/mnt", os.readlink, proc)
     if settings and namespace and namespace == host_namespace:
-        return ["it runs without {0} of its unit".format(", ".join(settings))]
+        sentence = "it runs without {0} of its unit".format(", ".join(settings))
+        return [Remark(sentence, ["sandbox|" + key for key in settings])]
     return []
 
 
 def _account_differences(unit, shown, process, starts_server_directly):
-    # type: (Dict[str, List[str]], Dict[str, List[str]], Dict[str, Any], bool) -> Iterator[str]
+    # type: (Dict[str, List[str]], Dict[str, List[str]], Dict[str, Any], bool) -> Iterator[Remark]
     """Report another user or group. unit is the unit after a reload, and shown the one that is loaded."""
     next_user = unit_files.value(unit, "User")
     is_root_unit = next_user in ROOT_USERS and unit_files.value(shown, "User") in ROOT_USERS
@@ -226,10 +243,10 @@ def _account_differences(unit, shown, process, starts_server_directly):
     if not next_user and shown.get("User"):  # the reload removes User=
         next_user = "root"
     if next_user and not _is_same_account(process["user"], next_user, procfs.user_name):
-        yield ACCOUNT_DIFFERS.format("user", process["user"], next_user)
+        yield Remark(ACCOUNT_DIFFERS.format("user", process["user"], next_user), ["user|" + next_user])
     next_group = unit_files.value(unit, "Group")
     if next_group and not _is_same_account(process["group"], next_group, procfs.group_name):
-        yield ACCOUNT_DIFFERS.format("group", process["group"], next_group)
+        yield Remark(ACCOUNT_DIFFERS.format("group", process["group"], next_group), ["group|" + next_group])
 
 
 def _is_same_account(running, stated, name_of_id):
@@ -241,7 +258,7 @@ def _is_same_account(running, stated, name_of_id):
 
 
 def _argument_differences(next_arguments, command_line, exe):
-    # type: (List[str], List[str], str) -> List[str]
+    # type: (List[str], List[str], str) -> List[Remark]
     """Report other arguments than those that follow the server's name in its command line."""
     base_names = [os.path.basename(word) for word in command_line]
     server_name = os.path.basename(exe)
@@ -251,7 +268,8 @@ def _argument_differences(next_arguments, command_line, exe):
     # systemctl does not show quotes, so only the words are compared.
     if " ".join(next_arguments).split() == " ".join(running_arguments).split():
         return []
-    return ["it runs with {0}, and would start with {1}".format(_masked(running_arguments), _masked(next_arguments))]
+    sentence = "it runs with {0}, and would start with {1}".format(_masked(running_arguments), _masked(next_arguments))
+    return [Remark(sentence, ["arguments|" + _masked(next_arguments)])]
 
 
 def _masked(arguments):
@@ -260,7 +278,7 @@ def _masked(arguments):
 
 
 def _variable_differences(next_variables, running_variables, is_exact):
-    # type: (Dict[str, str], Dict[str, str], bool) -> List[str]
+    # type: (Dict[str, str], Dict[str, str], bool) -> List[Remark]
     """Report the variables that would get another value.
 
     Unless is_exact, the running value need only contain the next one. It may have been extended by a launcher, or by
@@ -269,23 +287,24 @@ def _variable_differences(next_variables, running_variables, is_exact):
     if not running_variables:  # the environment cannot be read
         return []
     pattern = r"\A{0}\Z" if is_exact else r"(?:\A|[\s:,;]){0}(?:\Z|[\s:,;])"
-    messages = []
+    remarks = []
     without_value = []
     for name, value in sorted(next_variables.items()):
         if re.search(pattern.format(re.escape(value)), running_variables.get(name, "")):
             continue
         # Values may be secret, so only those of switches are reported.
         if value.lower() in ("true", "false"):
-            messages.append("{0} would become {1}".format(name, value))
+            remarks.append(Remark("{0} would become {1}".format(name, value), ["variable|{0}|{1}".format(name, value)]))
         else:
             without_value.append(name)
     if without_value:
-        messages.append("{0} would change".format(", ".join(without_value)))
-    return messages
+        sentence = "{0} would change".format(", ".join(without_value))
+        remarks.append(Remark(sentence, ["variable|" + name for name in without_value]))
+    return remarks
 
 
 def _lower_open_file_limit(stated, limits):
-    # type: (str, str) -> List[str]
+    # type: (str, str) -> List[Remark]
     """Report a LimitNOFILE, which may be SOFT:HARD, below the soft limit in the text of /proc/PID/limits."""
     match = re.search(r"^Max open files\s+(\d+)", limits, re.MULTILINE)
     next_limit = stated.rpartition(":")[2]
@@ -294,4 +313,5 @@ def _lower_open_file_limit(stated, limits):
     running_limit = match.group(1)
     if int(next_limit) >= int(running_limit):
         return []
-    return ["its open file limit is {0}, and would be {1}".format(running_limit, next_limit)]
+    sentence = "its open file limit is {0}, and would be {1}".format(running_limit, next_limit)
+    return [Remark(sentence, ["open-files|" + next_limit])]

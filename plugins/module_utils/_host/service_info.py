@@ -126,10 +126,8 @@ def _next_start(shown, server, run, root):
     if server is None:
         return {"prevented": unit_start.blockers(shown, run, root), "differs": []}
     denied = unit_start.denied(shown, server, root)
-    return {
-        "prevented": unit_start.blockers(shown, run, root) or denied,
-        "differs": restart.differences(shown, server, run, root),
-    }
+    prevented = unit_start.blockers(shown, run, root) or denied
+    return restart.record(prevented, restart.differences(shown, server, run, root))
 
 
 def service_files(found):

@@ -24,6 +24,7 @@ import ssl
 from ansible.module_utils.common.text.converters import to_native
 
 from .._errors import name_list
+from .._evidence import Remark
 from . import procfs
 from .account import account_for
 from .command import run_command
@@ -43,23 +44,24 @@ PATHS_PER_MESSAGE = 3
 
 
 def unmet(needs):
-    # type: (Dict[str, Any]) -> List[str]
-    """Return a message for each problem, given the options of node_start_info."""
+    # type: (Dict[str, Any]) -> List[Remark]
+    """Return a remark for each problem, given the options of node_start_info."""
     problems = list(_file_problems(needs))
     on_full_disk = [path for path in needs["write"] if _is_full(path)]
     if on_full_disk:
-        problems.append("the file system of {0} is full".format(on_full_disk[0]))
+        sentence = "the file system of {0} is full".format(on_full_disk[0])
+        problems.append(Remark(sentence, ["full|" + path for path in on_full_disk]))
     for host in needs["hosts"]:
         error = bind_error(host)
         if error:
-            problems.append("it cannot listen on {0}: {1}".format(host, error))
+            problems.append(Remark("it cannot listen on {0}: {1}".format(host, error), ["listen|" + host]))
     key = needs["key"] or needs["certificate"]  # one file may hold both
     problems.extend(_key_pair_problems(needs["certificate"], key))
     return problems
 
 
 def _file_problems(needs):
-    # type: (Dict[str, Any]) -> Iterator[str]
+    # type: (Dict[str, Any]) -> Iterator[Remark]
     """Yield a message for each missing file, one for all unreadable files, and one for all unwritable ones."""
     named = needs["read"] + [needs["certificate"], needs["key"]]
     to_read = []
@@ -67,7 +69,7 @@ def _file_problems(needs):
         if os.path.exists(path):
             to_read.append(path)
         else:
-            yield path + " does not exist"
+            yield Remark(path + " does not exist", ["missing|" + path])
 
     user = "root" if _overrides_modes(needs["process"]) else needs["user"]
     account = account_for(os.sep, {"user": user, "unit": needs["service"]})
@@ -77,7 +79,8 @@ def _file_problems(needs):
     for verb, operator, paths in (("read", "-r", to_read), ("write to", "-w", sorted(to_write))):
         denied = _denied_paths(account, operator, paths)
         if denied:
-            yield "its user {0} cannot {1} {2}".format(needs["user"], verb, name_list(denied, PATHS_PER_MESSAGE))
+            sentence = "its user {0} cannot {1} {2}".format(needs["user"], verb, name_list(denied, PATHS_PER_MESSAGE))
+            yield Remark(sentence, ["denied{0}|{1}".format(operator, path) for path in denied])
 
 
 def _denied_paths(account, operator, paths):
@@ -144,16 +147,16 @@ def bind_error(host):
 
 
 def _key_pair_problems(certificate, key):
-    # type: (str, str) -> Iterator[str]
+    # type: (str, str) -> Iterator[Remark]
     """Yield a message for a PEM file that lacks its certificate or key, and for a key that does not match."""
     if not (certificate and os.path.isfile(certificate) and os.path.isfile(key)):
         return
     for path, label in ((certificate, "CERTIFICATE"), (key, "PRIVATE KEY")):
         if not re.search("-----END [A-Z ]*" + label, procfs.read_text(path)):
-            yield "{0} has no {1}".format(path, label.lower())
+            yield Remark("{0} has no {1}".format(path, label.lower()), ["{0}|{1}".format(label, path)])
     try:
         ssl.create_default_context(ssl.Purpose.CLIENT_AUTH).load_cert_chain(certificate, key, password="")
     except (EnvironmentError, AttributeError) as error:  # Python has this function from 2.7.9
         # OpenSSL refuses more than the servers do, such as short keys, so only its verdict on the pair counts.
         if re.search("MISMATCH|NO_CERTIFICATE_ASSIGNED", str(error)):
-            yield "{0} is not the key of {1}".format(key, certificate)
+            yield Remark("{0} is not the key of {1}".format(key, certificate), ["mismatch|" + key])

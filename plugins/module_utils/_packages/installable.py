@@ -46,8 +46,10 @@ def describe(package, replaced, run, mounts="/proc/self/mountinfo"):
     # type: (Dict[str, Any], List[str], Callable[[List[str]], Any], str) -> Dict[str, Any]
     """Return everything node_install_info reports. package: the module's parameters; replaced: paths of files."""
     directories = package.get("directories", [])
+    link_errors = links.unsafe(replaced + directories)
     result = {
-        "unsafe_links": links.unsafe(replaced + directories),
+        "unsafe_links": [str(error) for error in link_errors],
+        "link_errors": [dict(error.facts, **error.fields()) for error in link_errors],
         "kept": [],
         "dangling": [],
         "overwritten": [],

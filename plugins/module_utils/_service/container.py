@@ -76,6 +76,7 @@ class ContainerObserver(object):
                 observation["health"] = {rule.HEALTH_CHECK: rule.POSTPONED}
         except FleetError as error:
             observation["errors"].append(problem_of(error))
+            observation["failed_parts"] = observation.get("failed_parts", []) + ["container"]
 
     def _moving_addresses(self, described):
         # type: (Dict[str, Any]) -> Dict[str, str]

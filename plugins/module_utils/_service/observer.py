@@ -112,7 +112,10 @@ class Observer(object):
 
     def parts(self):
         # type: () -> List[Callable[[], Dict[str, Any]]]
-        """Return functions that each observe some kinds. One that raises FleetError leaves its kinds unobserved."""
+        """Return functions that each observe some kinds. One that raises FleetError leaves its kinds unobserved.
+
+        Saved plans know such a part by the name of its function.
+        """
         if not self.probe:
             return []
         return [self._anonymous]
@@ -216,8 +219,13 @@ class Observer(object):
         if self.processes:
             first = self.processes[0]
             observation["process"].append([first["pid"], first["started"]])
+
+        def _listeners():
+            # type: () -> Dict[str, Any]
+            return self._listeners(sockets, observation)
+
         # The listeners come last, because they depend on the settings that the other parts observe.
-        parts = self.parts() + [lambda: self._listeners(sockets, observation)]
+        parts = self.parts() + [_listeners]
         for part in parts:
             try:
                 observed = part()
@@ -225,6 +233,7 @@ class Observer(object):
                 if error.facts.get("reason") in ("credentials", "unreachable"):
                     raise
                 observation["errors"].append(problem_of(error))
+                observation.setdefault("failed_parts", []).append(part.__name__.lstrip("_"))
                 continue
             unchecked = observation["unchecked"] + observed.get("unchecked", [])
             observation.update(observed, unchecked=unchecked)

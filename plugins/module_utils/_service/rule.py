@@ -447,7 +447,9 @@ def forecast(now, predicted, announced=(), same=operator.eq):
     if now.get("errors"):
         subject = "the whole service, so a change of it could go unnoticed"
         remedy = "fix the cause and run again, or add {0} to fleet_accept".format(UNOBSERVED)
-        findings.append(unknown(UNOBSERVED, subject, "; ".join(now["errors"]), remedy, subjects=now["errors"]))
+        findings.append(
+            unknown(UNOBSERVED, subject, "; ".join(now["errors"]), remedy, subjects=now.get("failed_parts"))
+        )
     return {"findings": findings, "announced": announced + new_announcements}
 
 

@@ -15,6 +15,7 @@ __metaclass__ = type
 
 import os
 
+from .._errors import FleetError  # noqa: F401 (read by type comments)
 from .._host.job import Lock, Log
 from .._host.store import read_json, write_json
 from . import steps
@@ -89,7 +90,10 @@ def inherit_outages(record, former):
 def result_of(record):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     """Return the module's result. A key that the record lacks is ""."""
-    return {name: record.get(name, "") for name in RESULT}
+    result = {name: record.get(name, "") for name in RESULT}
+    if result["error"] and "error_parts" in record:
+        result["error_parts"] = record["error_parts"]
+    return result
 
 
 class Store(object):
@@ -223,10 +227,12 @@ class Journal(object):
             # Downtime that this process did not begin is measured by the wall clock.
             self.record["downtime"] = round(max(0.0, self._now() - self.record["stopped_at"]), DECIMALS)
 
-    def finish(self, outcome, error=""):
-        # type: (str, str) -> None
+    def finish(self, outcome, error=None):
+        # type: (str, Optional[FleetError]) -> None
         """Record the outcome."""
         if self.record["is_down"]:
             self._count_downtime()
-        self.record.update(finished=True, outcome=outcome, error=error, step="")
+        self.record.update(finished=True, outcome=outcome, error="", step="")
+        if error:
+            self.record.update(error.fields("error"))
         self.save()

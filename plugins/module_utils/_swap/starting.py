@@ -83,7 +83,7 @@ class Starting(object):
             log_tail = self._log_tail()
             if node.service.state().starting:
                 node.service.stop()  # its start script would wait forever, and block the next start
-            raise FleetError(str(error).rstrip("."), log_tail=log_tail)
+            raise error.with_facts(log_tail=log_tail)
         self._seconds_until_ready = node.clock() - self._started_on_clock
         answered()
 

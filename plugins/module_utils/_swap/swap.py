@@ -66,7 +66,7 @@ class Swap(object):
     def _change_version(self):
         # type: () -> None
         if self.context.request.state == RESTORED:
-            self._roll_back(upgrade_error="", has_watched_start=False)
+            self._roll_back(upgrade_error=None, has_watched_start=False)
         else:
             self._upgrade()
 
@@ -85,7 +85,7 @@ class Swap(object):
             self._end(SWAPPED)
 
     def _roll_back(self, upgrade_error, has_watched_start):
-        # type: (str, bool) -> None
+        # type: (Optional[FleetError], bool) -> None
         """Return to the old version. upgrade_error says why the upgrade failed; a requested rollback has none."""
         request = self.context.request
         rollback = None
@@ -96,13 +96,13 @@ class Swap(object):
         except Exception as error:
             rollback_error = self._record_error(error)
             if upgrade_error:
-                self._fail("{0}. The rollback failed too: {1}".format(upgrade_error, rollback_error))
+                self._fail(_prefixed(upgrade_error.description + ". The rollback failed too", rollback_error))
                 return
-            message = "The rollback failed: {0}".format(rollback_error)
+            failure = _prefixed("The rollback failed", rollback_error)
             if request.roll_forward and rollback and rollback.is_reversible():
-                self._roll_forward(abridged(message), rollback)
+                self._roll_forward(abridged(failure.problem), rollback)
             else:
-                self._fail(message)
+                self._fail(failure)
         else:
             self._end(RESTORED, upgrade_error)
 
@@ -113,10 +113,10 @@ class Swap(object):
             if not self._is_new_version_serving():
                 self._reinstall_new_version(rollback)
         except Exception as error:
-            self._fail("{0}. The new version failed too: {1}".format(rollback_error, self._record_error(error)))
+            self._fail(_prefixed(rollback_error + ". The new version failed too", self._record_error(error)))
         else:
-            message = "{0}. The new version serves again. What to do: remove the cause, and repeat the rollback"
-            self._end(SWAPPED, message.format(rollback_error))
+            problem = rollback_error + ". The new version serves again"
+            self._end(SWAPPED, FleetError(problem, remedy="remove the cause, and repeat the rollback"))
 
     def _is_new_version_serving(self):
         # type: () -> bool
@@ -158,8 +158,8 @@ class Swap(object):
         raise FleetError("the package of {0} {1} is no longer beside the old one".format(name, version))
 
     def _record_error(self, error):
-        # type: (Exception) -> str
-        """Record an error's reason code and log, and return its message with the most relevant log line.
+        # type: (Exception) -> FleetError
+        """Record an error's reason code and log, and return it with the most relevant log line.
 
         The reason code and the log of an earlier error are not replaced.
         """
@@ -168,25 +168,29 @@ class Swap(object):
             record["reason"] = getattr(error, "facts", {}).get("reason", "")
         if not isinstance(error, FleetError):
             record["log_tail"] += traceback.format_exc().splitlines()[-TRACEBACK_LINES:]
-            return "{0}: {1}".format(type(error).__name__, error)
+            return FleetError("{0}: {1}".format(type(error).__name__, error))
 
         # A server logs the whole URL of a destination that it cannot use.
         log_tail = [mask_urls(line) for line in error.facts.get("log_tail") or ()]
         if not record["log_tail"]:
             record["log_tail"] = log_tail
         logged_error = error_line(log_tail)
-        message = str(error).rstrip(".")
+        problem = error.problem
         if logged_error:
-            message += "; from its log: " + logged_error
-        return message
+            problem += "; from its log: " + logged_error
+        return FleetError(problem, error.expected, error.remedy)
 
-    def _fail(self, message):
-        # type: (str) -> None
+    def _fail(self, error):
+        # type: (FleetError) -> None
         """End the swap without changing the node any further."""
-        self._end(FAILED, "{0}. {1}".format(message, _describe_state(self.context)))
+        problem = "{0}. {1}".format(error.description, _describe_state(self.context))
+        remedy = "remove the cause, then repeat the command, or run dbfleet.upgrade.recover"
+        if error.remedy:
+            remedy = "{0}; {1}".format(error.remedy, remedy)
+        self._end(FAILED, FleetError(problem, remedy=remedy))
 
-    def _end(self, outcome, error=""):
-        # type: (str, str) -> None
+    def _end(self, outcome, error=None):
+        # type: (str, Optional[FleetError]) -> None
         """Release the service and the package manager, and complete the record."""
         node = self.context.node
         backup = self.context.backup
@@ -203,9 +207,12 @@ class Swap(object):
         if not record["served_by_new"]:
             record["served_by_new"] = backup.has_served()
         record["kept"] = backup.summary()
-        if error and not error.endswith("."):
-            error += "."
         self.journal.finish(outcome, error)
+
+
+def _prefixed(prefix, error):
+    # type: (str, FleetError) -> FleetError
+    return FleetError("{0}: {1}".format(prefix, error.problem), error.expected, error.remedy)
 
 
 def _files_beside(package):
@@ -220,7 +227,7 @@ def _files_beside(package):
 
 def _describe_state(context):
     # type: (Context) -> str
-    """Describe the node's state, the backup's location and the next step, for an error message."""
+    """Describe the node's state and the backup's location, for an error message."""
     service = context.node.service
     installed = context.installed()
     package = "{0} {1}".format(context.package_name(), installed.version or "(no version)")
@@ -232,5 +239,4 @@ def _describe_state(context):
         "the files are {0}".format("as before" if context.backup.are_files_as_before() else "not as before"),
         "the backup is in {0}".format(context.backup.directory),
     ]
-    remedy = "remove the cause, then repeat the command, or run dbfleet.upgrade.recover"
-    return "Now {0}. What to do: {1}".format(", ".join(facts), remedy)
+    return "Now " + ", ".join(facts)

@@ -99,10 +99,11 @@ def of_unit(service: Facts) -> list[Finding]:
     return [finding("restart-prevented", "error", message, remedy)]
 
 
-def of_restart(service: Facts, settings: Sequence[str] = ()) -> list[Finding]:
+def of_restart(service: Facts, settings: Sequence[str] = (), setting_subjects: Sequence[str] = ()) -> list[Finding]:
     """Return findings if a running service cannot restart, or would restart differently.
 
-    settings describes the differences that the product has found in its own configuration.
+    settings describes the differences that the product has found in its own configuration, and setting_subjects
+    has their keys.
     """
     if not service["active"]:
         return []
@@ -114,7 +115,8 @@ def of_restart(service: Facts, settings: Sequence[str] = ()) -> list[Finding]:
             "review them, and undo any that you do not want; then run systemctl daemon-reload, restart the service and"
             " check it, or add restart-differs to fleet_accept to let an upgrade or rollback apply them"
         )
-        findings.append(finding("restart-differs", "blocker", message, remedy, subjects=changes))
+        subjects = [*service["restart"].get("subjects", ()), *setting_subjects]
+        findings.append(finding("restart-differs", "blocker", message, remedy, subjects=subjects or None))
     return findings
 
 

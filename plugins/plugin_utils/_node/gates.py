@@ -9,7 +9,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Sequence
 
-from ...module_utils._errors import FleetError, abridged
+from ...module_utils._errors import FleetError, abridged, error_in
 from ...module_utils._verdict import ACCEPT_PARTIAL, objection
 from .._ansible import console
 from .._records import Facts, Finding, HostVars, Result
@@ -64,7 +64,7 @@ def require_complete(fleet: Fleet, fingerprint: Facts) -> None:
 def require_swapped(swap: Swap) -> None:
     """Require that the new version runs, given a result of node_swap."""
     if swap["outcome"] not in ("swapped", "unchanged"):
-        raise FleetError(swap["error"])
+        raise error_in(swap, key="error")
 
 
 def require_together(fleet: Fleet, step: str) -> None:

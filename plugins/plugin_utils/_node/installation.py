@@ -18,7 +18,7 @@ import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from ...module_utils._errors import error_in, split_remedy
+from ...module_utils._errors import error_in
 from ...module_utils._evidence import not_checked
 from ...module_utils._packages.rpm.rpm_file import UNSIGNED
 from .._records import Finding
@@ -134,9 +134,10 @@ def of_installation(survey: InstallInfo, candidate: PackageInfo) -> list[Finding
     findings += _check_policy(package, survey, candidate)
     findings += _check_pins(package, survey)
     findings += _check_service_files(package, survey)
-    for error in survey.get("unsafe_links", ()):
-        message, remedy = split_remedy(error)
-        findings.append(finding("link-unsafe", "blocker", message, remedy, subjects=[message]))
+    for unsafe in survey.get("link_errors", ()):
+        error = error_in(unsafe)
+        subject = f"{unsafe['link']}|{unsafe['target']}"
+        findings.append(finding("link-unsafe", "blocker", error.problem, error.remedy, subjects=[subject]))
     findings += [_unreplaceable_finding(file) for file in survey["fixed"]]
     return findings
 

@@ -29,6 +29,10 @@ def query_record(before: Facts, result: Facts) -> Verification:
         "skipped": result.get("not_compared", []),
         "notes": [*result.get("notes", []), *additions],
     }
+    if result.get("gap_subjects"):
+        record["gap_subjects"] = result["gap_subjects"]
+    if result.get("difference_subjects"):
+        record["difference_subjects"] = result["difference_subjects"]
     if result["difference_count"]:
         record["sentence"] = plural(result["difference_count"], "difference")
         if not record["differences"]:  # the verdict reads only this list

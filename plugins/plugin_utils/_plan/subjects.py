@@ -7,7 +7,7 @@
 It must be of the same kind and have no new subject. What it loses may grow, because clients keep writing between the
 plan and the run, but not to another order of magnitude. Messages, with their other counts and times, are not compared.
 
-A blocker without subjects, such as a hook may give, is approved only if its message is unchanged.
+A hook may give a blocker without subjects. Its message must then be the same, apart from quantities and times.
 """
 
 from __future__ import annotations
@@ -20,7 +20,10 @@ from .._records.plan import PlanFinding
 
 _GROWTH_FACTOR = 10
 _SMALL_AMOUNT = 1000
-"""Any loss may grow to this: one batch of writes multiplies a small one."""
+"""Any loss of points may grow to this: one batch of writes multiplies a small one."""
+_COUNTS_SHARDS = ("metadata-since",)
+_UNCOUNTED_LOSS = ("writes-since", "uncounted")
+"""The id and kind with which the reviewer gave up all new points, however many there are."""
 
 
 def was_shown(finding: Finding, shown: Iterable[PlanFinding]) -> bool:
@@ -31,18 +34,23 @@ def was_shown(finding: Finding, shown: Iterable[PlanFinding]) -> bool:
 def _covers(earlier: PlanFinding, finding: Finding) -> bool:
     message = finding.get("message") or ""
     if "subjects" not in earlier:  # a plan from before 0.6.0
-        if _has_outgrown(_stored_wording.points_in(earlier["message"]), finding):
+        points = _stored_wording.points_in(earlier["message"])
+        if points is not None and _has_outgrown(points, finding):
             return False
         return _stored_wording.covers(finding["id"], earlier["message"], message)
 
+    if (finding["id"], earlier["kind"]) == _UNCOUNTED_LOSS:
+        return True
     if earlier["kind"] != finding.get("kind", "") or _has_outgrown(earlier["amount"], finding):
         return False
     subjects = finding.get("subjects")
     if subjects is None or earlier["subjects"] is None:
-        return message == earlier["message"]
+        return _stored_wording.covers(finding["id"], earlier["message"], message)
     return set(subjects) <= set(earlier["subjects"])
 
 
 def _has_outgrown(shown_amount: int | None, finding: Finding) -> bool:
-    limit = max(_GROWTH_FACTOR * (shown_amount or 0), _SMALL_AMOUNT)
+    limit = _GROWTH_FACTOR * (shown_amount or 1)
+    if finding["id"] not in _COUNTS_SHARDS:
+        limit = max(limit, _SMALL_AMOUNT)
     return int(finding.get("amount") or 0) > limit

@@ -206,6 +206,8 @@ class Verification(TypedDict, total=False):
     differences: list[str]  # one sentence for each loss
     sentence: str  # what was compared, and how much
     skipped: list[str]  # what was not compared, and why
+    difference_subjects: list[str]  # keys by which a saved plan knows the differences
+    gap_subjects: list[str]  # and those of skipped
     notes: list[str]  # observations that are not losses, such as client activity
     partial_accepted: bool  # through fleet_accept
     differences_accepted: bool

@@ -134,6 +134,7 @@ class InstallInfo(ModuleResult, total=False):
     unrotated: list[str]
     noexec: bool
     unsafe_links: list[str]
+    link_errors: list[Facts]
     fixed: list[FixedPath]
 
 

@@ -11,6 +11,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from ...module_utils._verdict import coverage
+from .._records import Facts
 from .records import Evidence, NodeFinding, Phase
 
 # The findings that say that data is damaged or lost, that the change loses some, or that a loss would go unnoticed.
@@ -28,7 +30,7 @@ FINDINGS = (
 )
 CAVEAT = "apart from accepted damage or loss"
 
-_COMPARING_PHASES = ("verify", "compare", "finish", "rollback")
+_COMPARING_PHASES = ("verify", "compare")
 
 
 def finding_ids(findings: Sequence[NodeFinding]) -> list[str]:
@@ -39,24 +41,32 @@ def finding_ids(findings: Sequence[NodeFinding]) -> list[str]:
 
 def with_caveats(node: Evidence) -> Evidence:
     """Return a node's evidence with the caveat wherever it calls the data verified."""
-    timeline: list[Phase] = [
-        {**entry, "detail": phase_detail(entry["phase"], entry["detail"])} for entry in node["timeline"]
-    ]
     comparison = node["fingerprint"]
-    if comparison:
-        comparison = {**comparison, "sentence": _qualified(comparison["sentence"])}
+    if not comparison or not _shows_no_loss(comparison):
+        return node
+    timeline: list[Phase] = []
+    for entry in node["timeline"]:
+        detail = phase_detail(entry["phase"], entry["status"], entry["detail"], comparison)
+        timeline.append({**entry, "detail": detail})
+    comparison = {**comparison, "sentence": _qualified(comparison["sentence"])}
     return {**node, "timeline": timeline, "fingerprint": comparison}
 
 
-def phase_detail(phase: str | None, detail: str | None) -> str | None:
-    """Return a phase's result, with the caveat if it calls the data verified."""
-    if phase in _COMPARING_PHASES:
-        return _qualified(detail)
-    return detail
+def phase_detail(phase: str | None, status: str, detail: str | None, comparison: Facts) -> str | None:
+    """Return a phase's result, with the caveat if it stands for a comparison that found no loss."""
+    if not detail or not _shows_no_loss(comparison):
+        return detail
+    has_compared = phase in _COMPARING_PHASES and status == "ok"
+    quotes_comparison = comparison.get("sentence") and comparison["sentence"] in detail
+    return _qualified(detail) if has_compared or quotes_comparison else detail
+
+
+def _shows_no_loss(comparison: Facts) -> bool:
+    return coverage(comparison) in ("same", "partly")
 
 
 def _qualified(text: str | None) -> str | None:
     # A saved report already has the caveat.
-    if not text or "verified" not in text or CAVEAT in text:
+    if not text or CAVEAT in text:
         return text
     return f"{text.rstrip('.')}, {CAVEAT}"

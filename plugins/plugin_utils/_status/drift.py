@@ -66,7 +66,7 @@ def _next_start(node: Facts) -> Iterator[Finding]:
         yield finding("service-unknown", "error", f"There is no service {service['name']}", remedy)
 
     if service["active"]:
-        yield from of_restart(service, node.get("pending", ()))
+        yield from of_restart(service, node.get("pending", ()), node.get("pending_subjects", ()))
     else:
         yield from of_unit(service)
 

@@ -13,6 +13,7 @@ import re
 import time
 
 from ..._errors import FleetError, error_in, problem_of
+from ..._evidence import sentences_of, subjects_of
 from ..._host import procfs, restart, unit_environment
 from ..._host.account import account_for, has_access
 from ..._host.command import run_command
@@ -104,7 +105,8 @@ def describe_server(params, service):
 
     server = _query(params, summary)
     if "version" in server and _was_edited_since_start(config_path, service["pid"]):
-        server["pending"] = pending.of_v2(Api2(_connection(params, summary)), values, environment["PWD"])
+        changes = pending.of_v2(Api2(_connection(params, summary)), values, environment["PWD"])
+        server.update(pending=sentences_of(changes), pending_subjects=subjects_of(changes))
     version = server.get("version") or ""
     serves_2x = version.lstrip("v").startswith(V2_PREFIX)
     if serves_2x and not has_other_bolt:

@@ -14,10 +14,12 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
+import hashlib
 
-from ansible.module_utils.common.text.converters import to_native
+from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
 from ..._errors import FleetError
+from ..._evidence import Remark, sentences_of
 from ..._text import plural
 from .digests import CHANGED, SAME, SETTLED, Outcome  # noqa: F401 (read by type comments)
 
@@ -72,10 +74,11 @@ class Comparison(object):
 
     def __init__(self, skipped=()):
         # type: (Iterable[str]) -> None
-        self.differences = []  # type: List[str]
+        self.differences = []  # type: List[Remark]
         self.additions = []  # type: List[str]
         self.notes = []  # type: List[str]
-        self.skipped = list(skipped)
+        # The sentences of a stored baseline never change.
+        self.skipped = [Remark(sentence, [sentence]) for sentence in skipped]
         self.expired_values = 0
         self.verified_values = 0
         self._differing = set()  # type: Set[str]
@@ -85,7 +88,8 @@ class Comparison(object):
         """Record the comparison of two counts."""
         if after < before:
             self._differing.add(where)
-            self.differences.append(u"{0}: {1} before, {2} after".format(where, plural(before, "value"), after))
+            sentence = u"{0}: {1} before, {2} after".format(where, plural(before, "value"), after)
+            self.differences.append(Remark(sentence, [u"missing|" + where]))
 
     def digest(self, where, outcome):
         # type: (str, Outcome) -> None
@@ -97,12 +101,14 @@ class Comparison(object):
             return
         if outcome.state == CHANGED:
             self._differing.add(where)
-            self.differences.append(u"{0}: values were changed or replaced".format(where))
+            self.differences.append(
+                Remark(u"{0}: values were changed or replaced".format(where), [u"changed|" + where])
+            )
             return
         template = u"{0}: {1} compared by count only, because of writes to the same time range"
         sentence = template.format(where, plural(outcome.values, "value"))
         if outcome.kind == SETTLED:
-            self.skipped.append(sentence)
+            self.skipped.append(Remark(sentence, [u"counted|" + where]))
         else:
             self.notes.append(sentence)
 
@@ -112,10 +118,12 @@ class Comparison(object):
         return {
             "changed": False,
             "equal": not self.differences,
-            "differences": _native(self.differences[:most]),
+            "differences": _native(sentences_of(self.differences[:most])),
             "difference_count": len(self.differences),
             "additions": _native(self.additions),
-            "not_compared": _shortened(self.skipped),
+            "not_compared": _shortened(sentences_of(self.skipped)),
+            "difference_subjects": _subjects(self.differences),
+            "gap_subjects": _subjects(self.skipped),
             "notes": _shortened(self.notes),
             "expired_values": self.expired_values,
             "verified_values": self.verified_values,
@@ -125,6 +133,17 @@ class Comparison(object):
 def _native(sentences):
     # type: (List[str]) -> List[str]
     return [to_native(sentence) for sentence in sentences]
+
+
+def _subjects(remarks):
+    # type: (List[Remark]) -> List[str]
+    """Return the first subjects, and one digest for the rest: every field of a server can differ."""
+    subjects = sorted(to_text(subject) for remark in remarks for subject in remark.subjects)
+    listed = _native(subjects[:MAX_LISTED])
+    rest = u"\n".join(subjects[MAX_LISTED:])
+    if rest:
+        listed.append(hashlib.sha256(to_bytes(rest)).hexdigest())
+    return listed
 
 
 def _shortened(sentences):

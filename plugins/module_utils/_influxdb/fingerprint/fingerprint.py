@@ -198,7 +198,7 @@ def compare(params, after, now, blanks_hidden):
     comparison = Comparison(_not_covered(before))
     comparison.additions = metadata_additions(before["metadata"], after["metadata"])
     if params["compare_metadata"]:
-        comparison.differences = metadata_differences(before["metadata"], after["metadata"])
+        comparison.differences += metadata_differences(before["metadata"], after["metadata"])
 
     expired_buckets = [bucket for bucket in before["buckets"] if expired(bucket, now)]
     if expired_buckets:

@@ -18,6 +18,7 @@ __metaclass__ = type
 import collections
 import functools
 
+from ..._evidence import Remark
 from ..._text import plural
 from ..api.metadata import INTERNAL
 from ..api.query import QueryFailed, quote
@@ -234,7 +235,8 @@ def compare_counts(comparison, before, after, now, blanks_hidden):
             label = u'Database "{0}", measurement "{1}"'.format(bucket["database"], measurement)
             may_be_hidden = blanks_hidden and u" " in measurement
             if may_be_hidden and _has_fewer(present.get(measurement, {}), by_field):
-                skipped.add(label + u": this version cannot read a name with a space after a restart")
+                reason = u": this version cannot read a name with a space after a restart"
+                skipped.add(Remark(label + reason, (u"unread|" + label,)))
                 continue
 
             place = bucket_key(bucket) + (measurement,)
@@ -246,7 +248,7 @@ def compare_counts(comparison, before, after, now, blanks_hidden):
                 comparable.add(place)
             elif present_names and "digests" in before:
                 reason = u": compared by count only, because versions before 0.13 misread a name with a comma"
-                skipped.add(label + reason)
+                skipped.add(Remark(label + reason, (u"counted|" + label,)))
     comparison.skipped.extend(sorted(skipped))
     return comparable
 

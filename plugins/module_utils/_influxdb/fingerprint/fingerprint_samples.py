@@ -13,6 +13,7 @@ import json
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
+from ..._evidence import Remark
 from ..api.timestamps import parse_time
 from .buckets import BUCKET, expired, first_rows, selection_of, tag_condition
 
@@ -61,8 +62,8 @@ def with_checksum(client, sample, until):
 
 
 def sample_differences(before, after, now):
-    # type: (List[Dict[str, Any]], List[Dict[str, Any]], float) -> Iterator[str]
-    """Yield a sentence for each sample that has changed or is gone, unless it has expired."""
+    # type: (List[Dict[str, Any]], List[Dict[str, Any]], float) -> Iterator[Remark]
+    """Yield a remark for each sample that has changed or is gone, unless it has expired."""
     template = (
         u'Database "{database}", policy "{policy}", measurement "{measurement}", from {start}, tags {tags}: '
         u"values differ"
@@ -70,4 +71,6 @@ def sample_differences(before, after, now):
     for sample in before:
         if sample not in after and not expired(sample, now):
             tags = json.dumps(sample["tags"], ensure_ascii=False, sort_keys=True)
-            yield to_native(template.format(**dict(sample, tags=tags)))
+            place = dict(sample, tags=tags)
+            subject = u"sample|{database}|{policy}|{measurement}|{start}|{tags}".format(**place)
+            yield Remark(to_native(template.format(**place)), [subject])

@@ -15,6 +15,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from ..._evidence import Remark
 from ..api.index import Index
 from ..api.splitter import Splitter
 from ..api.timestamps import BILLION, DAY, LAST_TIME
@@ -109,10 +110,12 @@ def compare_series(comparison, before, after, now):
                 continue
             template = u'Database "{0}", measurement "{1}": {2} series before, {3} after'
             text = template.format(database, measurement, count, remaining)
+            subjects = [u"series|{0}|{1}".format(database, measurement)]
             may_have_expired = sum(group_counts[measurement] for group_counts in expired_counts if group_counts)
             if count - remaining <= may_have_expired:
                 comparison.notes.append(text + u"; shard groups with at least as many series as are gone have expired")
             elif NOT_COUNTED in expired_counts:
-                comparison.skipped.append(text + u"; the baseline is too old to tell retention from loss")
+                text += u"; the baseline is too old to tell retention from loss"
+                comparison.skipped.append(Remark(text, subjects))
             else:
-                comparison.differences.append(text)
+                comparison.differences.append(Remark(text, subjects))

@@ -18,6 +18,7 @@ import json
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ..._evidence import Remark
 from ..api.metadata import masked_destinations
 
 try:
@@ -30,17 +31,17 @@ PRIVILEGES = {"NO PRIVILEGES": (), "ALL PRIVILEGES": ("READ", "WRITE")}
 
 
 def metadata_differences(before, after):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
-    """Return a sentence for each object that is gone, and for each property that has changed."""
+    # type: (Dict[str, Any], Dict[str, Any]) -> List[Remark]
+    """Return a remark for each object that is gone, and for each property that has changed."""
     old_objects = _objects(before)
     new_objects = _objects(after)
-    sentences = []
+    remarks = []
     for label in sorted(old_objects):
         if label in new_objects:
-            sentences.extend(_changes(label, old_objects[label], new_objects[label]))
+            remarks.extend(_changes(label, old_objects[label], new_objects[label]))
         else:
-            sentences.append(u"{0} is gone".format(label))
-    return [to_native(sentence) for sentence in sentences]
+            remarks.append(Remark(u"{0} is gone".format(label), [u"gone|{0}".format(label)]))
+    return [Remark(to_native(sentence), subjects) for sentence, subjects in remarks]
 
 
 def metadata_additions(before, after):
@@ -71,13 +72,14 @@ def _privileges(grants):
 
 
 def _changes(label, old, new):
-    # type: (str, Dict[str, Any], Dict[str, Any]) -> List[str]
-    """Return a sentence for each property of one object that is not preserved."""
-    sentences = []
+    # type: (str, Dict[str, Any], Dict[str, Any]) -> List[Remark]
+    """Return a remark for each property of one object that is not preserved."""
+    remarks = []
     for key in sorted(old):
         if not _is_preserved(key, old[key], new.get(key)):
-            sentences.append(u"{0}: {1} was {2}, is {3}".format(label, key, _shown(old[key]), _shown(new[key])))
-    return sentences
+            sentence = u"{0}: {1} was {2}, is {3}".format(label, key, _shown(old[key]), _shown(new[key]))
+            remarks.append(Remark(sentence, [u"changed|{0}|{1}|{2}".format(label, key, _shown(new[key]))]))
+    return remarks
 
 
 def _is_preserved(key, old, new):

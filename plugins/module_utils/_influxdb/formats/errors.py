@@ -27,13 +27,17 @@ MALFORMED = (ValueError,) + _UNEXPLAINED
 
 
 class Damaged(FleetError):
-    """A file that cannot be parsed. cause is the reason as text, or one of the MALFORMED errors."""
+    """A file that cannot be parsed. cause is the reason as text, or one of the MALFORMED errors.
 
-    def __init__(self, path, cause):
-        # type: (str, Any) -> None
+    A saved plan knows the damage by its subject: the path and the kind.
+    """
+
+    def __init__(self, path, cause, kind="malformed"):
+        # type: (str, Any, str) -> None
         if isinstance(cause, _UNEXPLAINED):
             cause = "a record is truncated or malformed"
         self.sentence = "{0} is damaged: {1}".format(path_text(path), cause)
+        self.subject = "{0}|{1}".format(kind, path_text(path))
         super(Damaged, self).__init__(self.sentence, reason="damaged")
 
 

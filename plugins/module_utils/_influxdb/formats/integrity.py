@@ -23,6 +23,7 @@ import json
 import os
 import stat
 
+from ..._evidence import Remark
 from ..._host import procfs
 from ..._host.paths import list_dir, path_text
 from ..._runtime.current import runtime
@@ -53,7 +54,7 @@ def examine(source, whole, state=None, step=tsm_file.unobserved):
     # type: (tsm_file.TsmFile, bool, Optional[Dict[str, Any]], Callable[[int], None]) -> Dict[str, Any]
     """Check a TSM file and return its manifest entry. Unless whole, the blocks are not read. Raises Damaged."""
     if not source.status.st_mode & stat.S_IRUSR:
-        raise Damaged(source.path, "its owner may not read it")
+        raise Damaged(source.path, "its owner may not read it", kind="unreadable")
     if state is None:
         state = {}
     values = source.check(state, step) if whole else None
@@ -75,7 +76,7 @@ def check_size(path, expected):
     # type: (str, Dict[str, Any]) -> None
     """Check a file of a snapshot against its manifest entry. Raises Damaged."""
     if not os.path.isfile(path) or os.path.getsize(path) != expected["size"]:
-        raise Damaged(path, "it is missing from the snapshot, or its size has changed")
+        raise Damaged(path, "it is missing from the snapshot, or its size has changed", kind="size")
 
 
 def check_index(shard_dir):
@@ -85,7 +86,7 @@ def check_index(shard_dir):
         for name in _listed_files(os.path.join(partition, "MANIFEST")):
             path = os.path.join(partition, name)
             if not os.path.exists(path):
-                raise Damaged(partition, "its file {0} is missing".format(name))
+                raise Damaged(partition, "its file {0} is missing".format(name), kind="missing|{0}".format(name))
             if name.endswith(TSI_SUFFIX):
                 _check_marks(path, header=b"TSI1", trailer=b"\0\1")
 
@@ -122,10 +123,10 @@ def _check_marks(path, header, trailer):
     """Raise Damaged unless a file begins and ends with these bytes, or is gone."""
     with unless_removed(), io.open(path, "rb") as stream:
         if stream.read(len(header)) != header:
-            raise Damaged(path, "its header is wrong")
+            raise Damaged(path, "its header is wrong", kind="header")
         stream.seek(-len(trailer), os.SEEK_END)
         if stream.read(len(trailer)) != trailer:
-            raise Damaged(path, "it is truncated")
+            raise Damaged(path, "it is truncated", kind="truncated")
 
 
 def type_conflicts(shard, suspects):
@@ -181,10 +182,11 @@ def _possible_readers(shard_dir):
 
 
 def removed_while_open(dirs):
-    # type: (Dict[str, str]) -> List[str]
-    """Return a sentence for each data file that was deleted under a running server."""
+    # type: (Dict[str, str]) -> List[Remark]
+    """Return a remark for each data file that was deleted under a running server."""
     sentence = "{0} was deleted while the server has it open, and a restart loses it"
-    return [sentence.format(path_text(path)) for path in _removed_files(dirs)]
+    paths = [path_text(path) for path in _removed_files(dirs)]
+    return [Remark(sentence.format(path), ("deleted|" + path,)) for path in paths]
 
 
 def shards_with_removed_files(dirs):

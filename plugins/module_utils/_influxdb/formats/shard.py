@@ -164,7 +164,9 @@ class Shard(object):
             with unless_removed():
                 truncated_at = wal.read(path, self._add_operation)
                 if truncated_at is not None:
-                    self.incomplete.append(Damaged(path, "the entry at byte {0} is truncated".format(truncated_at)))
+                    self.incomplete.append(
+                        Damaged(path, "the entry at byte {0} is truncated".format(truncated_at), kind="truncated")
+                    )
 
     def _add_operation(self, key, operation):
         # type: (bytes, bytes) -> None

@@ -106,12 +106,12 @@ class TsmFile(object):
         # type: () -> int
         """Check the header, and return the offset of the index."""
         if self._stream.read(len(HEADER)) != HEADER:
-            raise Damaged(self.path, "it does not start with the TSM header")
+            raise Damaged(self.path, "it does not start with the TSM header", kind="header")
         self._stream.seek(max(0, self._index_end))
         with parsing(self.path):
             start = FOOTER.unpack(self._stream.read(FOOTER.size))[0]
         if not len(HEADER) <= start < self._index_end:
-            raise Damaged(self.path, "it is truncated, or its index offset is wrong")
+            raise Damaged(self.path, "it is truncated, or its index offset is wrong", kind="truncated")
         return start
 
     def index_bytes(self):
@@ -144,7 +144,9 @@ class TsmFile(object):
 
     def _malformed_index(self, position):
         # type: (int) -> Damaged
-        return Damaged(self.path, "its index is malformed after byte {0}".format(self._index_start + position))
+        return Damaged(
+            self.path, "its index is malformed after byte {0}".format(self._index_start + position), kind="index"
+        )
 
     def series_within(self, ranges):
         # type: (List[List[int]]) -> Iterator[Tuple[bytes, List[Any], int]]
@@ -179,7 +181,7 @@ class TsmFile(object):
         # type: (int, int) -> bytes
         """Return stored blocks with their checksums, without verifying those."""
         if offset + size > self._index_start:
-            raise Damaged(self.path, "its index points outside the data")
+            raise Damaged(self.path, "its index points outside the data", kind="index")
         self._stream.seek(offset)
         self.bytes_read += size
         return self._stream.read(size)
@@ -191,7 +193,7 @@ class TsmFile(object):
         content = stored[CHECKSUM.size :]
         checksum = CHECKSUM.pack(zlib.crc32(content) & 0xFFFFFFFF)
         if not content or not stored.startswith(checksum):
-            raise Damaged(self.path, "the block at byte {0} fails its checksum".format(offset))
+            raise Damaged(self.path, "the block at byte {0} fails its checksum".format(offset), kind="checksum")
         return bytearray(content)
 
     def check(self, state=None, step=unobserved):
@@ -229,7 +231,7 @@ class TsmFile(object):
         long_blocks collects the offsets of those that may hold a long string.
         """
         if min(sizes) <= CHECKSUM.size:
-            raise Damaged(self.path, "its index has an empty block")
+            raise Damaged(self.path, "its index has an empty block", kind="index")
         values = 0
         for start, end in _adjacent_runs(offsets, sizes):
             run_offset = offsets[start]

@@ -26,6 +26,7 @@ import zlib
 from ansible.module_utils.common.text.converters import container_to_text, to_bytes, to_native, to_text
 
 from ..._errors import FleetError
+from ..._evidence import Remark
 from ..._text import plural
 from ..api.timestamps import format_time, parse_time
 from ..fingerprint.comparison import Comparison, alternating, check_options, uncovered, unread
@@ -271,7 +272,8 @@ def compare(before, after, max_differences, now=0):
     comparison = Comparison(skipped)
     objects_before = metadata_objects(before["metadata"])
     objects_after = metadata_objects(after["metadata"])
-    comparison.differences = [u"{0} is gone".format(label) for label in sorted(objects_before - objects_after)]
+    for label in sorted(objects_before - objects_after):
+        comparison.differences.append(Remark(u"{0} is gone".format(label), [u"gone|" + label]))
     comparison.additions = sorted(objects_after - objects_before)
 
     counts_after = {}  # type: CountsByPlace
@@ -326,7 +328,8 @@ def _without_expired(comparison, bucket, counts_after, now):
             comparison.expired_values += sum(before.values())
         else:
             for column in sorted(before):
-                comparison.skipped.append(_describe(place, column) + u": some of its shards have expired")
+                where = _describe(place, column)
+                comparison.skipped.append(Remark(where + u": some of its shards have expired", [u"expired|" + where]))
     return dict(bucket, counts=counts)
 
 
@@ -339,7 +342,8 @@ def _compare_counts(comparison, before, counts_after):
     gone = series_before - series_after
     for database, series in sorted(gone):
         template = u'Database "{0}", series "{1}": {2} before, none after'
-        comparison.differences.append(template.format(database, series, plural(rows[database][series], "row")))
+        sentence = template.format(database, series, plural(rows[database][series], "row"))
+        comparison.differences.append(Remark(sentence, [u"series|{0}|{1}".format(database, series)]))
 
     places = set()
     for bucket, series, column, number_before in _each_count(before):

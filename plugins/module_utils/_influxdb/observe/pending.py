@@ -21,6 +21,7 @@ import os
 import re
 
 from ..._errors import FleetError, problem_of
+from ..._evidence import Remark
 from ..._host import procfs
 from ..._host.paths import list_dir
 from ..._runtime.current import runtime
@@ -74,7 +75,7 @@ class _Observer(InfluxdbObserver):
 
 
 def of_v1(params):
-    # type: (Dict[str, Any]) -> List[str]
+    # type: (Dict[str, Any]) -> List[Remark]
     """Return what a restart of 0.10 to 1.x would change, and the settings that matter and cannot be compared."""
     observation = _Observer(params, {}).observe()
     if observation["errors"]:
@@ -91,7 +92,8 @@ def of_v1(params):
         if name not in reported and _is_in_doubt(name, configured, observation["defaults"]):
             unknown.append(name)
     if unknown:
-        changes.append("the server does not report whether it runs with this " + ", ".join(unknown))
+        change = "the server does not report whether it runs with this " + ", ".join(unknown)
+        changes.append(Remark(change, ["unreported|" + name for name in unknown]))
     return changes
 
 
@@ -126,7 +128,7 @@ def _newest_shard(data_dir):
 
 
 def _changed_listeners(running, configured):
-    # type: (Dict[str, str], Dict[str, str]) -> List[str]
+    # type: (Dict[str, str], Dict[str, str]) -> List[Remark]
     """Describe the ports that would open, close or get another address. Both arguments have the addresses by port."""
     changes = []
     for name in sorted(set(running).union(configured)):
@@ -139,31 +141,32 @@ def _changed_listeners(running, configured):
             continue
         is_ip_address = re.match(r"[\d.]+$|.*:", new)  # a host name is not resolved
         if CLOSED in (old, new) or is_ip_address:
-            changes.append("bind-address of {0}: {1} -> {2}".format(name, old, new))
+            change = "bind-address of {0}: {1} -> {2}".format(name, old, new)
+            changes.append(Remark(change, ["listener|{0}|{1}".format(name, new)]))
     return changes
 
 
 def _changed_access(running, configured):
-    # type: (Dict[str, str], Dict[str, str]) -> List[str]
+    # type: (Dict[str, str], Dict[str, str]) -> List[Remark]
     """Describe the requests without credentials that would be allowed or refused, unlike now."""
     changes = []
     for request, setting in sorted(ACCESS.items()):
         if running[request] != configured[request]:
             change = "[http] {0}: {1} without credentials would be {2}".format(setting, request, configured[request])
-            changes.append(change)
+            changes.append(Remark(change, ["access|{0}|{1}".format(request, configured[request])]))
     return changes
 
 
 def of_v2(api, wanted, directory):
-    # type: (Any, Dict[str, str], str) -> List[str]
+    # type: (Any, Dict[str, str], str) -> List[Remark]
     """Return what a restart of 2.x with the wanted settings and this working directory would change."""
     # Early versions do not report their settings.
     try:
         reported = api.get("/api/v2/config").get("config", {})
     except FleetError as error:
-        return ["{0}: {1}".format(UNREPORTED, problem_of(error))]
+        return [Remark("{0}: {1}".format(UNREPORTED, problem_of(error)), ["unreported"])]
     if not reported or set(reported).isdisjoint(wanted):
-        return [UNREPORTED]
+        return [Remark(UNREPORTED, ["unreported"])]
     running = {}
     for name, value in reported.items():
         if value is not None and not isinstance(value, (dict, list)):
@@ -175,14 +178,15 @@ def of_v2(api, wanted, directory):
 
 
 def _changed_settings(running, configured):
-    # type: (Dict[str, str], Dict[str, str]) -> List[str]
+    # type: (Dict[str, str], Dict[str, str]) -> List[Remark]
     """Describe the settings that both sides have, and whose values differ."""
     old = _concealed_copy(running)
     new = _concealed_copy(configured)
     changes = []
     for name in sorted(old):
         if name in new and not settings.same(old[name], new[name]):
-            changes.append("{0}: {1} -> {2}".format(name, _shown(old[name]), _shown(new[name])))
+            change = "{0}: {1} -> {2}".format(name, _shown(old[name]), _shown(new[name]))
+            changes.append(Remark(change, ["setting|{0}|{1}".format(name, _shown(new[name]))]))
     return changes
 
 

@@ -16,7 +16,7 @@ import json
 import os
 import select
 
-from ..._errors import FleetError, problem_of
+from ..._errors import FleetError, error_in, problem_of
 from ..._host.job import detach
 from ..._host.store import native
 
@@ -45,6 +45,8 @@ def run_detached(work, patience):
         os.close(reader)
         try:
             outcome = {"result": work(checkpoint)}  # type: Dict[str, Any]
+        except FleetError as error:
+            outcome = error.fields("error")
         except Exception as error:
             outcome = {"error": problem_of(error)}
         with os.fdopen(writer, "w") as pipe:
@@ -59,7 +61,7 @@ def run_detached(work, patience):
     finally:
         os.close(reader)
     if "error" in outcome:
-        raise FleetError(outcome["error"])
+        raise error_in(outcome, key="error")
     return dict(outcome["result"])
 
 

@@ -22,6 +22,7 @@ import contextlib
 import os
 
 from ..._errors import FleetError, name_list
+from ..._evidence import sentences_of
 from ..._host.files import remove_entry, sync_tree
 from ..._host.store import read_json
 from ..._swap.data import DataChange, Snapshots  # noqa: F401 (read by type comments)
@@ -107,7 +108,8 @@ class SwapSnapshots(Snapshots):
 
         def newly_removed():
             # type: () -> List[str]
-            return [problem for problem in integrity.removed_while_open(dirs) if problem not in accepted]
+            problems = sentences_of(integrity.removed_while_open(dirs))
+            return [problem for problem in problems if problem not in accepted]
 
         problems = rounds.persistent(newly_removed)
         if problems:

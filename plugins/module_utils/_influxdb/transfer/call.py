@@ -15,7 +15,7 @@ __metaclass__ = type
 import os
 import time
 
-from ..._errors import FleetError
+from ..._errors import FleetError, error_in
 from ..._host.job import wait_until
 from ..._host.paths import path_text
 from ..._host.progress import speed
@@ -130,14 +130,14 @@ class Call(object):
         record.update(self._state.read(self._job_class.RECORD))
         if not has_ended:
             error = too_late(self._job_class.NAME, self._params["limit"], record)
-            record.update(error=str(error), reason="limit")
+            record.update(error.fields("error"), reason="limit")
         elif not record["finished"]:
             directory = path_text(self._state.directory)
             error = FleetError(
                 "The {0} process is gone".format(self._job_class.NAME),
                 remedy="see {0}/log, whose disk may be full, and run again to resume".format(directory),
             )
-            record.update(error=str(error), reason="interrupted")
+            record.update(error.fields("error"), reason="interrupted")
         return self._outcome(record)
 
     def _outcome(self, record):
@@ -157,7 +157,8 @@ class Call(object):
             changed=self._is_change(record),
         )
         if record["error"]:
-            raise FleetError(record["error"], reason=record["reason"], **result)
+            error = error_in(record, key="error")
+            raise error.with_facts(reason=record["reason"], acceptable=record.get("acceptable", []), **result)
         return result
 
     def _is_change(self, record):

@@ -155,13 +155,14 @@ class Job(object):
             self.work()
             self.conclude()
         except FleetError as error:
-            self.record.update(error=str(error), reason=error.facts.get("reason"))
+            self.record.update(error.fields("error"), reason=error.facts.get("reason"))
+            self.record["acceptable"] = error.facts.get("acceptable", [])
         except EnvironmentError as error:
             remedy = "run as root, and check the free disk space in {0} and {1}".format(
                 path_text(self.state.directory), SPILL_DIRECTORY
             )
             failure = FleetError("A file cannot be read or written: {0}".format(error), remedy=remedy)
-            self.record.update(error=str(failure), reason="state")
+            self.record.update(failure.fields("error"), reason="state")
         except Exception as error:
             traceback.print_exc()
             self.record.update(error="The {0} ended with {1!r}".format(self.NAME, error), reason="error")

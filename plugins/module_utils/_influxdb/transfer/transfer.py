@@ -408,7 +408,9 @@ class Transfer(job.Job):
         if self.record["unread"] and ACCEPT_PARTIAL not in self.accepted:
             remedy = "fix the cause and run again, or accept {0} to continue without the rest of these shards"
             message = " ".join(self.record["unread"][:SHOWN])
-            raise FleetError(message, remedy=remedy.format(ACCEPT_PARTIAL), reason="unread")
+            raise FleetError(
+                message, remedy=remedy.format(ACCEPT_PARTIAL), reason="unread", acceptable=[ACCEPT_PARTIAL]
+            )
         if self.record["refused_values"] and unsent.ACCEPT not in self.accepted:
             template = "{reason} ({count} in {database}, such as {example})"
             reasons = [template.format(**refusal) for refusal in self.record["refused"]]
@@ -418,7 +420,7 @@ class Transfer(job.Job):
                 name_list(reasons, SHOWN),
             )
             remedy = "remove the cause and run again, or add {0} to fleet_accept to continue without them"
-            raise FleetError(message, remedy=remedy.format(unsent.ACCEPT), reason="refused")
+            raise FleetError(message, remedy=remedy.format(unsent.ACCEPT), reason="refused", acceptable=[unsent.ACCEPT])
 
 
 def _length(span):

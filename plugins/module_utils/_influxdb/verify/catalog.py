@@ -18,6 +18,7 @@ __metaclass__ = type
 import collections
 import os
 
+from ..._evidence import Remark
 from ..._host.paths import path_text
 from ..._host.store import native
 from ..._version_rules.influxdb import V2
@@ -59,7 +60,7 @@ COUNTED = {
     "dashboards": store.DASHBOARDS,
 }
 
-Disagreement = collections.namedtuple("Disagreement", ["unlisted_name", "sentence"])
+Disagreement = collections.namedtuple("Disagreement", ["unlisted_name", "sentence", "subject"])
 """unlisted_name: the object, if the problem is that the files have it and the server does not list it; otherwise ""."""
 
 
@@ -246,16 +247,16 @@ def disagreements(api, dirs):
     always_stored = set(before.visible).intersection(after.visible)
     for name in always_stored - listed:
         sentence = "{0} is in {1}, but the server does not show it".format(name, path)
-        problems.append(Disagreement(name, sentence))
+        problems.append(Disagreement(name, sentence, "unlisted|" + name))
     for name in listed.difference(before.items, after.items):
         sentence = "{0} is missing from {1}, and a restart loses it".format(name, path)
-        problems.append(Disagreement("", sentence))
+        problems.append(Disagreement("", sentence, "unstored|" + name))
     return sorted(problems)
 
 
 def compare(snapshots, dirs):
-    # type: (Sequence[Any], Dict[str, str]) -> Tuple[List[str], List[str]]
-    """Return sentences for what was lost since the snapshots, and for what clients or retention changed.
+    # type: (Sequence[Any], Dict[str, str]) -> Tuple[List[Remark], List[str]]
+    """Return remarks on what was lost since the snapshots, and sentences for what clients or retention changed.
 
     A change is a loss if it was there before the server accepted connections, or if the server's change counter does
     not account for it. Without a capture of that moment, every change is a loss.
@@ -263,6 +264,7 @@ def compare(snapshots, dirs):
     live = Catalog(dirs)
     lost = set()  # type: Set[str]
     changed = set()  # type: Set[str]
+    subjects = {}
     for position, snapshot in enumerate(snapshots):
         if not exists(snapshot.dirs):
             continue
@@ -273,6 +275,9 @@ def compare(snapshots, dirs):
             for name in recorded_losses(snapshot.backup_dir):
                 changes.pop(name, None)
         changed.update(changes.values())
+        for name, sentence in changes.items():
+            kind = "changed" if name in live.items else "gone"
+            subjects[sentence] = ["{0}|{1}".format(kind, name)]
 
         has_changed_since_start = live.cluster_id == at_start.cluster_id and live.index > at_start.index
         if has_changed_since_start:
@@ -280,7 +285,7 @@ def compare(snapshots, dirs):
             lost.update(sentence for name, sentence in changes.items() if name in changes_at_start)
         else:
             lost.update(changes.values())
-    return sorted(lost), sorted(changed - lost)
+    return [Remark(sentence, subjects[sentence]) for sentence in sorted(lost)], sorted(changed - lost)
 
 
 def _first_capture(snapshots):

@@ -20,6 +20,7 @@ import contextlib
 import functools
 import os
 
+from ..._evidence import Remark, sentences_of, subjects_of
 from ..._host.paths import list_dir, os_path, path_text
 from ..formats import integrity, tsm_file
 from ..formats import shard as shards
@@ -67,6 +68,7 @@ class Check(job.Job):
         """Check a shard. If it is damaged, the result has only what was learned until then. Its items:
 
         damage, unserved, skipped: sentences.
+        subjects: those of the damage.
         files: the manifest entry of each TSM file.
         size: the SIZES.
         long_strings: the fields that may have one.
@@ -76,7 +78,8 @@ class Check(job.Job):
         """
         result = {}  # type: Dict[str, Any]
         truncations = set()  # type: Set[str]
-        result["damage"] = rounds.lasting_damage(lambda: self._check_shard(task, result, truncations), self.pause)
+        damage = rounds.lasting_damage(lambda: self._check_shard(task, result, truncations), self.pause)
+        result.update(damage=sentences_of(damage), subjects=subjects_of(damage))
         return result
 
     def _check_shard(self, task, result, truncations):
@@ -141,7 +144,9 @@ class Check(job.Job):
         if open_shards is not None and path not in open_shards:
             return ""
         if not _keeps_field_index(outline.data_dir):
-            raise Damaged(outline.data_dir, "a restart does not open it, because " + conflicts[0])
+            raise Damaged(
+                outline.data_dir, "a restart does not open it, because " + conflicts[0], kind="field-conflict"
+            )
         return str(conflicts[0])
 
     def policy(self, task):
@@ -179,24 +184,23 @@ class Check(job.Job):
         metadata_damage, unlisted = self._check_metadata()
 
         damage = metadata_damage + removed
-        damage += sorted({problem.sentence for problem in memory_problems})
-        series_damage = self._damaged_series_files()
-        damage += series_damage
-        damage += self.sentences("damage")
+        damage += sorted({Remark(problem.sentence, (problem.subject,)) for problem in memory_problems})
+        damage += self._damaged_series_files()
+        for path in sorted(self.results("damage")):
+            damage += self.remarks("damage", path)
 
         damaged_shards = set(self.results("damage"))
         damaged_shards.update(problem.shard for problem in memory_problems)
-        for sentence in removed:  # each has the full path of a file
-            damaged_shards.update(path for path in paths if os.sep + path + os.sep in sentence)
+        for subject in subjects_of(removed):  # each has the full path of a file
+            damaged_shards.update(path for path in paths if os.sep + path + os.sep in subject)
 
         files = {path: result["files"] for path, result in self.state["results"].items() if "files" in result}
         baseline = {
             "level": self.params["level"],
             "expiry": {path: expiry_by_path[path] for path in paths},
-            "removed": removed,
+            "removed": sentences_of(removed),
             "files": files,
             "damaged": sorted(damaged_shards),
-            "other_damage": metadata_damage + removed + series_damage,
             "unserved": self.results("counts"),
             "unserved_names": self.results("names"),
             "unlisted": unlisted,
@@ -204,7 +208,9 @@ class Check(job.Job):
             "served_shards": self.results("note"),
         }
         return {
-            "damage": damage,
+            "damage": sentences_of(damage),
+            "damage_subjects": subjects_of(damage),
+            "gap_subjects": subjects_of(self.gaps()),
             "unserved": self.sentences("unserved"),
             "conflicts": self.results("conflict"),
             "not_compared": self.sentences("skipped"),
@@ -233,8 +239,8 @@ class Check(job.Job):
         return {"long-strings": fields}
 
     def _check_metadata(self):
-        # type: () -> Tuple[List[str], List[str]]
-        """Return the sentences about damage to the metadata, and the names of what 2.x stores and does not list."""
+        # type: () -> Tuple[List[Remark], List[str]]
+        """Return the damage to the metadata, and the names of what 2.x stores and does not list."""
         damage = []
         unlisted = []
         for disagreement in self.metadata_disagreements():
@@ -242,12 +248,12 @@ class Check(job.Job):
             if disagreement.unlisted_name and "bolt" in self.dirs:
                 unlisted.append(disagreement.unlisted_name)
             else:
-                damage.append(disagreement.sentence)
+                damage.append(Remark(disagreement.sentence, [disagreement.subject]))
         return damage, unlisted
 
     def _damaged_series_files(self):
-        # type: () -> List[str]
-        """Return a sentence for each database whose series file is damaged."""
+        # type: () -> List[Remark]
+        """Return a remark for each database whose series file is damaged."""
         damage = []
         # A start opens the series file of every directory, also those of _internal and of dropped databases.
         for name in list_dir(self.dirs["data"]):

@@ -204,7 +204,7 @@ class Comparison(object):
             integrity.check_size(self._snapshot_path(name), entry)
         for source in before.files:
             if not self._matches_manifest(source):
-                raise Damaged(source.path, "its content was modified after the snapshot")
+                raise Damaged(source.path, "its content was modified after the snapshot", kind="modified")
         unchanged_files = {source.name for source in after.files if self._matches_manifest(source)}
 
         compared_until = binascii.unhexlify(self._state.get("next", ""))

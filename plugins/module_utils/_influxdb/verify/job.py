@@ -27,6 +27,7 @@ import zlib
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
 from ..._errors import FleetError, problem_of
+from ..._evidence import Remark
 from ..._host import workers
 from ..._host.command import run_command
 from ..._host.paths import os_path
@@ -312,6 +313,21 @@ class Job(object):
             "series_done": sum(memo.get("series", 0) for memo in memos.values()),
         }
 
+    def remarks(self, name, path):
+        # type: (str, str) -> List[Remark]
+        """Return the damage or the differences of one task, each with all of the task's subjects."""
+        result = self.state["results"][path]
+        subjects = result.get("subjects") or result[name]  # the checkpoint of an earlier release has none
+        return [Remark(sentence, subjects) for sentence in result[name]]
+
+    def gaps(self):
+        # type: () -> List[Remark]
+        """Return what the tasks could not query."""
+        gaps = []  # type: List[Remark]
+        for path, sentences in sorted(self.results("skipped").items()):
+            gaps += [Remark(sentence, ["unqueried|" + path]) for sentence in sentences]
+        return gaps
+
     def results(self, name):
         # type: (str) -> Dict[str, Any]
         """Return one item of the tasks' results by path, where it is not empty."""
@@ -372,7 +388,7 @@ class Job(object):
         except FleetError as error:  # meta.db is damaged, or clients keep dropping what a query names
             if rounds.has_no_access(error):
                 raise
-            return [catalog.Disagreement(unlisted_name="", sentence=problem_of(error))]
+            return [catalog.Disagreement(unlisted_name="", sentence=problem_of(error), subject="metadata")]
 
     def shards_of(self, policy):
         # type: (str) -> List[str]

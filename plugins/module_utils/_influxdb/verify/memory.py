@@ -51,7 +51,7 @@ MISSING_SEGMENT = "The WAL segment _{0:05d}.wal is missing from {1}; {2}"
 FLUSH = "a restart loses its points unless the server writes them to disk first, which influxd backup makes it do"
 SHORT_LOG = "{0} lacks series that the server has written to it, and a restart hides them"
 
-Problem = collections.namedtuple("Problem", ["shard", "sentence"])
+Problem = collections.namedtuple("Problem", ["shard", "sentence", "subject"])
 Segment = collections.namedtuple("Segment", ["number", "status"])
 
 
@@ -106,12 +106,13 @@ def problems(statistics, dirs, shards):
     all_problems = []
     for shard in shards:
         for link in _skipped_links(dirs["data"], os_path(shard)):
-            all_problems.append(Problem(shard, SKIPPED_LINK.format(path_text(link))))
+            all_problems.append(Problem(shard, SKIPPED_LINK.format(path_text(link)), "link|" + path_text(link)))
     if before and after:
         for shard in shards:
             closed_bytes = min(before.get(shard, after[shard]), after[shard])
             for number in _missing_segments(statistics.api, segments[shard], closed_bytes):
-                all_problems.append(Problem(shard, MISSING_SEGMENT.format(number, path_text(wal_dirs[shard]), FLUSH)))
+                sentence = MISSING_SEGMENT.format(number, path_text(wal_dirs[shard]), FLUSH)
+                all_problems.append(Problem(shard, sentence, "segment|{0}|{1}".format(shard, number)))
     return all_problems + _short_logs(dirs["data"], shards)
 
 
@@ -175,7 +176,7 @@ def _short_logs(data_dir, shards):
             partition_dir = os.path.dirname(path)
             log_shard = shard_by_index_dir.get(os.path.dirname(partition_dir))
             if log_shard and _valid_bytes(path) < written_bytes:
-                short_logs.append(Problem(log_shard, SHORT_LOG.format(path_text(path))))
+                short_logs.append(Problem(log_shard, SHORT_LOG.format(path_text(path)), "short|" + path_text(path)))
     return short_logs
 
 

@@ -17,6 +17,7 @@ __metaclass__ = type
 import time
 
 from ..._errors import FleetError
+from ..._evidence import Remark
 from ..formats.errors import Damaged
 
 try:
@@ -50,22 +51,22 @@ def persistent(look, pause=PAUSE):
 
 
 def lasting_damage(check, pause):
-    # type: (Callable[[], None], float) -> List[str]
-    """Return an empty list as soon as a check passes, or else a list with the sentence of a Damaged that it raises.
+    # type: (Callable[[], None], float) -> List[Remark]
+    """Return an empty list as soon as a check passes, or else a list with a remark on a Damaged that it raises.
 
     A check ends at the first damage that it meets, so a change in progress can hide a lasting one for some rounds.
     """
-    sentences = []  # type: List[str]
+    remarks = []  # type: List[Remark]
     for _round in range(MOST_ROUNDS):
         try:
             check()
             return []
         except Damaged as error:
-            sentences.append(error.sentence)
-        if sentences.count(sentences[-1]) == ROUNDS:
+            remarks.append(Remark(error.sentence, [error.subject]))
+        if remarks.count(remarks[-1]) == ROUNDS:
             break
         time.sleep(pause)
-    return [max(sentences, key=sentences.count)]
+    return [max(remarks, key=remarks.count)]
 
 
 def despite_errors(look):

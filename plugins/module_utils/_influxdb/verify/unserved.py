@@ -131,7 +131,7 @@ class Search(object):
         directory = os.path.join(self._dirs["data"], os_path(self._task.path))
         unopened = rounds.persistent(lambda: integrity.unopened(directory), self._pause)
         if unopened:
-            raise Damaged(unopened[0], "the server has not opened it")
+            raise Damaged(unopened[0], "the server has not opened it", kind="unopened")
 
     def _confirm_failures(self, relevant, probes):
         # type: (Callable[[List[serving.Failure]], List[serving.Failure]], Probes) -> None

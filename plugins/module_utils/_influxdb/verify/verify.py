@@ -23,6 +23,7 @@ import os
 import time
 
 from ..._errors import FleetError, name_list, problem_of
+from ..._evidence import Remark, sentences_of, subjects_of
 from ..._host import change_record
 from ..._host.paths import os_path, path_text, status
 from ..._host.store import read_json
@@ -37,7 +38,7 @@ from ..formats.shard import names, set_aside
 from ..snapshot import snapshot
 from . import catalog, job, rounds, serving
 from .activity import Period
-from .comparison import Comparison
+from .comparison import LOSSES, Comparison
 from .sampling import Sampling
 from .task import Task  # noqa: F401 (read by type comments)
 
@@ -124,7 +125,7 @@ class Verification(job.Job):
         # type: (Task) -> Dict[str, Any]
         """Compare the files of a shard, count its values, and query it unless the files differ. The result has:
 
-        differences: sentences.
+        differences: sentences. subjects: their keys.
         counts: those of the first snapshot's Comparison, with values and as_stored from _count_values().
         skipped, unqueryable, unqueried, deleted, deleted_example: those of the search (unserved.py).
         """
@@ -136,9 +137,11 @@ class Verification(job.Job):
         except Damaged as error:
             if not problems:
                 problems = [self._describe_damage(task.path, error)]
+                task.memo["subjects"] = [error.subject]
 
         if problems:
             self._differing_shard_count += 1
+            result["subjects"] = task.memo.get("subjects")
         self.pause = rounds.PAUSE if self._differing_shard_count < SHARDS_WITH_PAUSES else 0.0
         result["differences"] = ["Shard {0}: {1}".format(task.path, problem) for problem in problems]
         return result
@@ -155,6 +158,7 @@ class Verification(job.Job):
                 problems, is_final = self._compare_files(task)
             except Damaged as error:
                 problems = [self._describe_damage(task.path, error)]
+                memo["subjects"] = [error.subject]
                 is_final = False
             memo["problems"] = problems
             memo["round"] = memo.get("round", 0) + 1
@@ -189,6 +193,8 @@ class Verification(job.Job):
                 continue
             # A repair explains values that have changed or are back, but never missing ones.
             if comparison.counts.get("missing") or not self._was_repaired(task.path, period.snapshot):
+                kinds = [kind for kind, _words in LOSSES if comparison.counts.get(kind)]
+                task.memo["subjects"] = ["{0}|{1}".format(kind, task.path) for kind in kinds]
                 return problems, is_captured
         return [], True
 
@@ -251,6 +257,7 @@ class Verification(job.Job):
         measurements = [name for name, count in search["counts"].items() if self._is_worse(task.path, name, count)]
         if not measurements:
             return []
+        task.memo["subjects"] = ["unserved|{0}|{1}".format(task.path, name) for name in measurements]
         example = search["examples"][min(measurements)]
         sentence = "stored data of {0} is not served, first in {1}"
         return [sentence.format(plural(len(measurements), "measurement"), example)]
@@ -303,9 +310,11 @@ class Verification(job.Job):
 
         result = self.wrong_tags(task)
         result["differences"] = []
+        result["subjects"] = []
         for tag_key, example in sorted(result["tags"].items()):
             if tag_key not in wrong_before:
                 result["differences"].append("The index of {0} is wrong: {1}".format(task.path, example))
+                result["subjects"].append("tag|{0}|{1}".format(task.path, tag_key))
         return result
 
     # The record
@@ -326,7 +335,7 @@ class Verification(job.Job):
             "before": {},
             "after": {},
             "differences": self._new_metadata_disagreements(),
-            "skipped": self.sentences("skipped"),
+            "skipped": self.gaps(),
             "snapshot": self.snapshots[-1].number if self.snapshots else 0,
         }  # type: Dict[str, Any]
         if has_metadata:
@@ -335,6 +344,7 @@ class Verification(job.Job):
         record["differences"] += self._series_file_compactions()
         self._add_missing_snapshots(record)
         record["notes"] += self._notes_on_unqueried_data()
+        _split_remarks(record)
         record["sentence"] = _summary(record)
         del record["differences"][MAX_DIFFERENCES:]
 
@@ -350,9 +360,10 @@ class Verification(job.Job):
         return sorted(known)
 
     def _new_metadata_disagreements(self):
-        # type: () -> List[str]
+        # type: () -> List[Remark]
         unlisted_before = self._in_baselines("unlisted")
-        return [sentence for name, sentence in self.metadata_disagreements() if name not in unlisted_before]
+        new = [found for found in self.metadata_disagreements() if found.unlisted_name not in unlisted_before]
+        return [Remark(found.sentence, [found.subject]) for found in new]
 
     def _add_metadata(self, record):
         # type: (Dict[str, Any]) -> None
@@ -365,7 +376,7 @@ class Verification(job.Job):
             dirs_before = self.snapshots[0].dirs if is_comparable else self.dirs
             record["before"] = catalog.Catalog(dirs_before).counts
         except FleetError as error:
-            record["differences"].append(problem_of(error))
+            record["differences"].append(Remark(problem_of(error), ["metadata"]))
             return
         record["differences"] += lost
         if changed:
@@ -384,12 +395,13 @@ class Verification(job.Job):
 
         for path in sorted(differences_by_path):
             if path not in excluded:
-                record["differences"] += differences_by_path[path]
+                record["differences"] += self.remarks("differences", path)
         if unlisted:
             self._add_unlisted_shards(record, unlisted, has_metadata)
         if damaged:
             record["partial_accepted"] = not record["skipped"]  # only if nothing else is skipped
-            record["skipped"] += ["shard {0}, which was damaged before the change".format(path) for path in damaged]
+            part = "shard {0}, which was damaged before the change"
+            record["skipped"] += [Remark(part.format(path), ["damaged|" + path]) for path in damaged]
 
         results = {path: result for path, result in self.state["results"].items() if path not in excluded}
         self._add_counts(record, [result["counts"] for result in results.values() if "counts" in result])
@@ -407,9 +419,11 @@ class Verification(job.Job):
         if not has_metadata:
             for path in paths:
                 if "expiry" not in self.checked:
-                    record["skipped"].append(UNEXPLAINED.format(path, snapshot.CHECKED))
+                    record["skipped"].append(Remark(UNEXPLAINED.format(path, snapshot.CHECKED), ["unlisted|" + path]))
                 elif self._should_be_listed(path):
-                    record["differences"].append("Shard {0} is gone from the metadata".format(path))
+                    record["differences"].append(
+                        Remark("Shard {0} is gone from the metadata".format(path), ["gone|" + path])
+                    )
         note = "Not compared, because expired, dropped or not in the metadata: {0}"
         record["notes"].append(note.format(name_list(paths, NAMES_IN_NOTE)))
 
@@ -449,8 +463,8 @@ class Verification(job.Job):
             record["notes"].append(note.format(plural(total["deleted"], "value"), total["overwritten"]))
 
     def _series_file_compactions(self):
-        # type: () -> List[str]
-        """Return a sentence for each database with tsi1 shards whose series file the last start has compacted.
+        # type: () -> List[Remark]
+        """Return a remark for each database with tsi1 shards whose series file the last start has compacted.
 
         The guard against that works only in bash, and the harm shows only when clients create new series.
         """
@@ -462,13 +476,13 @@ class Verification(job.Job):
         shards = [os_path(path) for path in self.listed_shards()]
         databases = {shard.split(os.sep)[0] for shard in shards if self.has_series_ids(shard)}
 
-        sentences = []
+        remarks = []
         for database in sorted(databases):
             now = os.path.join(self.dirs["data"], database)
             at_stop = os.path.join(last.dirs["data"], database)
             if is_compacted(now) and not is_compacted(at_stop):
-                sentences.append(COMPACTED.format(path_text(database)))
-        return sentences
+                remarks.append(Remark(COMPACTED.format(path_text(database)), ["compacted|" + path_text(database)]))
+        return remarks
 
     def _add_missing_snapshots(self, record):
         # type: (Dict[str, Any]) -> None
@@ -477,12 +491,12 @@ class Verification(job.Job):
         if not self.snapshots:
             if self._was_restarted():
                 part = "the data from before the restart, because {0} has no snapshot"
-                skipped.append(part.format(path_text(self.backup_dir)))
+                skipped.append(Remark(part.format(path_text(self.backup_dir)), ["snapshot"]))
             else:
                 record["notes"].append("The server was not restarted")
         for taken in snapshot.unusable(self.backup_dir):
             part = "the data from before a restart, because {0} cannot be read"
-            skipped.append(part.format(path_text(taken.manifest_path)))
+            skipped.append(Remark(part.format(path_text(taken.manifest_path)), ["snapshot|{0}".format(taken.number)]))
         if skipped:
             record["skipped"] += skipped
             record["partial_accepted"] = False
@@ -517,6 +531,15 @@ class Verification(job.Job):
             )
             notes.append(note + name_list(self.unqueried_buckets(), NAMES_IN_NOTE))
         return notes
+
+
+def _split_remarks(record):
+    # type: (Dict[str, Any]) -> None
+    """Replace the remarks that a record has collected with their sentences, and put their subjects beside them."""
+    for name, subjects_name in (("differences", "difference_subjects"), ("skipped", "gap_subjects")):
+        if record[name]:
+            record[subjects_name] = subjects_of(record[name])
+            record[name] = sentences_of(record[name])
 
 
 def _with_current_paths(baseline, paths):

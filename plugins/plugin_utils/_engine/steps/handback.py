@@ -34,6 +34,7 @@ _BROKEN = ("failed", "rollback_failed")
 
 
 class _HoldObstacle(NamedTuple):
+    subject: str
     problem: str
     fix: str = ""  # if there is one besides doing without the hold
 
@@ -67,15 +68,16 @@ def check(fleet: Fleet) -> None:
 def _hold_obstacle(fleet: Fleet, node: Facts) -> _HoldObstacle | None:
     """Return why the node's package cannot be held, or None."""
     if fleet.node.get("product") == "cloudant":
-        return _HoldObstacle("the installer of Cloudant Local must be able to replace it")
+        return _HoldObstacle("installer", "the installer of Cloudant Local must be able to replace it")
     if node["managed_by"]["hold_tool"]:
         return None
     if node["package"]["manager"] == "rpm":
         return _HoldObstacle(
+            subject="versionlock",
             problem="the node has no versionlock plugin of dnf 4 or yum",
             fix="install and enable python3-dnf-plugin-versionlock or yum-plugin-versionlock",
         )
-    return _HoldObstacle("the server was not installed by a package manager")
+    return _HoldObstacle("unpackaged", "the server was not installed by a package manager")
 
 
 def _hold_finding(obstacle: _HoldObstacle, direction: str) -> Finding:
@@ -88,7 +90,7 @@ def _hold_finding(obstacle: _HoldObstacle, direction: str) -> Finding:
         "blocker" if direction == "upgrade" else "warning",
         message,
         remedy,
-        subjects=[obstacle.problem],
+        subjects=[obstacle.subject],
     )
 
 

@@ -15,6 +15,7 @@ from ..._node.fleet import Fleet
 from ..._records import Facts
 from ..._report import accepted_loss
 from ..history import package_id
+from ..outcome import comparison
 from . import pulse
 from .locks import record_loss
 
@@ -28,9 +29,11 @@ def journal(fleet: Fleet, phase: str, state: str, detail: str, former: Facts | N
     """Record an event on the node too. former ends the previous phase in the same call. Fails if the lock is lost."""
     event = {"phase": phase, "state": state, "detail": detail, "former": former, "data": _attempt(fleet, phase)}
     if _has_accepted_loss(fleet):
-        event["detail"] = accepted_loss.phase_detail(phase, detail)
+        record = comparison(fleet.variables)
+        event["detail"] = accepted_loss.phase_detail(phase, state, detail, record)
         if former:
-            event["former"] = {**former, "detail": accepted_loss.phase_detail(former["phase"], former["detail"])}
+            former_detail = accepted_loss.phase_detail(former["phase"], "ok", former["detail"], record)
+            event["former"] = {**former, "detail": former_detail}
     is_locked = bool(fleet.lock)
     if state == "started":
         pulse.hurry(fleet)

@@ -41,7 +41,7 @@ def check_start(fleet: Fleet) -> None:
             "before any restart, restore the owner, mode, file or address, also in whatever manages this host."
             " If the service repairs that when it starts, add start-needs to fleet_accept"
         )
-        fleet.findings += [finding("start-needs", "blocker", message, remedy, subjects=problems)]
+        fleet.findings += [finding("start-needs", "blocker", message, remedy, subjects=start_info["subjects"])]
 
 
 def _must_be_ready(fleet: Fleet) -> bool:

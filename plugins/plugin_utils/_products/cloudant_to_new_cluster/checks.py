@@ -15,11 +15,13 @@ from ..._records import Facts, Finding, Severity
 from ..._versions import Release
 
 
-def findings_naming(id_: str, severity: Severity, names: Sequence[str], message: str, remedy: str) -> list[Finding]:
+def findings_naming(
+    id_: str, severity: Severity, names: Sequence[str], message: str, remedy: str, kind: str = ""
+) -> list[Finding]:
     """Return one finding whose message ends with the names, or none if there are no names."""
     if not names:
         return []
-    return [finding(id_, severity, f"{message}: {name_list(list(names))}", remedy, subjects=names)]
+    return [finding(id_, severity, f"{message}: {name_list(list(names))}", remedy, subjects=names, kind=kind)]
 
 
 def api_release(info: Facts) -> Release:

@@ -106,7 +106,7 @@ def search_findings(databases: Sequence[str], old: Facts, new: Facts) -> Iterato
         if old_has_feature and not _has_feature(new, feature):
             message = f"The new cluster does not list the feature {feature}, which search indexes need in"
             remedy = f"set up {service} on the new nodes, or add features-lost and views-differ to fleet_accept"
-            yield from findings_naming("features-lost", "blocker", names, message, remedy)
+            yield from findings_naming("features-lost", "blocker", names, message, remedy, kind=feature)
             continue
         if old_has_feature:
             remedy = "the comparison builds their indexes, so allow for that time"

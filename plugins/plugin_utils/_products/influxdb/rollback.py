@@ -134,7 +134,8 @@ def metadata_loss_findings(before: Facts, now: Facts, source: str, requires_logi
     subjects = [f"created|{policy_by_shard.get(name, name)}" for name in created]
     subjects += [f"removed|{name}" for name in removed]
     subjects += [f"password|{name}" for name in new_passwords]
-    findings = [finding("metadata-since", "blocker", message, remedy, subjects=subjects)]
+    new_shards = [name for name in created if name in policy_by_shard]
+    findings = [finding("metadata-since", "blocker", message, remedy, subjects=subjects, amount=len(new_shards))]
     if requires_login:
         findings += restored_users.missing_administrator(before)
         findings += restored_users.wider_access(before, now)

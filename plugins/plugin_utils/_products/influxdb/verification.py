@@ -82,17 +82,14 @@ def problem_findings(check: Facts) -> list[Finding]:
     findings = []
     if damage := check["damage"]:
         message = f"A restart would expose damage: {first_few(damage)}"
-        # A saved plan accepts what its messages name, so no shard may hide among the rest.
+        # The reviewer of a plan must see every shard that it approves.
         if len(damage) > SHOWN and (damaged_shards := check["baseline"]["damaged"]):
             message += f". All damaged shards: {', '.join(damaged_shards)}"
         remedy = (
             "do not restart the server. Save the data by query while it is still served, or restore the file from a backup."
             " To continue without the damaged data, add data-damaged to fleet_accept"
         )
-        baseline = check.get("baseline", {})
-        # Damage outside the shards has only its description.
-        subjects = [*baseline.get("damaged", ()), *baseline.get("other_damage", damage)]
-        findings.append(finding("data-damaged", "blocker", message, remedy, subjects=subjects))
+        findings.append(finding("data-damaged", "blocker", message, remedy, subjects=check.get("damage_subjects")))
 
     if unserved := check["unserved"]:
         message = f"The running version does not serve all stored data correctly: {first_few(unserved)}"
@@ -120,7 +117,7 @@ def problem_findings(check: Facts) -> list[Finding]:
             "if a query exceeds a limit, raise the server's limit or influxdb_timeout; if a tag selects nothing, "
             f"rebuild the index; or add {ACCEPT_PARTIAL} to fleet_accept"
         )
-        findings.append(finding(ACCEPT_PARTIAL, "blocker", message, remedy, subjects=skipped))
+        findings.append(finding(ACCEPT_PARTIAL, "blocker", message, remedy, subjects=check.get("gap_subjects")))
     return findings
 
 
@@ -224,6 +221,7 @@ def not_compared(level: str, gap: str) -> Verification:
         "after": {},
         "differences": [],
         "skipped": [gap],
+        "gap_subjects": ["fingerprint"],
         "notes": [],
         "sentence": "the data was not compared",
     }
@@ -250,11 +248,21 @@ def _merged(by_snapshot: Verification, by_query: Verification) -> Verification:
     record["differences"] = [*by_snapshot["differences"], *by_query["differences"]]
     record["notes"] = [*by_snapshot["notes"], *by_query.get("notes", ())]
     record["skipped"] = gaps(by_snapshot) + gaps(by_query)
+    record["difference_subjects"] = _difference_subjects(by_snapshot) + _difference_subjects(by_query)
+    record["gap_subjects"] = _gap_subjects(by_snapshot) + _gap_subjects(by_query)
     if by_query["differences"]:
         record["sentence"] = plural(len(record["differences"]), "difference")
     elif gaps(by_query):
         record["sentence"] = record["sentence"].removeprefix("all ")
     return record
+
+
+def _difference_subjects(comparison: Verification) -> list[str]:
+    return comparison.get("difference_subjects") or comparison["differences"]
+
+
+def _gap_subjects(comparison: Verification) -> list[str]:
+    return comparison.get("gap_subjects") or gaps(comparison)
 
 
 def _are_gaps_accepted(comparison: Verification, accept: Any) -> bool:
@@ -274,7 +282,9 @@ def missing(change: Facts, comparison: Verification) -> list[Finding]:
             " If the difference is known and is not a loss, add data-missing to fleet_accept"
         )
         return [
-            finding("data-missing", "blocker", message, remedy, subjects=[change["id"], *comparison["differences"]])
+            finding(
+                "data-missing", "blocker", message, remedy, subjects=[change["id"], *_difference_subjects(comparison)]
+            )
         ]
     if gaps(comparison):
         message = f"The {name} is only partly verified. Not compared: {first_few(gaps(comparison))}"
@@ -285,7 +295,7 @@ def missing(change: Facts, comparison: Verification) -> list[Finding]:
                 severity,
                 message,
                 f"fix the cause, or add {ACCEPT_PARTIAL} to fleet_accept",
-                subjects=gaps(comparison),
+                subjects=[change["id"], *_gap_subjects(comparison)],
                 kind="earlier-change",
             )
         ]

@@ -324,7 +324,7 @@ def access_findings(observation: Facts, usage: Usage) -> Iterator[Finding]:
         remedy = (
             "create users with grants and passwords of at least 8 characters in 1.x, and give each client its login"
         )
-        yield _access_finding("anonymous-clients", is_usage_incomplete, message, remedy)
+        yield _access_finding("anonymous-clients", is_usage_incomplete, message, remedy, subjects=[])
 
     inputs = _inputs(observation["settings"])
     http_features = _unsupported_http_features(observation["settings"])
@@ -334,34 +334,37 @@ def access_findings(observation: Facts, usage: Usage) -> Iterator[Finding]:
         may_miss_clients = is_usage_incomplete
     else:  # the server's counters suffice for the inputs
         may_miss_clients = is_usage_incomplete and not usage.get("sources")
-    unsupported = name_list(inputs + http_features, NAMES_SHOWN)
+    unsupported = name_list([*inputs.values(), *http_features.values()], NAMES_SHOWN)
     message = f"2.x accepts only HTTP over TCP, with a password or a token: {unsupported}"
     remedy = "move any clients of these to Telegraf or the HTTP API"
-    yield _access_finding("inputs-unsupported", may_miss_clients, message, remedy)
+    yield _access_finding("inputs-unsupported", may_miss_clients, message, remedy, subjects=[*inputs, *http_features])
 
 
-def _inputs(settings: Facts) -> list[str]:
-    """Describe the inputs of 1.x, such as Graphite and UDP, with their addresses."""
-    inputs = []
+def _inputs(settings: Facts) -> dict[str, str]:
+    """Describe the inputs of 1.x, such as Graphite and UDP, with their addresses, by subject."""
+    inputs = {}
     for name, address in sorted(settings.items()):
         if INPUT_ADDRESS.match(name):
             section, _space, _key = name.partition(" ")
-            inputs.append(f"{section} on {address}")
+            inputs[f"{section}|{address}"] = f"{section} on {address}"
     return inputs
 
 
-def _unsupported_http_features(settings: Facts) -> list[str]:
-    features = []
+def _unsupported_http_features(settings: Facts) -> dict[str, str]:
+    features = {}
     if settings.get("[http] unix-socket-enabled") == "true":
-        features.append(f"the socket {settings['[http] bind-socket']}")
+        path = settings["[http] bind-socket"]
+        features[f"socket|{path}"] = f"the socket {path}"
     if settings.get("[http] shared-secret"):
-        features.append("JWT logins ([http] shared-secret)")
+        features["jwt"] = "JWT logins ([http] shared-secret)"
     return features
 
 
-def _access_finding(finding_id: str, may_miss_clients: bool, message: str, remedy: str) -> Finding:
+def _access_finding(
+    finding_id: str, may_miss_clients: bool, message: str, remedy: str, subjects: Sequence[str]
+) -> Finding:
     if may_miss_clients:
-        return _blocker(finding_id, f"{message}. Not all clients could be seen", remedy, subjects=["unseen"])
+        return _blocker(finding_id, f"{message}. Not all clients could be seen", remedy, subjects=["unseen", *subjects])
     return finding(finding_id, "warning", message, remedy)
 
 

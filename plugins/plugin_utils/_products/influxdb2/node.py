@@ -27,6 +27,7 @@ class Node2(InfluxNode, total=False):
     storage_error: str  # why it is unknown which files the server has open
     wrote: list[str] | None  # the version that last wrote the data and its place, if the server does not serve it
     pending: list[str]  # the settings that a restart would change
+    pending_subjects: list[str]
 
 
 def node_record(node_info: Facts, backup_kind: str) -> Node2:
@@ -63,6 +64,7 @@ def node_record(node_info: Facts, backup_kind: str) -> Node2:
         "other_bolt": v2.get("other_bolt", False),
         "storage_error": v2.get("storage_error", ""),
         "pending": server.get("pending", []),
+        "pending_subjects": server.get("pending_subjects", []),
     }
 
 
@@ -92,7 +94,7 @@ def with_changes(node: InfluxNode, node_info: Facts) -> Node2:
 def displaced_by_1x(node: Node2, change: Change) -> Node2:
     """Describe the converted server, as one that does not respond, on a node where 1.x was installed again."""
     saved = node["changes"][change["id"]]["new"]
-    restart = {**node["service"]["restart"], "differs": []}
+    restart = {**node["service"]["restart"], "differs": [], "subjects": []}
     return {
         **node,
         "config_path": saved["config_path"],

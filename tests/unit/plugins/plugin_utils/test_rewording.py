@@ -8,28 +8,44 @@ import ast
 import json
 from collections import namedtuple
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.action import fleet_step
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import release_note
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster.problems import shard_problems
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.fingerprint.comparison import Comparison
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.server.settings import QUERY
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.detection import plan_nodes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.history import read_attempts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.hook_findings import read_findings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.results import report_nodes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.rollout import Rollout, State
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps.journal import _attempt
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import of_restart
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_complete
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan import review
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import read_plan
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.routine import without_routine
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.scope import CloudantDb
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.steps.remote import await_sync
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_to_new_cluster.checks import (
     findings_naming,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_to_new_cluster.compatibility import (
+    search_findings,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.rollback import metadata_loss_findings
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.verification import problem_findings
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.verification import (
+    missing,
+    problem_findings,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb2.conversion import access_findings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise.checks import of_cluster
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy.rollback import (
     _check_new_points,
@@ -41,6 +57,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model impo
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan.test_planner import node, plan
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
+UDP = "[[udp]] bind-address"
+JWT = "[http] shared-secret"
 Replica = namedtuple("Replica", ["shard_id", "address"])
 
 
@@ -76,10 +94,35 @@ def occupied(*databases):
 
 
 def damaged(shard, offset, other=()):
-    baseline = {"damaged": [shard], "other_damage": other}
-    return problem_findings(
-        {"damage": [f"{shard} at {offset}"], "baseline": baseline, "unserved": [], "not_compared": []}
-    )
+    check = {"damage": [f"{shard} at {offset}"], "damage_subjects": [shard, *other]}
+    return problem_findings({**check, "unserved": [], "not_compared": []})
+
+
+def unqueried(shard, cause):
+    return problem_findings({"damage": [], "unserved": [], "not_compared": [cause], "gap_subjects": [shard]})
+
+
+def lost_values(field, remaining):
+    comparison = Comparison()
+    for name in [*(f"a{number}" for number in range(100)), field]:
+        comparison.counts(name, 9, remaining)
+    fingerprint = {"level": "points", "totals": {}}
+    record = query_record(fingerprint, {**comparison.result(5), "fingerprint": fingerprint})
+    return missing({"id": "c", "since": 0, "source": "1", "target": "2"}, record)
+
+
+def new_variables(*names):
+    remarks = restart._variable_differences(dict.fromkeys(names, "x"), {"HOME": "/"}, is_exact=True)
+    return of_restart({"name": "db", "active": True, "restart": restart.record([], remarks)})
+
+
+def unsupported(*names):
+    return list(access_findings({"anonymous": {QUERY: ""}, "settings": dict.fromkeys(names, ":1")}, {}))
+
+
+def lost_search(feature, *databases):
+    old = {"product": "couchdb", "features": [feature], "details": {name: {"search": [feature]} for name in databases}}
+    return list(search_findings(databases, old, {"product": "couchdb"}))
 
 
 def lost_replica(shard_id, shard_count):
@@ -113,7 +156,13 @@ def hook(message, **fields):
         (lost_points(a=1), lost_points(a=1000), lost_points(a=9_000_000)),
         (lost_points(a=5000), lost_points(a=50_000), lost_points(a=50_001)),
         (lost_points(a=9), lost_points(a=2, b=0), lost_points(b=9)),
-        (list(_check_new_points("0.7.3", {})), list(_check_new_points("0.7.3", {})), lost_points(a=1)),
+        (unqueried("a", "after 1 s"), unqueried("a", "after 2 s"), unqueried("b", "after 1 s")),
+        (lost_values("x", 1), lost_values("x", 2), lost_values("y", 1)),
+        (new_variables("A", "B"), new_variables("B"), new_variables("C")),
+        (unsupported(UDP, JWT), unsupported(UDP), unsupported("[[graphite]] bind-address")),
+        (unsupported(UDP), unsupported(UDP), unsupported(UDP, JWT)),
+        (lost_search("search", "a", "b"), lost_search("search", "a"), lost_search("nouveau", "a")),
+        (new_shards(a=[1]), new_shards(a=range(10)), new_shards(a=range(11))),
         (occupied("x", "y"), occupied("y"), occupied("x", "z")),
         (damaged("db/rp/1", 5), damaged("db/rp/1", 6), damaged("db/rp/2", 5)),
         (damaged("db/rp/1", 5), damaged("db/rp/1", 6), damaged("db/rp/1", 5, ["meta.db"])),
@@ -128,10 +177,23 @@ def test_a_saved_plan_approves_drift_and_nothing_new(shown, drifted, new, wordin
     assert replanned(saved, wording(new)).verdict == "refused"
 
 
-def test_a_blocker_without_subjects_must_be_unchanged():
-    saved = saved_with(hook("Loses 1 point"))
-    assert replanned(saved, hook("Loses 1 point")).verdict == "go"
-    assert replanned(saved, hook("Loses 9,000,000 points")).verdict == "refused"
+def test_an_uncounted_loss_covers_a_counted_one():
+    uncounted = list(_check_new_points("0.7.3", {}))
+    assert replanned(saved_with(uncounted), lost_points(a=5000)).verdict == "go"
+    assert replanned(saved_with(lost_points(a=1)), uncounted).verdict == "refused"
+
+
+def test_the_id_that_excuses_the_error_of_a_step_is_collected(monkeypatch):
+    fleet, _modules = scripted(Fleet)
+    monkeypatch.setitem(fleet_step.STEPS, "step", (CloudantDb, await_sync))
+    assert fleet_step._run_step("step", fleet.host, Mock())["failed"]
+    assert fleet.acceptable == ["verification-partial"]
+
+
+def test_only_counts_and_times_may_change_in_a_hook_without_subjects():
+    saved = saved_with(hook("1 job on db1 at 10:00"))
+    assert replanned(saved, hook("40 jobs on db1 at 11:30")).verdict == "go"
+    assert replanned(saved, hook("1 job on db2 at 10:00")).verdict == "refused"
     assert replanned(saved, hook("Loses all", subjects=[])).verdict == "refused"
 
 

@@ -35,13 +35,17 @@ def await_sync(db: CloudantDb) -> None:
     """Require the operator's consent, and that a member has caught up and has its peers' _security objects."""
     if ACCEPT_PARTIAL not in db.fleet.accept:
         problem = "Without SSH, its data and its service cannot be compared with those before the change"
-        raise FleetError(problem, remedy=f"restore SSH and run again, or add {ACCEPT_PARTIAL} to fleet_accept")
+        remedy = f"restore SSH and run again, or add {ACCEPT_PARTIAL} to fleet_accept"
+        raise FleetError(problem, remedy=remedy, acceptable=[ACCEPT_PARTIAL])
     if "sync-unproved" in db.fleet.accept or len(db.node["nodes"]) == 1:
         return
     try:
         sync_over_http(db, db.stranded)
     except FleetError as error:
-        raise FleetError(f"{error} If you know that it has caught up, add sync-unproved to fleet_accept") from error
+        remedy = "If you know that it has caught up, add sync-unproved to fleet_accept"
+        if error.remedy:
+            remedy = f"{error.remedy}. {remedy}"
+        raise FleetError(error.problem, error.expected, remedy, acceptable=["sync-unproved"]) from error
     require_same_security(db)
     catch_up_unverified(db, db.stranded)
 

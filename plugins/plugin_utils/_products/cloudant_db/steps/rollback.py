@@ -79,7 +79,9 @@ def _serve_unverified(db: CloudantDb) -> None:
     if db.up_status == "ok" or db.is_single:
         return
     if ACCEPT_PARTIAL not in db.fleet.accept:
-        raise FleetError(f"its service cannot be compared, and {ACCEPT_PARTIAL} is not in fleet_accept")
+        raise FleetError(
+            f"its service cannot be compared, and {ACCEPT_PARTIAL} is not in fleet_accept", acceptable=[ACCEPT_PARTIAL]
+        )
     # A member that has not caught up would serve stale data.
     sync_over_http(db, db.node["name"])
     sync_missed_security(db)

@@ -215,6 +215,7 @@ def _compare_by_query(db: InfluxServer, backup_dir: str, has_snapshot: bool) -> 
     if not has_snapshot and before["level"] == "metadata" and level != "metadata":
         gap = f"the {level}, because {backup_dir} has neither a snapshot nor a fingerprint of them"
         record["skipped"] = [*record["skipped"], gap]
+        record["gap_subjects"] = [*record.get("gap_subjects", ()), level]
     return record
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from .....module_utils._clients.usage import new_usage
-from .....module_utils._errors import FleetError
+from .....module_utils._errors import FleetError, error_in
 from .....module_utils._evidence import not_checked
 from ...._ansible import console
 from ...._node import containers, images, live_process
@@ -95,7 +95,7 @@ def stage(db: InfluxDB) -> None:
     db.host.call("influxdb_trial", state="absent", state_dir=fleet.state_dir)
     resources = _run_trial(db, dry_run=True)
     if "memory_limit_bytes" not in resources:
-        raise FleetError(resources["msg"])
+        raise error_in(resources)
     fleet.new_package = db.host.call(
         NODE_PACKAGE,
         name=PACKAGE if isinstance(db, InfluxDB2) else db.package,

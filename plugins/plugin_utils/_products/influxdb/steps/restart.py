@@ -7,7 +7,8 @@
 from __future__ import annotations
 
 from .....module_utils._errors import error_in
-from .....module_utils._host.restart import EDITED
+from .....module_utils._evidence import Remark
+from .....module_utils._host.restart import edited
 from ..checks import check
 from ..node import has_raft
 from ..preflight import restart_findings
@@ -24,19 +25,22 @@ def compare_edited_config(db: InfluxServer, product: str = "influxdb") -> None:
     differences = service.get("restart", {}).get("differs")
     if not differences or not node["settings"]:
         return
-    edited_file = EDITED.format(node["config_path"])
-    if edited_file not in differences:
+    edit = edited(node["config_path"])
+    subjects = set(service["restart"].get("subjects", ()))
+    if subjects.isdisjoint(edit.subjects):
         return
 
     settings = _differing_settings(db, product)
-    differences = [difference for difference in differences if difference != edited_file]
-    if settings:
-        differences.append(f"{edited_file} ({'; '.join(settings)})")
-    restart = {**service["restart"], "differs": differences}
+    differences = [difference for difference in differences if difference != edit.sentence]
+    subjects.difference_update(edit.subjects)
+    if settings.subjects:
+        differences.append(f"{edit.sentence} ({settings.sentence})")
+        subjects.update(settings.subjects)
+    restart = {**service["restart"], "differs": differences, "subjects": sorted(subjects)}
     db.node = {**node, "service": {**service, "restart": restart}}
 
 
-def _differing_settings(db: InfluxServer, product: str) -> list[str]:
+def _differing_settings(db: InfluxServer, product: str) -> Remark:
     """Return how the file differs from the running server's settings, or why that is unknown."""
     service = db.node["service"]
     main_process = next(process for process in db.node["processes"] if process["pid"] == service["pid"])
@@ -49,8 +53,8 @@ def _differing_settings(db: InfluxServer, product: str) -> list[str]:
         **db.local_options,
     )
     if "differs" not in result:
-        return [f"its settings cannot be compared: {error_in(result).problem}"]
-    return result["differs"]
+        return Remark(f"its settings cannot be compared: {error_in(result).problem}", ["uncompared"])
+    return Remark("; ".join(result["differs"]), result["subjects"])
 
 
 def predict_restart(db: InfluxDB) -> None:

@@ -127,7 +127,7 @@ def _check_node(db: InfluxDB2) -> None:
         subjects += V1_SUBJECTS
     fleet.findings = [
         *of_repositories(db.candidate),
-        *of_restart(node["service"], node.get("pending", ())),
+        *of_restart(node["service"], node.get("pending", ()), node.get("pending_subjects", ())),
         *_health_findings(db),
         *checks.metadata_findings(node, fleet.target_version),
         *estimates.stop_findings(node["server"]),

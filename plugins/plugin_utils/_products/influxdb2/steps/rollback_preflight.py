@@ -54,7 +54,7 @@ def check_rollback(db: InfluxDB2) -> None:
 
     if not node["resume"]:
         fleet.findings = [
-            *of_restart(node["service"], node.get("pending", ())),
+            *of_restart(node["service"], node.get("pending", ()), node.get("pending_subjects", ())),
             *check(node, node["version"], ("process",)),
         ]
     if db.is_v2:

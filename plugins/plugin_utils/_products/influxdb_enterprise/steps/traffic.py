@@ -138,7 +138,7 @@ def _enable_if_same(db: ClusterNode, change_id: str) -> None:
         remedy = f"query the node yourself, then add {ACCEPT_PARTIAL} to fleet_accept"
         gap = not_checked("whether the drained node gives the same service", "it has no baseline")
         if ACCEPT_PARTIAL not in db.fleet.accept:
-            raise FleetError(gap["message"], remedy=remedy)
+            raise FleetError(gap["message"], remedy=remedy, acceptable=[ACCEPT_PARTIAL])
         db.fleet.findings += [gap]
     _enable(db)
 

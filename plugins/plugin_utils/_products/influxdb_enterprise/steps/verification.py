@@ -15,7 +15,7 @@ from __future__ import annotations
 import time
 from typing import Any
 
-from .....module_utils._errors import FleetError
+from .....module_utils._errors import error_in
 from .....module_utils._evidence import not_checked
 from .....module_utils._verdict import objection
 from ...._node.gates import fail_on
@@ -99,7 +99,7 @@ def _compare_replicas(db: ClusterNode) -> None:
     result = query_cluster(db, compare_since=_start_of_changes(db), accept=fleet.accept)
     if "msg" in result:
         fleet.fingerprint = result.get("comparison", {})
-        raise FleetError(result["msg"])
+        raise error_in(result)
 
     replicas = []
     for shard in result.get("shards", ()):

@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from .....module_utils._errors import FleetError
 from .....module_utils._text import byte_size
-from .....module_utils._verdict import objection
+from .....module_utils._verdict import ACCEPT_PARTIAL, objection
 from ...._node.gates import fail_on, require_together
 from ...._records.change import Verification
 from ..scope import InfluxLegacy
@@ -93,6 +93,7 @@ def _remove_or_measure(db: InfluxLegacy) -> str:
             f"The old shards were not removed: {db.fleet.state_dir}/backup has no record of a complete verification of their migration",
             remedy="if the verification was partial, add verification-partial to fleet_accept. Otherwise compare the data with that"
             " of 0.7, and remove the shards with the module influxdb_migrated_shards",
+            acceptable=[ACCEPT_PARTIAL],
         )
     result = db.host.call(
         "influxdb_migrated_shards",

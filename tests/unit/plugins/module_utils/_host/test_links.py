@@ -92,7 +92,7 @@ def test_links_of_root_and_links_to_own_files_are_followed(site):
     link(site, "data/loop", "data/loop")
     assert links.resolve(str(site.join("data/own/new"))) == site.join("disk/new").realpath()
     assert links.resolve(str(site.join("data/roots"))) == site.join("etc").realpath()
-    assert [error.split()[3] for error in links.unsafe([str(site.join("data"))])] == [
+    assert [error.facts["link"] for error in links.unsafe([str(site.join("data"))])] == [
         site.join("data/meta"),
         site.join("disk/deeper"),
     ]

@@ -11,6 +11,7 @@ import os
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import sentences_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart, unit_start
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 
@@ -55,8 +56,8 @@ class Proc(object):
     def differs(self, unit=None, files=(), process=None):
         shown = dict(listed(dict(UNIT, **(unit or {}))), EnvironmentFiles=[path[len(self.root) :] for path in files])
         text = "".join("{0}={1}\n".format(key, value) for key in shown for value in shown[key])
-        return restart.differences(
-            shown, dict(PROCESS, **(process or {})), lambda _argv: Result(0, text, ""), self.root
+        return sentences_of(
+            restart.differences(shown, dict(PROCESS, **(process or {})), lambda _argv: Result(0, text, ""), self.root)
         )
 
 

@@ -15,6 +15,7 @@ import tempfile
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import sentences_of, subjects_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import account, start_needs
 from ansible_collections.dbfleet.upgrade.plugins.modules.node_start_info import ARGUMENTS
 
@@ -32,7 +33,7 @@ def unmet(monkeypatch):
 
     def check(script, **needs):
         subprocess.check_call(["sh", "-ec", "umask 022; " + script])
-        return start_needs.unmet(dict(NEEDS, **needs))
+        return sentences_of(start_needs.unmet(dict(NEEDS, **needs)))
 
     yield check
     shutil.rmtree(directory)
@@ -78,3 +79,9 @@ def test_a_certificate_needs_its_own_key(unmet):
     assert unmet("cat a.key a.crt > both", certificate="both") == []
     assert unmet(":", certificate="b.crt", key="a.key") == ["a.key is not the key of b.crt"]
     assert unmet(": > a.crt", certificate="a.crt", key="a.key") == ["a.crt has no certificate"]
+
+
+def test_the_subjects_have_the_paths_that_the_message_only_counts(monkeypatch):
+    monkeypatch.setattr(start_needs, "account_for", lambda *_arguments: None)
+    monkeypatch.setattr(start_needs, "_denied_paths", lambda _account, test, _paths: list("abcde") * (test == "-w"))
+    assert subjects_of(start_needs.unmet(NEEDS)) == ["denied-w|" + path for path in "abcde"]

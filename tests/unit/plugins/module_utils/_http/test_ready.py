@@ -283,7 +283,12 @@ def test_a_bare_401_passes_only_the_probe_that_expects_no_header(serve, monkeypa
     url = "http://127.0.0.1:{0}/status".format(serve(b"HTTP/1.1 401 Unauthorized\r\n\r\n"))
     params = {name: spec.get("default") for name, spec in node_start_info.ARGUMENTS.items()}
     params.update(service="db", ready=dict(options, url=url))
-    assert node_start_info.execute(params, False) == {"changed": False, "problems": [], "not_ready": not_ready}
+    assert node_start_info.execute(params, False) == {
+        "changed": False,
+        "problems": [],
+        "subjects": [],
+        "not_ready": not_ready,
+    }
 
 
 def test_one_failed_attempt_does_not_refuse_a_node(monkeypatch):

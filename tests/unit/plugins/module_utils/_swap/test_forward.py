@@ -783,6 +783,7 @@ class TestFailure(object):
         result = swap(host)
         assert result["outcome"] == "failed"
         assert "The rollback failed too: dpkg could not install the old one" in result["error"]
+        assert result["error_parts"]["remedy"].startswith("remove the cause")
         host.failing = {}
         assert swap(host, state="restored")["outcome"] == "restored"
         assert_old(host)

@@ -14,6 +14,10 @@ DAMAGE = {"id": "data-damaged", "severity": "blocker"}
 @pytest.mark.parametrize(("findings", "caveat"), [([DAMAGE], ", apart from accepted damage or loss"), ([], "")])
 def test_a_progress_line_does_not_call_accepted_damage_verified(findings, caveat):
     fleet, modules = scripted(Fleet, {"node_journal": {}}, fleet_findings=findings, fleet_accept=["data-damaged"])
-    journal(fleet, "finish", "ok", "7 values verified", {"phase": "compare", "detail": "6 values verified"})
+    fleet.fingerprint = {"before": {"values": 7}, "after": {"values": 7}, "sentence": "7 values are intact"}
+    journal(fleet, "finish", "ok", "7 values are intact", {"phase": "compare", "detail": "6 values are intact"})
     [(_module, event)] = modules.calls
-    assert (event["detail"], event["former"]["detail"]) == (f"7 values verified{caveat}", f"6 values verified{caveat}")
+    assert (event["detail"], event["former"]["detail"]) == (
+        f"7 values are intact{caveat}",
+        f"6 values are intact{caveat}",
+    )

@@ -45,7 +45,7 @@ NODE = {
 def test_an_unmet_need_is_a_blocker(role, direction, target, is_sound, checks):
     fleet, modules = scripted(
         Fleet,
-        {"node_start_info": {"problems": ["/k does not exist"], "not_ready": ""}},
+        {"node_start_info": {"problems": ["/k does not exist"], "subjects": ["missing|/k"], "not_ready": ""}},
         direction=direction,
         fleet_role=role,
         fleet_target_version=target,

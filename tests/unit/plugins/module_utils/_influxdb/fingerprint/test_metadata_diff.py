@@ -10,6 +10,7 @@ import copy
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import sentences_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api import metadata
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.fingerprint.metadata_diff import (
     metadata_additions,
@@ -82,7 +83,7 @@ def edited(edit):
     ],
 )
 def test_changed_metadata_is_a_difference(edit, expected):
-    assert metadata_differences(METADATA, edited(edit)) == expected
+    assert sentences_of(metadata_differences(METADATA, edited(edit))) == expected
 
 
 def test_additions_are_reported_separately():
@@ -93,7 +94,7 @@ def test_additions_are_reported_separately():
 
 def test_a_property_that_the_old_version_does_not_show_is_no_difference():
     old = edited(lambda all_, db: db["retention_policies"][0].update(shard_group_duration=None))
-    assert metadata_differences(old, METADATA) == []
+    assert sentences_of(metadata_differences(old, METADATA)) == []
 
 
 @pytest.mark.parametrize(
@@ -109,8 +110,8 @@ def test_a_property_that_the_old_version_does_not_show_is_no_difference():
 )
 def test_a_privilege_may_be_added_but_not_removed(change, added):
     more = edited(lambda all_, db: all_["users"][0].update(change))
-    assert (metadata_differences(METADATA, more), metadata_additions(METADATA, more)) == ([], [added])
-    assert len(metadata_differences(more, METADATA)) == 1
+    assert (sentences_of(metadata_differences(METADATA, more)), metadata_additions(METADATA, more)) == ([], [added])
+    assert len(sentences_of(metadata_differences(more, METADATA))) == 1
 
 
 def test_write_limits_are_compared_where_both_versions_report_them():
@@ -125,15 +126,19 @@ def test_write_limits_are_compared_where_both_versions_report_them():
         }
         return edited(lambda all_, db: db.update(retention_policies=[metadata._policy(row)]))
 
-    [difference] = metadata_differences(limited("1h0m0s"), limited("0s"))
+    [difference] = sentences_of(metadata_differences(limited("1h0m0s"), limited("0s")))
     assert difference.endswith('past_write_limit was "1h0m0s", is "0s"')
-    assert metadata_differences(METADATA, limited("0s")) == metadata_differences(limited("0s"), METADATA) == []
+    assert (
+        sentences_of(metadata_differences(METADATA, limited("0s")))
+        == sentences_of(metadata_differences(limited("0s"), METADATA))
+        == []
+    )
 
 
 def test_the_password_of_a_subscription_is_neither_compared_nor_printed():
     def sending(url):
         return edited(lambda all_, db: db["subscriptions"][0].update(destinations=[url]))
 
-    assert metadata_differences(sending("http://u:********@a"), sending("http://u:hunter2@a")) == []
-    [difference] = metadata_differences(METADATA, sending("http://u:hunter2@a"))
+    assert sentences_of(metadata_differences(sending("http://u:********@a"), sending("http://u:hunter2@a"))) == []
+    [difference] = sentences_of(metadata_differences(METADATA, sending("http://u:hunter2@a")))
     assert "hunter2" not in difference

@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import sentences_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe import pending
 
 INDEX = "[data] index-version"
@@ -20,7 +21,7 @@ def changes(monkeypatch, settings, listeners=None):
     observation = {"errors": [], "settings": settings, "defaults": {}, "listeners": listeners or {}}
     monkeypatch.setattr(pending.InfluxdbObserver, "__init__", lambda *_arguments: None)
     monkeypatch.setattr(pending.InfluxdbObserver, "observe", lambda _observer: observation)
-    return pending.of_v1({})
+    return sentences_of(pending.of_v1({}))
 
 
 @pytest.mark.parametrize(

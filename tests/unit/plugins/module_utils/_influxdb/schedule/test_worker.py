@@ -36,3 +36,12 @@ def test_a_slow_run_is_finished_under_the_lock_and_no_other_begins(tmpdir):
 def test_a_killed_process_is_no_success():
     with pytest.raises(FleetError, match="killed"):
         run_detached(lambda _checkpoint: os._exit(0), 60)
+
+
+def test_an_error_keeps_its_fields():
+    def work(_checkpoint):
+        raise FleetError("Full", remedy="free space")
+
+    with pytest.raises(FleetError) as caught:
+        run_detached(work, 60)
+    assert (caught.value.problem, caught.value.remedy) == ("Full", "free space")

@@ -12,6 +12,7 @@ import collections
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import sentences_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import catalog
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.metastore_files import (
     database,
@@ -46,4 +47,5 @@ def test_a_change_is_a_loss_unless_it_followed_the_start(tmpdir, captured, live,
     if captured:
         tmpdir.join("activity/meta.db").write_binary(captured, ensure=True)
     snapshot = Snapshot({"meta": str(tmpdir / "snapshot")}, str(tmpdir / "activity"), {"purpose": "upgrade"})
-    assert catalog.compare([snapshot], {"meta": str(tmpdir / "live")}) == (lost, changed)
+    losses, changes = catalog.compare([snapshot], {"meta": str(tmpdir / "live")})
+    assert (sentences_of(losses), changes) == (lost, changed)

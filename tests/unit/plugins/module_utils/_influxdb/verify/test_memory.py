@@ -51,7 +51,7 @@ def test_a_segment_is_missing_only_if_this_process_wrote_it(
         tmpdir.join("wal", SHARD, "_{0:05d}.wal".format(number)).ensure().setmtime(mtime)
     dirs = {part: str(tmpdir / part) for part in ("data", "wal")}
     problems = memory.problems(memory.Statistics(Server(closed_bytes)), dirs, [SHARD])
-    assert [sentence.split()[3] for _shard, sentence in problems] == missing
+    assert [problem.sentence.split()[3] for problem in problems] == missing
 
 
 @pytest.mark.parametrize("incomplete_response", range(4))

@@ -17,6 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.quer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import integrity
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.snapshot.snapshot import Snapshot
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import job, start
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.check import Check
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.verify import Verification
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.verify.shard_files import (
     tombstone,
@@ -103,10 +104,13 @@ class Node(object):
 
     def verify(self):
         self.backup_dir.join("checked.json").write(json.dumps(self.baseline))
+        return Verification(self.params()).run()["comparison"]
+
+    def params(self):
         params = {name: spec.get("default") for name, spec in job.ARGUMENTS.items()}
         params.update({part + "_dir": str(self.root / part) for part in ("data", "wal", "meta")})
         params.update(backup_dir=str(self.backup_dir), cluster=True, interval=0)
-        return Verification(params).run()["comparison"]
+        return params
 
 
 @pytest.fixture
@@ -276,6 +280,7 @@ def test_damage_from_before_the_change_is_skipped(node):
     record = node.verify()
     assert (record["differences"], record["partial_accepted"]) == ([], True)
     assert record["skipped"] == ["shard db/rp/1, which was damaged before the change"]
+    assert record["gap_subjects"] == ["damaged|db/rp/1"]
 
 
 @pytest.mark.parametrize(
@@ -308,3 +313,24 @@ def test_a_snapshot_without_a_manifest_makes_the_verification_partial(node):
 def test_without_a_restart_the_live_files_are_counted_and_queried(node):
     record = node.verify()
     assert (verdict(record), record["notes"]) == (VERIFIED, ["The server was not restarted"])
+
+
+@pytest.mark.parametrize(
+    ("points", "kind"), [({1: 10}, "missing"), ({1: 10, 2: 20}, "missing"), ({1: 10, 2: 21, 3: 30}, "changed")]
+)
+def test_the_subject_of_a_loss_has_no_count(node, points, kind):
+    node.take_snapshot()
+    node.write({OLD: None, NEW: tsm(m=points)}, STARTING)
+    node.capture()
+    assert node.verify()["difference_subjects"] == [kind + "|" + SHARD]
+
+
+@pytest.mark.parametrize(
+    ("name", "content", "kind"), [(OLD, b"x" * 40, "header"), (NEW, tsm(m=POINTS)[:-4], "truncated")], ids=["a", "b"]
+)
+def test_the_subject_of_damage_has_its_file_and_kind(node, name, content, kind):
+    node.server.query = lambda *_arguments: []
+    node.server.shard_sizes = lambda _name: {}
+    node.root.ensure_dir("meta")
+    node.write({name: content}, STOPPED)
+    assert Check(node.params()).run()["damage_subjects"] == ["{0}|{1}".format(kind, node.path(name))]

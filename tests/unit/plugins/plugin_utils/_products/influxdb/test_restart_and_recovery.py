@@ -50,18 +50,20 @@ def test_a_start_needs_only_absolute_paths(https, certificate, tls_needs):
 @pytest.mark.parametrize(
     ("result", "remaining"),
     [
-        ({"differs": []}, []),
-        ({"differs": ["a", "b"]}, [f"{EDITED_FILE} (a; b)"]),
+        ({"differs": [], "subjects": []}, []),
+        ({"differs": ["a", "b"], "subjects": ["c"]}, [f"{EDITED_FILE} (a; b)"]),
         ({"failed": True, "msg": "Down"}, [f"{EDITED_FILE} (its settings cannot be compared: Down)"]),
     ],
 )
 def test_an_edited_file_is_harmless_only_if_its_settings_are_known_to_be_the_same(result, remaining):
-    service = {**NODE["service"], "restart": {"prevented": [], "differs": [EDITED_FILE, "the unit"]}}
+    subjects = [f"edited|{NODE['config_path']}", "unit"]
+    service = {**NODE["service"], "restart": {"differs": [EDITED_FILE, "the unit"], "subjects": subjects}}
     processes = [{"pid": 6, "exe": "/other"}, {"pid": 7, "exe": "/usr/bin/influxd"}]
     record = {**NODE, "service": service, "processes": processes}
     db, modules = node({"influxdb_restart_info": result}, influxdb_node=record)
     restart.compare_edited_config(db)
     assert db.node["service"]["restart"]["differs"] == ["the unit", *remaining]
+    assert db.node["service"]["restart"]["subjects"] == [*result.get("subjects", ["uncompared"]), "unit"]
     assert modules.arguments("influxdb_restart_info")[0]["program"] == "/usr/bin/influxd"
 
 
