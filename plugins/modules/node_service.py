@@ -170,6 +170,12 @@ objection:
   description: Why the service is not verified, and what to do. Empty if it is verified.
   returned: with O(state=compared)
   type: str
+change_subjects:
+  description: For each of RV(changes), the key by which a saved plan knows it.
+  returned: with RV(changes)
+  type: list
+  elements: str
+  version_added: 0.6.0
 changes:
   description: Each difference with C(kind), C(text) and C(status), which is V(announced), V(accepted), V(edited) or V(unexpected).
   returned: with O(state=compared)

@@ -535,6 +535,7 @@ def judge(before, after, announced, is_edit, accept, same=operator.eq, client_ki
     """
     accepted = accepted_ids(accept)
     changes = []
+    change_subjects = []
     unexpected = []
     for difference in differences(before, after, same):
         may_be_edit = difference.kind in client_kinds or not _may_widen_access(difference)
@@ -548,6 +549,7 @@ def judge(before, after, announced, is_edit, accept, same=operator.eq, client_ki
             status = UNEXPECTED
             unexpected.append(difference)
         changes.append({"kind": difference.kind, "text": describe(difference), "status": status})
+        change_subjects.append(_subject(difference))
     findings = blockers(unexpected) + _unobserved(before, after, accepted)
     one_sided_kinds = [kind for kind in KINDS if (kind in before) != (kind in after)]
     unchecked = before.get("unchecked", []) + after.get("unchecked", []) + _unanswered_handshakes(before, after)
@@ -557,6 +559,7 @@ def judge(before, after, announced, is_edit, accept, same=operator.eq, client_ki
         "not_checked": sorted(set(unchecked)),
         "awaiting_run": after.get("awaiting_run", []),
         "changes": changes,
+        "change_subjects": change_subjects,
         "findings": findings,
         "objection": _objection(findings),
     }
@@ -575,6 +578,7 @@ def without_baseline(is_needed, accept):
         "not_compared": ["the service, because it was not recorded before the change"],
         "not_checked": [],
         "changes": [],
+        "change_subjects": [],
         "findings": findings,
         "objection": _objection(findings),
     }

@@ -114,7 +114,7 @@ def start_findings(fleet: Fleet) -> Iterator[Finding]:
             "blocker",
             message,
             access_remedy(fleet, problem) or remedy,
-            subjects=[str(fleet.image), problem],
+            subjects=[str(fleet.image)],
         )
 
     if cause := staged.get("start_unchecked"):
@@ -136,7 +136,7 @@ def start_findings(fleet: Fleet) -> Iterator[Finding]:
         if same_variant := _same_variant(fleet.runtime["reference"], str(fleet.image)):
             remedy = f"give {same_variant}, the variant that runs now; or {remedy}"
         message = f"The container's health check fails with {fleet.image}: {error}"
-        yield finding("health-failed", "blocker", message, remedy, subjects=[str(fleet.image), error])
+        yield finding("health-failed", "blocker", message, remedy, subjects=[str(fleet.image)])
 
     if error := staged.get("health_unchecked"):
         cause = f"it fails on a test server without data and network ({error}), and the running image does no better"

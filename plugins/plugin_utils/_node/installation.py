@@ -170,7 +170,7 @@ def _check_pins(package: str, survey: InstallInfo) -> Iterator[Finding]:
     remedy = "change the pin or lock to the new version, or add package-pinned to fleet_accept and do so afterwards"
     for pin in survey.get("pins", ()):
         yield finding(
-            "package-pinned", "blocker", f"The node is not meant to have {package}: {pin}", remedy, subjects=[pin]
+            "package-pinned", "blocker", f"The node is not meant to have {package}: {pin}", remedy, subjects=[package]
         )
 
 

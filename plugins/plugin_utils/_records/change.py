@@ -152,6 +152,7 @@ class Service(ModuleResult, total=False):
     not_compared: list[str]
     not_checked: list[str]
     awaiting_run: list[str]
+    change_subjects: list[str]
 
 
 class ScheduledWork(TypedDict, total=False):

@@ -368,16 +368,17 @@ def _access_finding(
     return finding(finding_id, "warning", message, remedy)
 
 
-def rollback_findings(requires_login: bool, changes: Sequence[str]) -> Iterator[Finding]:
+def rollback_findings(requires_login: bool, changes: dict[str, str]) -> Iterator[Finding]:
     """Yield a blocker for what the configuration of 1.x would undo.
 
-    requires_login is the setting of 1.x. changes: the settings that were made for 2.x, or else the edited files.
+    requires_login is the setting of 1.x. changes: by subject, the settings made for 2.x, or else the edited files.
     """
     if not requires_login:
         message = "1.x has authentication off, so requests without credentials gain access again"
         remedy = "set auth-enabled = true in the configuration of 1.x first, or add access-anonymous to fleet_accept"
         yield finding("access-anonymous", "blocker", message, remedy, subjects=["auth-enabled"])
     if changes:
-        message = f"1.x starts with its own configuration, which lacks what was set for 2.x: {'; '.join(changes)}"
+        listed = "; ".join(changes.values())
+        message = f"1.x starts with its own configuration, which lacks what was set for 2.x: {listed}"
         remedy = "make the same settings in the configuration of 1.x, then add config-since to fleet_accept"
-        yield finding("config-since", "blocker", message, remedy, subjects=changes)
+        yield finding("config-since", "blocker", message, remedy, subjects=list(changes))

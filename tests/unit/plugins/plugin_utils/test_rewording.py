@@ -28,6 +28,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps.jour
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import of_restart
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_complete
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.images import start_findings
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import _check_pins
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan import review
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import read_plan
@@ -45,7 +47,10 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb
     missing,
     problem_findings,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb2.conversion import access_findings
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb2.conversion import (
+    access_findings,
+    rollback_findings,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise.checks import of_cluster
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy.rollback import (
     _check_new_points,
@@ -145,6 +150,20 @@ def new_shards(**shards):
     return metadata_loss_findings(metadata({}), metadata(shards), "0.11.1")
 
 
+def unhealthy(image, output):
+    return list(
+        start_findings(Mock(image=image, new_package={"health_problem": output}, runtime={"reference": "db:1"}))
+    )
+
+
+def pinned(package, text):
+    return list(_check_pins(package, {"status": "", "pins": [text]}))
+
+
+def set_since(**texts):
+    return list(rollback_findings(True, texts))
+
+
 def hook(message, **fields):
     return read_findings([{"id": "mine", "severity": "blocker", "message": message, "remedy": "wait", **fields}])
 
@@ -163,6 +182,9 @@ def hook(message, **fields):
         (unsupported(UDP), unsupported(UDP), unsupported(UDP, JWT)),
         (lost_search("search", "a", "b"), lost_search("search", "a"), lost_search("nouveau", "a")),
         (new_shards(a=[1]), new_shards(a=range(10)), new_shards(a=range(11))),
+        (unhealthy("db:2", "at 10:00"), unhealthy("db:2", "at 11:00"), unhealthy("db:3", "at 10:00")),
+        (pinned("db 2", "pinned"), pinned("db 2", "held"), pinned("db 3", "pinned")),
+        (set_since(a="was set"), set_since(a="differs"), set_since(b="was set")),
         (occupied("x", "y"), occupied("y"), occupied("x", "z")),
         (damaged("db/rp/1", 5), damaged("db/rp/1", 6), damaged("db/rp/2", 5)),
         (damaged("db/rp/1", 5), damaged("db/rp/1", 6), damaged("db/rp/1", 5, ["meta.db"])),

@@ -113,8 +113,9 @@ def _check_finished_change(db: InfluxDB2, change: Change, edited_files: list[str
     if db.converts:
         requires_login = _v1_requires_login(db, change)
         fleet.findings += conversion.start_findings(node["custom_start_files"], old_version)
-        db.lost_settings = _settings_since_conversion(db, change, edited_files)
-        fleet.findings += conversion.rollback_findings(requires_login, db.lost_settings)
+        lost_settings = _settings_since_conversion(db, change, edited_files)
+        db.lost_settings = list(lost_settings.values())
+        fleet.findings += conversion.rollback_findings(requires_login, lost_settings)
     elif not db.restores:
         fleet.findings += checks.metadata_findings(node, old_version)
         fleet.findings += replications.queue_findings(node["server"], node["version"], old_version)
@@ -144,22 +145,22 @@ def _v1_requires_login(db: InfluxDB2, change: Change) -> bool:
     return bool(settings["requires_login"])
 
 
-def _settings_since_conversion(db: InfluxDB2, change: Change, edited_files: list[str]) -> list[str]:
-    """Describe how the service differs from the conversion's. Without the settings, name the edited files instead."""
+def _settings_since_conversion(db: InfluxDB2, change: Change, edited_files: list[str]) -> dict[str, str]:
+    """Describe by subject how the service differs from the conversion's. Without the settings, name the edited files."""
     comparison: Service = {}
     if db.node["server"]:  # only a running server shows which settings differ
         options = service_options(db, "compared", db.fleet.backup_dir_of(change["id"]))
         comparison = db.host.dry_run.attempt(NODE_SERVICE, **options)
-    texts = []
-    for difference in comparison.get("changes", ()):
+    texts = {}
+    for subject, difference in zip(comparison.get("change_subjects", ()), comparison.get("changes", ()), strict=True):
         # Access without credentials follows from the settings, or from the version.
         if difference["status"] != "announced" and difference.get("kind") not in ("anonymous", "answers"):
-            texts.append(difference["text"])
+            texts[subject] = difference["text"]
     if "settings" in comparison.get("compared", ()):
         return texts
     cause = "the settings of 2.x could not be compared with the conversion's; only its files were"
     db.fleet.findings += [not_checked("which settings the rollback undoes", cause)]
-    return texts + [f"{path} was edited" for path in edited_files]
+    return texts | {path: f"{path} was edited" for path in edited_files}
 
 
 def _note_series_limits(db: InfluxDB2) -> None:

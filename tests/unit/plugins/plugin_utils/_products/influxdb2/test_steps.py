@@ -249,7 +249,13 @@ WITHOUT_RECORD = {
     "influxdb2_change_info": {"failed": True, **FleetError("It cannot be read", remedy="restore it").fields()}
 }
 WITHOUT_TOKEN = {"influxdb2_change_info": {**NO_LOSSES, "loses_token": True}}
-EDITED = {"node_service": {"compared": ["settings"], "changes": [{"text": "TLS is on", "status": "edited"}]}}
+EDITED = {
+    "node_service": {
+        "compared": ["settings"],
+        "change_subjects": ["tls"],
+        "changes": [{"text": "TLS is on", "status": "edited"}],
+    }
+}
 OPEN = {**CONVERSION, "old": {**V1, "settings": {**V1["settings"], "requires_login": False}}}
 
 
