@@ -17,6 +17,20 @@ minor_changes:
   - "``node-relapsed:TIME@HOST`` in ``fleet_accept`` accepts only the crashes until that time. The verdict names a crash that has not stopped the run."
   - If an upgraded node keeps rejecting clients that the plan did not name, no further wave or run starts (``clients-rejected``).
   - A host that is ahead of the target keeps its version with a warning, and no longer refuses the other hosts.
+  - influxdb_migrate_data - supports ``--diff``.
+  - InfluxDB cluster modules - ``meta_nodes`` takes ``HOST`` and ``HOST:PORT``, and a meta node needs no Python libraries to run them.
+  - influxdb_cluster_member - supports ``--diff``, and warns of a joining node that lacks the cluster's authentication.
+  - couchdb_maintenance, cloudant_maintenance - warn if another member is out of service, or shard ranges lose their last serving replica.
+    ``observers`` takes ``HOST`` and ``HOST:PORT``.
+  - The action groups ``couchdb`` and ``influxdb_cluster`` set one login for a product's modules with ``module_defaults``.
+  - Each role's README lists its tasks in order, and says which of them does each step of the vendor's procedure.
+  - The blocker of a preflight hook can list ``subjects``. A saved plan then approves it by those names, whatever its message.
+  - In ``report.json``, findings have ``kind``, ``subjects`` and ``amount``, and nodes have ``reason_kind``.
+    A plan lists its ``release_notes``, in place of a prefix in ``notes``.
+  - A module's error that has a remedy is also returned in ``msg_parts``, as ``problem``, ``expected`` and ``remedy``.
+  - influxdb_metastore_backup - ``any_version`` backs up the metastore of 0.12 to 1.x. Supports ``--diff``.
+  - influxdb_metastore_restore - restores a lost metastore, accepts the backups of ``influxd backup``, and supports ``--diff``.
+  - influxdb_metastore_restore - ``force`` replaces a live metastore of 1.x, and keeps the old one. Losing a shard also needs ``drop_shards``.
 security_fixes:
   - Wider access fails the node even if it looks like an edit during the run. A package's start script could turn off authentication.
 bugfixes:
@@ -63,6 +77,22 @@ bugfixes:
   - influxdb_hinted_handoff_info - with ``node_id``, writes that are queued for another data node no longer prolong the wait.
   - CouchDB members, InfluxDB data nodes and HAProxy balancers stay in rotation while the run waits for the package manager, and while it checks and
     uncompresses the package.
+  - influxdb_shard_space - no longer hides the points of existing series without ``force``.
+  - influxdb_migrate_data - no longer succeeds if shard spaces expire or hide old points, or starts with too little disk space, unless the
+    new option ``force`` is set. Leaving out points with future times needs ``skip_unmigratable``.
+  - influxdb_migrate_data - warns if no shard space matches every series.
+  - influxdb_migrate_data, influxdb_legacy_info - a delegated task says that it must run on the server's host.
+  - influxdb_migrate_data - also waits for the migrated points to be written if the migration ends between two polls.
+  - influxdb_cluster_member, influxdb_cluster_shard - recognize a member by its IP address or another name. ``state=absent`` now acts on
+    its IP address, and refuses an unlisted name.
+  - influxdb_cluster_member - refuses a join across machines while a node calls itself localhost.
+  - InfluxDB cluster and maintenance modules - a failure after a change, or after a request without a response, reports ``changed``.
+  - The modules' examples no longer use variables that nothing sets. They read passwords from the environment.
+  - A saved plan that accepted the loss of a few points no longer approves that of millions. The number may grow tenfold, or to 1,000.
+  - A newly saved plan approves a blocker by all of its databases, shards or clients, including those that its message only counts.
+  - influxdb_metastore_restore - no longer reports success for a backup of 1.x that it did not restore, and warns about a missing backup.
+  - influxdb_metastore_restore - refuses to migrate a cluster member or a server with b1 or bz1 shards, which hid data.
+  - influxdb_metastore_restore - a killed migration is no longer undone once the new version has changed the metastore.
 breaking_changes:
   - By default, one node of each product goes first, and its failure stops the upgrade. So does a failure in the first of growing
     ``fleet_waves``. Set ``fleet_canary=0`` for the former behavior. Saved plans keep their waves.
