@@ -91,6 +91,7 @@ class Swap(ModuleResult, total=False):
     is_down: bool
     reason: str
     error: str
+    error_parts: dict[str, str]
     notes: list[str]
     unconfigured: str
     served_by_new: bool

@@ -207,7 +207,10 @@ class ShardSpace(object):
             self._require_changeable()
         current = ordered(self._client.spaces())
         predicted = self._predict(current, after)
-        shards = self._client.shards()
+        may_expire = any(retention(space["retention_policy"]) is not None for space in updated)
+        shards = []  # type: List[Dict[str, Any]]
+        if may_expire or not force:
+            shards = self._client.shards()
         if not force:
             for database in differing:
                 self._refuse_hiding(database, current, predicted, shards)

@@ -56,7 +56,8 @@ def ask(places, wait):
     )
     told["sync"] = _sync(first, nodes, None)
     states = ("enabled", "enabled", "nolb", "disabled", "disabled")
-    told["states"] = [_maintain(dict(first, **nodes[1]), [nodes[0]], state) for state in states]
+    observer = {"host": nodes[0]["host"], "port": nodes[0]["port"]}
+    told["states"] = [_maintain(dict(first, **nodes[1]), [observer], state) for state in states]
     wait()
     told["sync of one"] = _sync(first, nodes, NODES[1])
     told["compared"] = [_compare(dict(first, **nodes[0]), target) for target in reversed(DATABASES)]
