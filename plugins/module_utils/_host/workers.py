@@ -169,7 +169,5 @@ def _receive(busy):
         )
     if error:
         fields, facts = error
-        failure = error_in(fields)
-        failure.facts = facts
-        raise failure
+        raise error_in(fields).with_facts(**facts)
     return result

@@ -160,7 +160,8 @@ class AdminMetaNode(meta.MetaNode):
         try:
             return execute(argv, self._params["timeout"], run, "", remedy).out
         except FleetError as error:
-            raise FleetError(str(error), reason="server", changed=any(_is_cut_off(result) for result in results))
+            is_cut_off = any(_is_cut_off(result) for result in results)
+            raise error.with_facts(reason="server", changed=is_cut_off)
 
 
 def _is_cut_off(result):

@@ -216,9 +216,8 @@ class DataNodes(object):
             message = "{0}/debug/vars returned status {1}".format(self.url(address), response.status_code)
             raise FleetError(message, reason=reason)
         with connection.parsing(address, "GET /debug/vars", "InfluxDB statistics", "check data_nodes"):
-            rows = [
-                row for row in json.loads(to_text(response.content)).values() if isinstance(row, dict) and "name" in row
-            ]
+            variables = json.loads(to_text(response.content))
+            rows = [row for row in variables.values() if isinstance(row, dict) and "name" in row]
             if not rows:
                 raise ValueError("no statistics")
             return [row for row in rows if row["name"] == name]

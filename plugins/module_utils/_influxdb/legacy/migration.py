@@ -360,7 +360,9 @@ class Migration(object):
                 remedy="export them with 0.7, or wait until they are past; set skip_unmigratable to migrate without them",
                 reason="future-points",
             )
-        return placement.require_kept(is_past) if placement else []
+        if not placement:
+            return []
+        return placement.require_kept(is_past)
 
     def _require_disk_space(self):
         # type: () -> None

@@ -52,9 +52,12 @@ class Effects(object):
 
     def __init__(self, current, backup, disk, now):
         # type: (Optional[bytes], bytes, Disk, float) -> None
-        self._before = _definitions(current) if current else {}
+        self._before = {}  # type: Dict[Key, Definition]
+        served = {}  # type: Dict[Shard, Span]
+        if current:
+            self._before = _definitions(current)
+            served = _spans(current, now)
         self._after = _definitions(backup)
-        served = _spans(current, now) if current else {}
         restored = _spans(backup, now)
         deleted = shards_of(parse_metastore(backup), deleted=True) - set(restored)
 

@@ -17,6 +17,7 @@ import os
 from ..._errors import FleetError, name_list, problem_of
 from ..._host.files import digest_of
 from ..._host.paths import os_path, path_text
+from ..api.metadata import INTERNAL
 from ..formats.meta_file import counts
 from .backup import META_DB, RAFT, is_migrated, refuse_other_host
 from .completeness import shard_name, shard_paths, shards_on_disk, unknown_on_disk
@@ -186,8 +187,10 @@ class _Task(object):
     def _refuse_bolt_shards(self):
         # type: () -> None
         """Refuse shards in the formats b1 and bz1, which are single files. The new version would skip them."""
-        paths = shard_paths(self.shard_dirs[:1])
-        shards = sorted(shard for shard in shards_on_disk(self.shard_dirs[:1]) if os.path.isfile(paths[shard][0]))
+        shards = []
+        for shard, paths in sorted(shard_paths([os_path(self.params["data_dir"])]).items()):
+            if shard[0] != INTERNAL and os.path.isfile(paths[0]):
+                shards.append(shard)
         shard_ids = sorted(shard_id for _database, _policy, shard_id in shards)
         if not set(shard_ids) <= set(self.params["drop_shards"]):
             names = name_list([shard_name(shard) for shard in shards])
