@@ -131,7 +131,9 @@ class Replacement(object):
         if not set(shard_ids) <= set(self.params["drop_shards"]):
             settings.append("drop_shards: {0}".format(shard_ids))
         if settings:
-            losses = self._losses() or ["The restore drops no shard and no user"]
+            losses = self._losses()
+            if not losses and not self.is_damaged:
+                losses.append("The restore drops no shard and no user")
             if self.disk.is_guessed and not self.disk.shards.issuperset(self.effects.hidden + self.effects.expiring):
                 doubt = "Some of these have no files in {0}. To leave out empty shards, set data_dir"
                 losses.append(doubt.format(path_text(self.params["data_dir"])))

@@ -140,11 +140,14 @@ class _Task(object):
             )
         refuse_cluster(source.metastore)
         self._refuse_bolt_shards()
+        is_stale = False
         try:
             migration.refuse(self.proc)
-            self._refuse_unknown_shards(source)
         except FleetError as error:
             self._raise_unless_pending(error)
+            is_stale = error.facts["reason"] == "metastore-stale"
+        if not is_stale:  # the next backup may have the newer shards
+            self._refuse_unknown_shards(source)
         if not self.check_mode:
             migration.perform()
         diff = dict(MIGRATION_DIFF, after=dict(self.result["counts"], metastore=META_DB))

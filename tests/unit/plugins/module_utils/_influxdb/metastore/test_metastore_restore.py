@@ -513,6 +513,9 @@ def test_b1_shards_are_not_hidden(site, tmp_path):
 def test_a_migration_does_not_reuse_the_id_of_a_shard_on_disk(site, tmp_path):
     (tmp_path / "influxdb" / "data" / "metrics" / "forever" / "22").mkdir()
     assert "shard 22" in refused(site)
+    process(site, [b"/usr/bin/influxd"])
+    with pytest.raises(FleetError, match="shard 22"):
+        run(site, never, check_mode=True)
 
 
 def test_a_server_that_was_migrated_by_hand_stays_as_it_is(site):

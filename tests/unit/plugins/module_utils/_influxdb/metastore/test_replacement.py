@@ -169,6 +169,7 @@ def test_a_lost_metastore_is_restored_without_force(site, found):
 def test_a_damaged_metastore_needs_force(site):
     write(meta_db(site), metastore()[:-3])
     assert "is damaged" in refused(site)
+    assert "no user" not in refused(site)
     assert run(site, Program(), force=True)["changed"]
 
 
