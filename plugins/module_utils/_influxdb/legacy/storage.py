@@ -23,7 +23,7 @@ import platform
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
-from ..._host.paths import list_dir, os_path, path_text, status, unreadable
+from ..._host.paths import free_space, list_dir, os_path, path_text, status, unreadable
 
 try:
     from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
@@ -79,11 +79,7 @@ class Storage(object):
     def free_bytes(self):
         # type: () -> int
         """Return the disk space that is left for the 0.8 shards."""
-        directory = os.path.join(self._data, "db", NEW)
-        if not os.path.isdir(directory):
-            directory = os.path.dirname(directory)
-        usage = os.statvfs(directory)
-        return usage.f_bavail * usage.f_frsize
+        return free_space(os.path.join(self._data, "db", NEW))["free"]
 
     def marker_times(self):
         # type: () -> Dict[str, float]
