@@ -58,7 +58,7 @@ def test_a_wrong_tag(change, monkeypatch, failing_call):
 
 
 def test_metadata_that_a_restart_loses(change, monkeypatch, failing_call):
-    disagreement = catalog.Disagreement("", "a user is missing")
+    disagreement = catalog.Disagreement("", "a user is missing", "metadata")
     monkeypatch.setattr(catalog, "disagreements", failing_briefly(failing_call, [disagreement]))
     assert change.check()["damage"] == ["a user is missing"]
 
