@@ -18,6 +18,7 @@ from ...module_utils._errors import FleetError
 from ...module_utils._release import without_rebuild
 from ...module_utils._runtime.layout import Layout
 from .._inputs.accept import ids_for, read_entries
+from .._inputs.backup import backup_directory, backup_name
 from .._records import Facts, Finding, Result
 from .._records.change import (
     Backup,
@@ -113,6 +114,8 @@ class Fleet(Scope):
     accept_entries = Setting(read_entries, "fleet_accept", [])
     rollback = Setting(text)
     state_dir = Setting(text)
+    full_backup_dir = Setting(backup_directory, "fleet_backup_dir", "")
+    full_backup_name = Setting(backup_name, "fleet_backup_name", "")
     cache_dir = Setting(text)
     report_dir = Setting(text)
     verify_level = Setting(text)

@@ -8,11 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import NamedTuple, TypedDict
+from typing import Generic, NamedTuple, TypedDict
 
 from .._inputs.values import target_version
 from .._records import Facts
 from .._records.container import Container
+from .._records.full_backup import BackupContents, BackupProof, CopiedBackup
 from .._records.node import NodeSummary, Recovery
 from .._records.packages import DisplacedPackage, InstallInfo, NodePackages
 from .._steps.scope import Role, S
@@ -66,6 +67,16 @@ def api_health(node: Facts) -> Health:
 
 
 @dataclass(frozen=True)
+class FullBackup(Generic[S]):
+    """A product's part in a full backup. Each function sees the role's defaults, and needs only its detect."""
+
+    contents: Callable[[S], BackupContents]
+    """Returns what to copy, and changes nothing. Raises FleetError if this server cannot be backed up."""
+    prove: Callable[[S, CopiedBackup], BackupProof]
+    """Lets the running version serve a clone of the backup, if possible. Raises FleetError if it does not serve."""
+
+
+@dataclass(frozen=True)
 class Product(Role[S]):
     """A role that upgrades or migrates a product. _plan/paths.py has its versions."""
 
@@ -95,6 +106,8 @@ class Product(Role[S]):
     """Returns the files that must outlast a container."""
     inventory_error: Callable[[Facts], str] = lambda _facts: ""
     """Returns why the host's inventory entry does not identify one node, given its variables."""
+    full_backup: FullBackup[S] | None = None
+    """Without it, an upgrade refuses fleet_backup_dir."""
 
 
 def summary_of(facts: Facts) -> NodeSummary:

@@ -27,6 +27,8 @@ fleet_report_dir: "{{ '.' | realpath }}/fleet-report"
 fleet_cache_dir: "{{ lookup('ansible.builtin.env', 'HOME') }}/.cache/dbfleet"
 fleet_instance: ""
 fleet_state_dir: /var/lib/dbfleet
+fleet_backup_dir: ""
+fleet_backup_name: ""
 fleet_verify_level: points
 fleet_workers: 0
 fleet_bandwidth: 0

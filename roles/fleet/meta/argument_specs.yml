@@ -155,6 +155,16 @@ argument_specs:
         description: The node's directory for the lock, journal, staged packages and backups. Only root can read it.
         type: path
         default: /var/lib/dbfleet
+      fleet_backup_dir:
+        description:
+          - An existing directory on the node for full backups, as an absolute path. Many nodes can share it.
+          - If it is set, an upgrade first writes a full backup there. The playbooks C(backup) and C(restore) use it too.
+        type: str
+        default: ""
+      fleet_backup_name:
+        description: The backup that the playbook C(restore) returns to, which is the id of the run that wrote it. By default, the newest.
+        type: str
+        default: ""
       fleet_verify_level:
         description: How much of the data is verified. See M(dbfleet.upgrade.influxdb_data_verify).
         type: str
@@ -165,7 +175,7 @@ argument_specs:
         type: int
         default: 0
       fleet_bandwidth:
-        description: The most MB per second that the check and verification read from a node's TSM files, and that a migration moves. V(0) is no limit.
+        description: The most MB per second that the check and verification read from TSM files, and that a migration or full backup copies. V(0) is no limit.
         type: float
         default: 0
       fleet_swap_timeout:
