@@ -108,6 +108,7 @@ action_groups:
     - influxdb_transfer
     - influxdb_trial
     - influxdb_writers_info
+    - node_backup
     - node_cleanup
     - node_container
     - node_copies

@@ -1,0 +1,111 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Resolves and measures the paths that a backup is asked to hold."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import os
+
+from .._host import links
+from .._host.paths import os_path, path_text
+from .._runtime.layout import is_below
+from .writer import allocated
+
+try:
+    from typing import Any, Dict, Iterable, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+Size = collections.namedtuple("Size", ["length", "on_disk"])
+ENTRY_BYTES = 4096
+"""The allowance for a directory, or for the last block of a file and its lines in the lists."""
+
+
+class Contents(object):
+    """The real paths of node_backup's options. manifest.py describes the attributes."""
+
+    def __init__(self, options):
+        # type: (Dict[str, Any]) -> None
+        self.links = {}  # type: Dict[str, str]
+        self.absent = []  # type: List[str]
+        self.data = {part: self.resolve(path) for part, path in options["data"].items() if path}
+        self.configuration = outermost(self.resolve(path) for path in options["configuration"])
+        self.supporting = outermost(self.resolve(path) for path in options["supporting"])
+        self.package = [os_path(path) for path in options["package"]]
+
+    def resolve(self, path):
+        # type: (str) -> str
+        """Return the real path. Note the links on the way, and whether it exists."""
+        real = links.resolve(os_path(path))
+        self._note_links(os_path(path))
+        if not os.path.exists(real):
+            self.absent.append(real)
+        return real
+
+    def _note_links(self, path):
+        # type: (str) -> None
+        parent = os.sep
+        for name in path.split(os.sep):
+            entry = os.path.normpath(os.path.join(parent, name))
+            if os.path.islink(entry) and entry not in self.links:
+                self.links[entry] = os.readlink(entry)
+                self._note_links(os.path.join(parent, self.links[entry]))
+            parent = os.path.realpath(entry)
+
+    def tops(self):
+        # type: () -> List[str]
+        """Return the paths that are not within another."""
+        return outermost(list(self.data.values()) + self.configuration + self.supporting)
+
+    def described(self):
+        # type: () -> Dict[str, Any]
+        """Return the manifest's fields. A part of the data is listed even if it is absent."""
+        replaced = list(self.data.values()) + self.configuration
+        supporting = [path for path in self.supporting if not any(is_below(path, top) for top in replaced)]
+        return {
+            "data": {part: path_text(path) for part, path in self.data.items()},
+            "configuration": [path_text(path) for path in self.configuration if path not in self.absent],
+            "supporting": [path_text(path) for path in outermost(supporting) if path not in self.absent],
+            "absent": sorted({path_text(path) for path in self.absent}),
+            "links": {path_text(link): path_text(target) for link, target in self.links.items()},
+            "package": [path_text(os.path.basename(path)) for path in self.package],
+        }
+
+
+def outermost(paths):
+    # type: (Iterable[str]) -> List[str]
+    """Return the paths that are not within another, sorted."""
+    tops = []  # type: List[str]
+    for path in sorted(paths):
+        if not any(is_below(path, top) for top in tops):
+            tops.append(path)
+    return tops
+
+
+def measure(paths, meter):
+    # type: (Iterable[str], Any) -> Size
+    """Estimate the size of a copy of files and directories. Links are followed, but each directory counts once."""
+    length = 0
+    on_disk = 0
+    visited = set()
+    pending = list(paths)
+    while pending:
+        path = pending.pop()
+        meter.add()
+        try:
+            info = os.stat(path)
+            if not os.path.isdir(path):
+                length += info.st_size
+                on_disk += allocated(info)
+            elif (info.st_dev, info.st_ino) not in visited:
+                visited.add((info.st_dev, info.st_ino))
+                pending += [os.path.join(path, name) for name in os.listdir(path)]
+        except OSError:  # removed meanwhile; the copy reports any other cause
+            continue
+        on_disk += ENTRY_BYTES
+    return Size(length, on_disk)

@@ -1,0 +1,118 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Where backups are: DIRECTORY/HOST/NAME. Many nodes may share the directory, and each writes only below its HOST."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import re
+import stat
+
+from ansible.module_utils.common.text.converters import to_bytes
+
+from .._errors import FleetError
+from .._host.paths import list_dir, os_path, path_text
+from .._runtime.layout import is_below
+
+try:
+    from typing import Iterable, List, Set  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+IN_STATE_DIR = "full-backup"
+"""The directory for a backup that an irreversible upgrade takes by default."""
+NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*\Z")
+SQUASHED_ROOT = (99, 65534, 4294967294)
+"""The ids of nobody, to whom NFS gives root's files by default."""
+FSTAB = "/etc/fstab"
+MOUNTS = "/proc/self/mounts"
+
+
+def host_directory(directory, host):
+    # type: (str, str) -> str
+    """Return the directory of an inventory name's backups. Unusual characters are written as in a URL."""
+    characters = to_bytes(host).decode("latin-1")
+    quoted = re.sub(r"^\.|[^A-Za-z0-9._-]", lambda match: "%{0:02X}".format(ord(match.group())), characters)
+    return os.path.join(os_path(directory), os_path(quoted))
+
+
+def path_of(directory, host, name):
+    # type: (str, str, str) -> str
+    """Return the path of a backup, which need not exist."""
+    if not NAME.match(name):
+        expected = "the name of a directory in {0}".format(path_text(host_directory(directory, host)))
+        raise FleetError('"{0}" is not the name of a backup'.format(name), expected, reason="directory")
+    return os.path.join(host_directory(directory, host), os_path(name))
+
+
+def backups(directory, host):
+    # type: (str, str) -> List[str]
+    """Return the names of a host's backups, finished or not, sorted."""
+    parent = host_directory(directory, host)
+    return [name for name in list_dir(parent) if NAME.match(name) and os.path.isdir(os.path.join(parent, name))]
+
+
+def require_directory(directory):
+    # type: (str) -> None
+    """Refuse a directory that is missing. It is never created, because that would hide a missing mount."""
+    if not os.path.isabs(directory):
+        raise FleetError("The backup directory is {0}".format(directory), "an absolute path", reason="directory")
+    if not os.path.isdir(os_path(directory)):
+        problem = "There is no directory {0} for backups on the node".format(directory)
+        raise FleetError(problem, remedy="mount or create it, or correct fleet_backup_dir", reason="directory")
+
+
+def require_mounted(directory):
+    # type: (str) -> None
+    """Refuse a bare mount point. The backup would fill the local disk, and vanish below the mount later."""
+    real = os.path.realpath(os_path(directory))
+    declared = [point for point in _mount_points(FSTAB) if is_below(real, point)]
+    mounted = [point for point in _mount_points(MOUNTS) if is_below(real, point)]
+    if not declared or not mounted:
+        return
+    nearest = max(declared, key=len)
+    if not any(is_below(point, nearest) for point in mounted):
+        problem = "{0} is in {1}, but is not mounted".format(path_text(nearest), FSTAB)
+        raise FleetError(problem, remedy="mount it, or choose another fleet_backup_dir", reason="directory")
+
+
+def _mount_points(table):
+    # type: (str) -> Set[str]
+    if not os.path.exists(table):
+        return set()
+    with open(table, "rb") as lines:
+        rows = [line.split() for line in lines if not line.lstrip().startswith(b"#")]
+    points = [row[1].replace(b"\\040", b" ") for row in rows if len(row) > 1]
+    return {os.path.normpath(os_path(point.decode("utf-8", "replace"))) for point in points}
+
+
+def require_apart(directory, paths):
+    # type: (str, Iterable[str]) -> None
+    """Refuse a directory within one of these real paths, which the backup copies and a restore moves."""
+    real = os.path.realpath(os_path(directory))
+    for path in paths:
+        if is_below(real, path):
+            problem = "The backup directory {0} is within {1}, which is backed up".format(directory, path_text(path))
+            raise FleetError(problem, remedy="choose a fleet_backup_dir outside it", reason="directory")
+
+
+def require_private(path, forbidden=stat.S_IWGRP | stat.S_IWOTH):
+    # type: (str, int) -> None
+    """Refuse a directory that another user owns, or that has a forbidden permission.
+
+    A backup has secrets, and a package that a restore installs as root.
+    """
+    info = os.stat(path)
+    is_own = info.st_uid in (0, os.geteuid()) + SQUASHED_ROOT
+    if is_own and not info.st_mode & forbidden:
+        return
+    raise FleetError(
+        "{0} belongs to uid {1}, and has mode {2:04o}".format(path_text(path), info.st_uid, stat.S_IMODE(info.st_mode)),
+        "a directory of root with mode 0700",
+        "correct that with chown and chmod, or in the mount's options, such as uid=0,dir_mode=0700 for SMB",
+        reason="directory",
+    )

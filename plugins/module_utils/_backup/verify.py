@@ -1,0 +1,96 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Reads a backup from its storage, and compares it with its manifest.
+
+Owners, modes, times and links are not compared: not every storage keeps them, and a restore takes them from the list.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import io
+import os
+import stat
+
+from .._host.files import sync_path
+from .._host.paths import os_path, path_text, status
+from . import streams
+from .manifest import FILES, PACKAGE, altered, entries, require_entries
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def read_back(backup, manifest, meter):
+    # type: (str, Dict[str, Any], Any) -> None
+    """Flush each entry of a new backup, and then check it."""
+    meter.begin("reading back", manifest["bytes"])
+    require_entries(backup, manifest)
+    for entry in entries(backup):
+        if entry["type"] != "link":
+            sync_path(os.path.join(backup, os_path(entry["path"])))
+        _check(backup, entry, meter)
+    for directory in (FILES, PACKAGE):
+        sync_path(os.path.join(backup, directory))
+
+
+def verify(backup, manifest, meter):
+    # type: (str, Dict[str, Any], Any) -> None
+    """Raise FleetError for the first file that is missing, changed or added."""
+    verify_listing(backup, manifest, meter)
+    meter.begin("checking", manifest["bytes"])
+    for entry in entries(backup):
+        _check(backup, entry, meter)
+
+
+def verify_listing(backup, manifest, meter):
+    # type: (str, Dict[str, Any], Any) -> None
+    """Like verify(), but compare only names and sizes."""
+    meter.begin("listing")
+    require_entries(backup, manifest)
+    listed = set()  # of hashes, which take a fraction of the paths' memory
+    for entry in entries(backup):
+        listed.add(hash(entry["path"]))
+        if entry["type"] == "file":
+            stored_file(backup, entry)
+        meter.add()
+    for parent, _directories, names in os.walk(os.path.join(backup, FILES)):
+        for name in names:
+            path = path_text(os.path.relpath(os.path.join(parent, name), backup))
+            if hash(path) not in listed:
+                raise altered(backup, path, "was added")
+        meter.add()
+
+
+def stored_file(backup, entry):
+    # type: (str, Dict[str, Any]) -> str
+    """Return the path of an entry's file. Raises FleetError if that is missing or has another size."""
+    path = os.path.join(backup, os_path(entry["path"]))
+    info = status(path, follow=False)
+    if info is None or not stat.S_ISREG(info.st_mode):
+        raise altered(backup, entry["path"], "is missing")
+    if info.st_size != entry["size"]:
+        raise altered(backup, entry["path"], "has {0} bytes instead of {1}".format(info.st_size, entry["size"]))
+    return path
+
+
+def require_checksum(backup, entry, digest):
+    # type: (str, Dict[str, Any], str) -> None
+    if digest != entry["sha256"]:
+        raise altered(backup, entry["path"], "does not match its checksum")
+
+
+def _check(backup, entry, meter):
+    # type: (str, Dict[str, Any], Any) -> None
+    meter.add()
+    if entry["type"] != "file":
+        return
+    with io.open(stored_file(backup, entry), "rb") as reader:
+        streams.drop_cache(reader.fileno())
+        require_checksum(backup, entry, streams.checksum(reader, meter))
+        streams.drop_cache(reader.fileno())  # the server has better use for the memory

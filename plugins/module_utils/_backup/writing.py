@@ -1,0 +1,233 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Writes a full backup in two stages: copy() leaves it pending, and finish() adds the proof and the manifest.
+
+A backup that fails is removed at once, and one that was killed is removed by the next. The state directory records
+which one that is, because another machine may be writing under the same inventory name. A finished one is never removed.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import socket
+import stat
+import time
+
+from .._errors import FleetError
+from .._host import files, links
+from .._host.paths import free_space, os_path, path_text
+from .._host.store import read_json, write_json
+from .._text import byte_size
+from . import location, manifest, streams
+from .contents import Contents, Size, measure, outermost  # noqa: F401 (Size is read by type comments)
+from .job import is_full
+from .meter import Meter
+from .verify import read_back
+from .writer import Writer
+
+try:
+    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+UNFINISHED = "full-backup-unfinished.json"
+HEADROOM = 0.1
+"""The share of the data's size that must stay free if the backup is on the server's disk."""
+MAKE_ROOM = "free some, for example by deleting old backups, or choose another fleet_backup_dir"
+
+
+class Backup(object):
+    """The backup that the options of node_backup name."""
+
+    def __init__(self, options):
+        # type: (Dict[str, Any]) -> None
+        self.options = options
+        self.directory = options["directory"]
+        self.state_dir = os_path(options["state_dir"])
+        self.path = location.path_of(self.directory, options["host"], options["name"])
+
+    def check(self, contents, size):
+        # type: (Contents, Size) -> Dict[str, Any]
+        """Return the result of a dry run. Raises FleetError if the backup cannot be written."""
+        if manifest.is_finished(self.path):
+            return self._existing()
+        self._require_location(contents)
+        disk = free_space(self.path)
+        needed = size.on_disk + streams.RESERVE
+        shares_disk = any(free_space(path)["device"] == disk["device"] for path in contents.data.values())
+        if shares_disk:
+            needed += int(HEADROOM * size.on_disk)
+        leftover = unfinished(self.state_dir)
+        if leftover and free_space(leftover)["device"] == disk["device"]:
+            disk["free"] += measure([leftover], Meter()).on_disk
+        figures = {"bytes": size.on_disk, "free_bytes": disk["free"], "shares_disk": shares_disk}
+        if disk["total"] and disk["free"] < needed:
+            problem = "There is not enough disk space for the backup: {0} has {1} free"
+            problem = problem.format(self.directory, byte_size(disk["free"]))
+            raise FleetError(problem, byte_size(needed), MAKE_ROOM, reason="space", **figures)
+        return dict(figures, changed=True, path=path_text(self.path))
+
+    def _require_location(self, contents):
+        # type: (Contents) -> None
+        location.require_apart(self.directory, contents.tops())
+        if os.path.normpath(os_path(self.directory)) == os.path.join(self.state_dir, location.IN_STATE_DIR):
+            return
+        location.require_directory(self.directory)
+        location.require_mounted(self.directory)
+        parent = os.path.dirname(self.path)
+        if os.path.exists(parent):
+            location.require_private(parent)
+        else:
+            parent = os.path.dirname(parent)
+        if not os.access(parent, os.W_OK):
+            remedy = "mount it for writing; on NFS, let the user to whom root is mapped write there"
+            raise FleetError("Root cannot write in {0}".format(path_text(parent)), remedy=remedy, reason="directory")
+
+    def copy(self, copy_data, meter):
+        # type: (Callable[[Dict[str, str], Writer, str], None], Meter) -> Dict[str, Any]
+        """Copy everything and read it back. copy_data is the product's function for its live data."""
+        meter.begin("measuring")
+        contents = Contents(self.options)
+        size = measure(contents.tops() + contents.package, meter)
+        checked = self.check(contents, size)
+        if not checked["changed"]:
+            return checked
+        discard(self.state_dir, meter)
+        if os.path.lexists(self.path):
+            problem = "{0} exists, and this node did not begin it".format(path_text(self.path))
+            raise FleetError(problem, remedy="run the playbook again, which chooses a new name", reason="foreign")
+        write_json(os.path.join(self.state_dir, UNFINISHED), {"path": path_text(self.path)}, durable=True)
+        try:
+            self._create()
+            meter.begin("copying", size.length)
+            written = self._fill(contents, copy_data, meter)
+            self._read_back(written, meter)
+            written["ended"] = time.time()
+            manifest.write(self.path, written, manifest.PENDING)
+        except Exception as error:
+            _discard_after_failure(self.state_dir)
+            if is_full(error):
+                problem = "The disk space ran out while the backup was written to {0}".format(self.directory)
+                raise FleetError(problem, remedy=MAKE_ROOM, reason="space")
+            raise
+        return self._result(written, changed=True)
+
+    def _create(self):
+        # type: () -> None
+        parent = os.path.dirname(self.path)
+        for directory in (os_path(self.directory), parent, self.path):
+            if not os.path.isdir(directory):
+                os.mkdir(directory, 0o700)
+                files.sync_path(os.path.dirname(os.path.normpath(directory)))
+        location.require_private(parent)
+        location.require_private(self.path, forbidden=stat.S_IRWXG | stat.S_IRWXO)
+
+    def _fill(self, contents, copy_data, meter):
+        # type: (Contents, Callable[[Dict[str, str], Writer, str], None], Meter) -> Dict[str, Any]
+        """Copy the files, and return the manifest."""
+        written = {key: self.options[key] for key in ("name", "host", "product", "version", "server")}
+        written.update(format=manifest.FORMAT, hostname=socket.gethostname(), began=time.time())
+        with Writer(self.path, meter) as writer:
+            copy_data(contents.data, writer, self.state_dir)
+            if not writer.totals["files"]:
+                paths = ", ".join(sorted(path_text(path) for path in contents.data.values()))
+                raise FleetError("There is no data to back up in {0}".format(paths), reason="source")
+            _copy_configuration(contents, writer)
+            for path in contents.package:
+                writer.add_package(path)
+        written.update(contents.described())
+        written.update(writer.totals)
+        written["entries_sha256"] = files.digest_of(os.path.join(self.path, manifest.ENTRIES))
+        return written
+
+    def _read_back(self, written, meter):
+        # type: (Dict[str, Any], Meter) -> None
+        try:
+            read_back(self.path, written, meter)
+        except FleetError as error:
+            if error.facts.get("reason") != "altered":
+                raise
+            remedy = "check the storage of {0}, which did not return what was written".format(self.directory)
+            raise FleetError(error.problem, remedy=remedy, **error.facts)
+
+    def finish(self, check_mode):
+        # type: (bool) -> Dict[str, Any]
+        """Write the manifest of a pending backup, with its proof."""
+        if manifest.is_finished(self.path):
+            return self._existing()
+        if check_mode:
+            return {"changed": True, "path": path_text(self.path)}
+        written = manifest.read(self.path, manifest.PENDING)
+        manifest.require_own(self.path, written, self.options["host"])
+        written["proof"] = self.options["proof"]
+        manifest.write(self.path, written, manifest.FINISHED)
+        os.unlink(os.path.join(self.path, manifest.PENDING))
+        files.remove_file(os.path.join(self.state_dir, UNFINISHED))
+        return self._result(written, changed=True)
+
+    def _existing(self):
+        # type: () -> Dict[str, Any]
+        written = manifest.read(self.path)
+        manifest.require_own(self.path, written, self.options["host"])
+        return self._result(written, changed=False)
+
+    def _result(self, written, changed):
+        # type: (Dict[str, Any], bool) -> Dict[str, Any]
+        top = os.path.join(path_text(self.path), manifest.FILES)
+        return {
+            "changed": changed,
+            "path": path_text(self.path),
+            "data": {part: top + path for part, path in written["data"].items()},
+            "bytes": written["allocated_bytes"],
+            "files": written["files"],
+            "seconds": round(written["ended"] - written["began"], 3),
+            "proof": written.get("proof", {}),
+        }
+
+
+def _copy_configuration(contents, writer):
+    # type: (Contents, Writer) -> None
+    """Add the configuration and the supporting files. A file that one of their links leads to is a supporting one."""
+    found = []
+    for path in outermost(contents.configuration + contents.supporting):
+        found += writer.add_configuration(path, omit=contents.data.values())
+    for link in found:
+        if os.path.isfile(link):
+            target = contents.resolve(path_text(link))
+            writer.add_file(target)
+            contents.supporting.append(target)
+
+
+def unfinished(state_dir):
+    # type: (str) -> str
+    """Return the path of the backup that this node has left unfinished, or ""."""
+    path = os_path(read_json(os.path.join(state_dir, UNFINISHED)).get("path", ""))
+    if path and os.path.isdir(path) and not manifest.is_finished(path):
+        return path
+    return ""
+
+
+def discard(state_dir, meter):
+    # type: (str, Meter) -> Dict[str, Any]
+    """Remove the backup that this node has left unfinished."""
+    path = unfinished(state_dir)
+    if path:
+        meter.begin("removing an unfinished backup")
+        files.remove_file(os.path.join(path, manifest.PENDING))  # first, so that the rest can never be finished
+        for entry in links.tree(path):
+            files.remove_entry(entry)
+            meter.add()
+    files.remove_file(os.path.join(state_dir, UNFINISHED))
+    return {"changed": bool(path)}
+
+
+def _discard_after_failure(state_dir):
+    # type: (str) -> None
+    try:
+        discard(state_dir, Meter())
+    except (EnvironmentError, FleetError):  # the first error says more, and the next backup tries again
+        pass

@@ -1,0 +1,212 @@
+#!/usr/bin/python
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: node_backup
+short_description: (internal) Write a full backup of a running server
+version_added: 0.6.0
+author:
+  - dbfleet contributors (@dbfleet)
+description:
+  - Copies a server's data, configuration and package to C(DIRECTORY/HOST/NAME), and reads the copy back.
+  - The copy is made by a detached process, which survives a lost connection. If no task follows it any more, it removes the copy and ends.
+  - The task fails after ten minutes without progress.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes
+  - dbfleet.upgrade.node
+  - dbfleet.upgrade.node.state_dir
+attributes:
+  check_mode:
+    description: Checks the directory and its free space.
+    support: full
+options:
+  state:
+    description:
+      - V(copied) writes everything but the manifest, so the backup does not count yet.
+      - V(finished) then writes the manifest.
+      - V(absent) removes the backup that this node has left unfinished.
+    type: str
+    choices: [copied, finished, absent]
+    required: true
+  directory:
+    description: The directory for backups. It must exist, unless it is C(full-backup) in O(state_dir).
+    type: path
+  host:
+    description: The node's inventory name.
+    type: str
+  name:
+    description: The backup's name. A finished backup of that name is left as it is.
+    type: str
+  product:
+    description: Whose files O(data) names.
+    type: str
+    choices: [influxdb, influxdb2, couchdb]
+  version:
+    description: The server's version.
+    type: str
+  data:
+    description: The path of each part of the data.
+    type: dict
+  configuration:
+    description: Files and directories that a restore replaces.
+    type: list
+    elements: path
+    default: []
+  supporting:
+    description: Files that a restore puts back only if they are missing, such as certificates.
+    type: list
+    elements: path
+    default: []
+  package:
+    description: The package, archive or image of O(version), and then any files that belong to it.
+    type: list
+    elements: path
+    default: []
+  server:
+    description: What a restore must know about the server. It is stored in the manifest, so it must not contain secrets.
+    type: dict
+    default: {}
+  proof:
+    description: How the backup was proved, for the manifest.
+    type: dict
+    default: {method: read}
+  bandwidth:
+    description: The most MB per second for the copy, and then for reading it back. V(0) is no limit.
+    type: float
+    default: 0
+  reconnect_timeout:
+    description: Seconds to wait for a lost connection.
+    type: float
+    default: 300
+  run:
+    description: Shared by the calls of one task. The action plugin sets it.
+    type: str
+    default: ""
+"""
+
+EXAMPLES = r"""
+- name: Copy the server's files
+  dbfleet.upgrade.node_backup:
+    state: copied
+    directory: /mnt/backups
+    host: "{{ inventory_hostname }}"
+    name: before-upgrade
+    product: influxdb
+    version: 1.8.10
+    data: {meta: /var/lib/influxdb/meta, data: /var/lib/influxdb/data, wal: /var/lib/influxdb/wal}
+    configuration: [/etc/influxdb]
+    package: [/var/cache/apt/archives/influxdb_1.8.10-1_amd64.deb]
+"""
+
+RETURN = r"""
+path:
+  description: The backup.
+  returned: unless O(state=absent)
+  type: str
+data:
+  description: The path of each part of the data within the backup.
+  returned: once it is copied
+  type: dict
+bytes:
+  description: Its size, without holes. In check mode, an estimate.
+  returned: unless O(state=absent)
+  type: int
+files:
+  description: The number of its files.
+  returned: once it is copied
+  type: int
+seconds:
+  description: The time for copying and reading back.
+  returned: once it is copied
+  type: float
+proof:
+  description: How it was proved. Empty until it is finished.
+  returned: once it is copied
+  type: dict
+free_bytes:
+  description: The space that is available in O(directory).
+  returned: in check mode
+  type: int
+shares_disk:
+  description: Whether O(directory) is on a file system of the data.
+  returned: in check mode
+  type: bool
+reason:
+  description: The kind of failure, such as V(directory), V(space), V(source), V(altered) or V(killed).
+  returned: failure
+  type: str
+"""
+
+from ..module_utils._backup import writing
+from ..module_utils._backup.contents import Contents, measure
+from ..module_utils._backup.job import PATIENCE_SECONDS, Job, bounded
+from ..module_utils._backup.meter import Meter
+from ..module_utils._errors import run_module
+from ..module_utils._host.paths import os_path
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+ARGUMENTS = {
+    "state": {"type": "str", "choices": ["copied", "finished", "absent"], "required": True},
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "directory": {"type": "path"},
+    "host": {"type": "str"},
+    "name": {"type": "str"},
+    "product": {"type": "str", "choices": ["influxdb", "influxdb2", "couchdb"]},
+    "version": {"type": "str"},
+    "data": {"type": "dict"},
+    "configuration": {"type": "list", "elements": "path", "default": []},
+    "supporting": {"type": "list", "elements": "path", "default": []},
+    "package": {"type": "list", "elements": "path", "default": []},
+    "server": {"type": "dict", "default": {}},
+    "proof": {"type": "dict", "default": {"method": "read"}},
+    "bandwidth": {"type": "float", "default": 0},
+    "reconnect_timeout": {"type": "float", "default": 300},
+    "run": {"type": "str", "default": ""},
+}  # type: Dict[str, Dict[str, Any]]
+REQUIRED_IF = [
+    ("state", "copied", ["directory", "host", "name", "product", "version", "data"]),
+    ("state", "finished", ["directory", "host", "name"]),
+]
+COPY_DATA = {}  # type: Dict[str, Any]
+"""Each product's function that copies its live data."""
+POLL_SECONDS = 8
+
+
+def _follow(options, work):
+    # type: (Dict[str, Any], Any) -> Dict[str, Any]
+    patience = max(PATIENCE_SECONDS, 2 * options["reconnect_timeout"])
+    job = Job(options["state_dir"], "full-backup-job", options["bandwidth"], patience)
+    return job.follow("{state} {name} {run}".format(**options), work, POLL_SECONDS)
+
+
+def back_up(options, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Bring the backup into the requested state, or return the progress toward it."""
+    if options["state"] == "absent":
+        state_dir = os_path(options["state_dir"])
+        if check_mode:
+            return bounded(lambda: {"changed": bool(writing.unfinished(state_dir))}, "The backup directory")
+        return _follow(options, lambda meter: writing.discard(state_dir, meter))
+
+    backup = writing.Backup(options)
+    if options["state"] == "finished":
+        return bounded(lambda: backup.finish(check_mode), backup.directory)
+    if check_mode:
+        contents = Contents(options)
+        size = measure(contents.tops() + contents.package, Meter())
+        return bounded(lambda: backup.check(contents, size), backup.directory)
+    return _follow(options, lambda meter: backup.copy(COPY_DATA[options["product"]], meter))
+
+
+if __name__ == "__main__":
+    run_module(back_up, ARGUMENTS, required_if=REQUIRED_IF)
