@@ -30,11 +30,10 @@ from ..plugin_utils._ansible.invocation import entry_point
 from ..plugin_utils._ansible.results import PENDING
 from ..plugin_utils._batches import resumable
 from ..plugin_utils._batches.replay import TaskResult
-from ..plugin_utils._engine.role import FLEET
+from ..plugin_utils._engine.role import ROLES
 from ..plugin_utils._engine.steps.rounds import is_at_risk, open_round
 from ..plugin_utils._engine.usage import entry_point_error
 from ..plugin_utils._node.fleet import Fleet
-from ..plugin_utils._products.registry import PRODUCTS, UTILITIES
 from ..plugin_utils._records import Result
 from ..plugin_utils._steps.host import Host, plain
 from ..plugin_utils._steps.trace import TracingExecutor, origin
@@ -56,7 +55,7 @@ FAILURE_ID = "__fleet_failed_step"
 def _steps_by_name() -> dict[str, tuple[Any, Any]]:
     """Return the scope and the function of each step, by ROLE.FUNCTION."""
     steps = {}
-    for role in (FLEET, *PRODUCTS, *UTILITIES):
+    for role in ROLES:
         for step in role.steps:
             steps[f"{role.name}.{step.__name__}"] = (role.scope, step)
     return steps

@@ -73,7 +73,7 @@ def step_files() -> dict[str, Path]:
         engine = import_module("plugins.plugin_utils._engine.role")
         registry = import_module("plugins.plugin_utils._products.registry")
     files = {}
-    for role in (engine.FLEET, *registry.PRODUCTS, *registry.UTILITIES):
+    for role in engine.ROLES:
         for step in role.steps:
             file = Path(inspect.getfile(inspect.unwrap(step)))
             files[f"{role.name}.{step.__name__}"] = file.resolve().relative_to(common.REPOSITORY)

@@ -2,12 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps of the role fleet."""
+"""The steps of the role fleet, and the list of all roles that have steps."""
 
 from __future__ import annotations
 
+from typing import Any
+
 from .._node.fleet import Fleet
 from .._node.packages import stage_installer
+from .._products.registry import PRODUCTS, UTILITIES
 from .._steps.scope import Role
 from .steps import change, controller, health, inspection, pacing, report, restart, review, rounds, stage
 from .usage import check_usage
@@ -70,3 +73,5 @@ FLEET = Role(
         check_usage,
     ),
 )
+
+ROLES: tuple[Role[Any], ...] = (FLEET, *PRODUCTS, *UTILITIES)
