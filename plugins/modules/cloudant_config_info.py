@@ -43,6 +43,10 @@ options:
     type: list
     elements: str
     default: []
+  locate:
+    description: Return only RV(locations), which has no secrets. Needs O(version) and a running Apache CouchDB.
+    type: bool
+    default: false
 notes:
   - Needs nothing but Python on the node.
 seealso:
@@ -64,7 +68,7 @@ EXAMPLES = r"""
 RETURN = r"""
 files:
   description: The ini files, in order of increasing precedence.
-  returned: success
+  returned: unless O(locate=true)
   type: list
   elements: dict
   contains:
@@ -88,8 +92,12 @@ findings:
   elements: dict
 vm_args:
   description: Text of C(vm.args), with which Erlang is started. Empty where there is none.
-  returned: success
+  returned: unless O(locate=true)
   type: str
+locations:
+  description: The paths that a full backup needs, and the server's address and log file.
+  returned: if O(locate=true)
+  type: dict
 """
 
 import io
@@ -97,6 +105,7 @@ import os
 
 from ..module_utils import _limits
 from ..module_utils._couchdb.api.api import api_version
+from ..module_utils._couchdb.backup.locations import Installation
 from ..module_utils._couchdb.config import config_checks, erlang, package_scripts
 from ..module_utils._couchdb.config.config import ini_files
 from ..module_utils._errors import run_module
@@ -117,6 +126,7 @@ ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "package": {"type": "str", "default": "couchdb"},
     "scripts": {"type": "list", "elements": "str", "default": []},
+    "locate": {"type": "bool", "default": False},
 }
 
 
@@ -146,6 +156,8 @@ def _read(path):
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     """Return the configuration files and, with a target version, the findings about an upgrade to it."""
+    if params["locate"]:
+        return {"changed": False, "locations": Installation(params["etc_dir"], params["version"]).locations()}
     result = info(params["etc_dir"], params["version"])
     if params["target"]:
         scripts = package_scripts.of_node(params["package"], params["state_dir"], params["target"], run_command)
@@ -157,4 +169,4 @@ def execute(params, _check_mode):
 
 
 if __name__ == "__main__":
-    run_module(execute, ARGUMENTS, required_by={"target": "version"})
+    run_module(execute, ARGUMENTS, required_by={"target": "version"}, required_if=[("locate", True, ["version"])])

@@ -126,7 +126,7 @@ seconds:
   returned: once it is copied
   type: float
 proof:
-  description: How it was proved. Empty until it is finished.
+  description: How it was proved. For InfluxDB, empty until it is finished.
   returned: once it is copied
   type: dict
 free_bytes:
@@ -147,6 +147,7 @@ from ..module_utils._backup import writing
 from ..module_utils._backup.contents import Contents, measure
 from ..module_utils._backup.job import PATIENCE_SECONDS, Job, bounded
 from ..module_utils._backup.meter import Meter
+from ..module_utils._couchdb.backup import live_copy, trial
 from ..module_utils._errors import run_module
 from ..module_utils._host.paths import os_path
 
@@ -177,8 +178,12 @@ REQUIRED_IF = [
     ("state", "copied", ["directory", "host", "name", "product", "version", "data"]),
     ("state", "finished", ["directory", "host", "name"]),
 ]
-COPY_DATA = {}  # type: Dict[str, Any]
+COPY_DATA = {
+    "couchdb": live_copy.copy_data,
+}  # type: Dict[str, Any]
 """Each product's function that copies its live data."""
+PROVE = {"couchdb": trial.prove}
+"""The trials that follow the copy at once. InfluxDB's is a module of its own."""
 POLL_SECONDS = 8
 
 
@@ -205,7 +210,8 @@ def back_up(options, check_mode):
         contents = Contents(options)
         size = measure(contents.tops() + contents.package, Meter())
         return bounded(lambda: backup.check(contents, size), backup.directory)
-    return _follow(options, lambda meter: backup.copy(COPY_DATA[options["product"]], meter))
+    product = options["product"]
+    return _follow(options, lambda meter: backup.copy(COPY_DATA[product], meter, PROVE.get(product)))
 
 
 if __name__ == "__main__":

@@ -87,9 +87,9 @@ class Backup(object):
             remedy = "mount it for writing; on NFS, let the user to whom root is mapped write there"
             raise FleetError("Root cannot write in {0}".format(path_text(parent)), remedy=remedy, reason="directory")
 
-    def copy(self, copy_data, meter):
-        # type: (Callable[[Dict[str, str], Writer, str], None], Meter) -> Dict[str, Any]
-        """Copy everything and read it back. copy_data is the product's function for its live data."""
+    def copy(self, copy_data, meter, prove=None):
+        # type: (Callable[[Dict[str, str], Writer, str], None], Meter, Any) -> Dict[str, Any]
+        """Copy everything and read it back. copy_data and prove are the product's, for its live data and a trial."""
         meter.begin("measuring")
         contents = Contents(self.options)
         size = measure(contents.tops() + contents.package, meter)
@@ -107,6 +107,8 @@ class Backup(object):
             written = self._fill(contents, copy_data, meter)
             self._read_back(written, meter)
             written["ended"] = time.time()
+            if prove:
+                written["proof"] = prove(self.path, written, self.state_dir, meter)
             manifest.write(self.path, written, manifest.PENDING)
         except Exception as error:
             _discard_after_failure(self.state_dir)

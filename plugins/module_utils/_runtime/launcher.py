@@ -80,9 +80,10 @@ class ImageLauncher(object):
     container: the runtime. image: a record with an account and perhaps an id; both default to those of the server.
     """
 
-    def __init__(self, container, image=None, successor=None):
-        # type: (Any, Optional[Dict[str, Any]], Any) -> None
+    def __init__(self, container, image=None, successor=None, has_network=True):
+        # type: (Any, Optional[Dict[str, Any]], Any, bool) -> None
         self._container = container
+        self._has_network = has_network
         self.successor = successor
         self.command = container.selection["program"]
         described, current_image = container.described()
@@ -123,7 +124,7 @@ class ImageLauncher(object):
         # type: () -> str
         """Return the mode in which a temporary container shares the server's network; none if the server is down."""
         server = self._container.server()
-        if not server:
+        if not server or not self._has_network:
             return "none"
         if self._container.engine.name == "docker":
             return "container:" + str(self._container.name)

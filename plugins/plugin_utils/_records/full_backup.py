@@ -23,6 +23,9 @@ class BackupServer(TypedDict, total=False):
     # Set by the product:
     service: str
     ready: Facts  # the probe of node_swap, without credentials
+    log_file: str
+    node: str  # the Erlang name of CouchDB
+    etc_dir: str  # its configuration directory
 
     # Set by _node/full_backup.py, unless the product has:
     role: str
@@ -51,6 +54,7 @@ class CopiedBackup(ModuleResult, total=False):
     bytes: int
     files: int
     seconds: float
+    proof: BackupProof
     reason: str
 
 

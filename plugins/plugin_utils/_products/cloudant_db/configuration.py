@@ -180,9 +180,12 @@ def listens_at(files: Sequence[Facts]) -> Result:
 
 
 def _local_address(files: Sequence[Facts], section: str) -> str:
-    """Return a section's bind_address, or loopback if that is unset or a wildcard."""
-    bind_address = setting(files, section, "bind_address") or "any"
-    if bind_address in ("0.0.0.0", "::", "any"):
+    return reachable_address(setting(files, section, "bind_address"))
+
+
+def reachable_address(bind_address: str | None) -> str:
+    """Return a bind_address, or loopback if that is unset or a wildcard."""
+    if not bind_address or bind_address in ("0.0.0.0", "::", "any"):
         return "127.0.0.1"
     return bind_address
 

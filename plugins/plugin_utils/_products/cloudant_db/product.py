@@ -10,6 +10,7 @@ from collections.abc import Iterator
 
 from ....module_utils._version_rules.couchdb import NOUVEAU, READS_BOTH
 from ..._node.product import (
+    FullBackup,
     Health,
     Installation,
     Product,
@@ -27,7 +28,7 @@ from ..._node.readiness import PROBE_SECONDS
 from ..._records import Facts
 from ..._versions import release
 from ..cloudant.local import installer_footprint
-from . import configuration
+from . import configuration, full_backup
 from .scope import CloudantDb
 from .steps import detection, maintenance, rejoin, remote, rollback, upgrade
 from .steps.preflight import preflight
@@ -166,4 +167,5 @@ PRODUCT = Product(
         Installation("cloudant", "cloudant-dbnode", "beam.smp", "cloudant"),
     ],
     health=health,
+    full_backup=FullBackup(full_backup.contents, full_backup.prove),
 )

@@ -1,0 +1,126 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Keeps many files open, so that their content outlasts a deletion or a replacement.
+
+Unlike hard links, descriptors need no write to the server's directories, and a killed process leaves none behind.
+Those beyond the limit of one process are left with child processes, which end with their parent.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import errno
+import os
+import resource
+import stat
+
+from ..._errors import FleetError
+from ..._host import job, links, procfs
+from ..._host.paths import status, unreadable
+
+try:
+    from typing import Dict, List, Optional, Set  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SPARE_DESCRIPTORS = 100
+
+HeldFile = collections.namedtuple("HeldFile", ["batch", "descriptor", "inode", "size"])
+"""batch: the number of the child process that has the descriptor, or that would get it."""
+
+
+class HeldFiles(object):
+    """files: by path. Call close() at the end."""
+
+    def __init__(self, batch_size=None):
+        # type: (Optional[int]) -> None
+        self.files = {}  # type: Dict[str, HeldFile]
+        self._former_limits = resource.getrlimit(resource.RLIMIT_NOFILE)
+        _soft, hard = self._former_limits
+        resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+        self._batch_size = batch_size or hard - SPARE_DESCRIPTORS
+        self._most_files = _free_file_handles() / 2  # the server needs its share
+        self._descriptors = set()  # type: Set[int]
+        self._children = []  # type: List[int]
+        self._pipe_out, self._pipe_in = os.pipe()
+
+    def hold(self, path, source):
+        # type: (str, str) -> bool
+        """Hold the present content of source under a path. Return False, and keep what was held, if it is missing."""
+        info = status(source, follow=True)
+        if not info or not stat.S_ISREG(info.st_mode):
+            return False
+        known = self.files.get(path)
+        if known and known.inode == info.st_ino:
+            self.files[path] = known._replace(size=info.st_size)
+            return True
+        self._make_room()
+        try:
+            with links.held(source) as pinned:
+                descriptor = os.open(pinned, os.O_RDONLY | os.O_NONBLOCK)
+        except OSError as error:
+            if error.errno == errno.ENOENT:
+                return False
+            raise unreadable(source, error)
+        self.release(path)
+        self._descriptors.add(descriptor)
+        info = os.fstat(descriptor)
+        self.files[path] = HeldFile(len(self._children), descriptor, info.st_ino, info.st_size)
+        return True
+
+    def source(self, path):
+        # type: (str) -> str
+        """Return where a held file can be opened."""
+        held = self.files[path]
+        holders = self._children + [os.getpid()]
+        return "/proc/{0}/fd/{1}".format(holders[held.batch], held.descriptor)
+
+    def release(self, path):
+        # type: (str) -> None
+        """Forget a file, if it is held. A child process keeps it open until close()."""
+        held = self.files.pop(path, None)
+        if held and held.batch == len(self._children):
+            self._descriptors.remove(held.descriptor)
+            os.close(held.descriptor)
+
+    def close(self):
+        # type: () -> None
+        self._close_descriptors()
+        os.close(self._pipe_in)
+        os.close(self._pipe_out)
+        for child in self._children:
+            os.waitpid(child, 0)
+        resource.setrlimit(resource.RLIMIT_NOFILE, self._former_limits)
+
+    def _make_room(self):
+        # type: () -> None
+        if len(self.files) >= self._most_files:
+            problem = "The backup must keep over {0} files open, which would leave too few file handles for the server"
+            raise FleetError(problem.format(len(self.files)), remedy="raise the sysctl fs.file-max")
+        if len(self._descriptors) >= self._batch_size:
+            self._children.append(job.fork(self._await_parent))
+            self._close_descriptors()
+
+    def _await_parent(self):
+        # type: () -> None
+        os.close(self._pipe_in)
+        os.read(self._pipe_out, 1)
+
+    def _close_descriptors(self):
+        # type: () -> None
+        while self._descriptors:
+            os.close(self._descriptors.pop())
+
+
+def _free_file_handles():
+    # type: () -> float
+    """Return how many more files the kernel lets all processes open."""
+    numbers = procfs.read_text("/proc/sys/fs/file-nr").split()
+    if not numbers:
+        return float("inf")
+    allocated, _unused, most = numbers
+    return int(most) - int(allocated)

@@ -1,0 +1,172 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Starts the running version of CouchDB on a clone, where it opens a node's shards and then exits.
+
+The server has a network of its own with only a loopback interface, and no Erlang name, so it uses no epmd. Of the
+operator's settings it gets only those about storage: others name live files and programs. It ends with this process.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import contextlib
+import ctypes
+import fcntl
+import os
+import signal
+import socket
+import struct
+import uuid
+
+from ..._host import job, procfs
+from ..._runtime.current import runtime
+from ..._runtime.host import Launcher, Limits
+from ..._runtime.launcher import ImageLauncher
+from ..config import ini, live_file
+
+try:
+    from typing import Any, Iterator  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+MEMORY_LIMIT = 1 << 30
+DATA = "data"
+"""The clone's name in the server's directory."""
+INHERITED = ("BINDIR", "ROOTDIR", "EMU", "PROGNAME", "PATH", "LD_LIBRARY_PATH")
+STORAGE_SECTIONS = ("mem3", "couchdb_engines")
+# One scheduler that does not spin. Without +Q, the table of ports grows with the limit of open files.
+VM_FLAGS = ["+S", "1:1", "+A", "2", "+sbwt", "none", "+Q", "4096", "+Bd", "-noinput"]
+
+SETTINGS = """\
+[couchdb]
+database_dir = {home}/{data}
+view_index_dir = {home}/{data}
+uri_file = {home}/uri
+max_dbs_open = 100
+[admins]
+trial = -hashed-{random}00000000,{random}
+[chttpd]
+bind_address = 127.0.0.1
+[httpd]
+bind_address = 127.0.0.1
+[log]
+writer = stderr
+level = critical
+[smoosh]
+state_dir = {home}
+[compaction_daemon]
+min_file_size = 1000000000000000
+[reshard]
+disabled = true
+"""
+
+MARK = "dbfleet-trial"
+# The node-local HTTP API would need a login, and differs more between versions than these functions do.
+OPEN_SHARDS = """
+[application:stop(Name) || Name <- [smoosh, ken, couch_replicator, couch_scanner]],
+Node = list_to_atom(os:getenv("DBFLEET_NODE")),
+Report = fun(Outcome, Subject) -> io:format("~n%s ~s ~s~n", [Outcome, Subject]) end,
+Open = fun(Name) ->
+    case couch_db:open_int(Name, []) of
+        {ok, Db} -> {ok, _} = couch_db:get_db_info(Db), couch_db:close(Db), opened;
+        {not_found, _} -> missing
+    end
+end,
+Visit = fun(Shard, ok) ->
+    Name = mem3:name(Shard),
+    case element(3, Shard) of
+        Node -> Report(try Open(Name) catch _:_ -> unreadable end, Name);
+        _ -> ok
+    end
+end,
+mem3_shards:fold(Visit, ok),
+Report(finished, all),
+halt().
+""" % MARK
+"""Prints MARK, an outcome and its subject on each line. The third field of a shard's record is its node."""
+
+CLONE_NEWNET = 0x40000000
+PR_SET_PDEATHSIG = 1
+SIOCSIFFLAGS = 0x8914
+IFF_UP = 1
+
+
+def can_isolate():
+    # type: () -> bool
+    """Return whether a server can get a network of its own. An unprivileged container may not create one."""
+    if runtime().selection:
+        return True
+
+    def attempt():
+        # type: () -> None
+        try:
+            _leave_network()
+        except EnvironmentError:
+            os._exit(1)
+
+    _pid, status = os.waitpid(job.fork(attempt), 0)
+    return status == 0
+
+
+def _leave_network():
+    # type: () -> None
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET):
+        raise OSError(ctypes.get_errno(), "no network namespace can be created")
+    with contextlib.closing(socket.socket()) as control:
+        fcntl.ioctl(control, SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", IFF_UP))
+
+
+class _IsolatedLauncher(Launcher):
+    def switch(self):
+        # type: () -> None
+        _leave_network()
+        super(_IsolatedLauncher, self).switch()
+        ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, int(signal.SIGKILL))  # a change of user would clear it
+
+
+def _launcher(program, pid):
+    # type: (str, int) -> Any
+    if runtime().selection:
+        return ImageLauncher(runtime(), has_network=False)
+    uid, _gid = procfs.account_of(pid)
+    return _IsolatedLauncher(program, procfs.user_name(uid), procfs.service_unit(pid))
+
+
+@contextlib.contextmanager
+def running(installation, node, directory, log):
+    # type: (Any, str, str, str) -> Iterator[Any]
+    """Yield the process of a server in a directory. node: the Erlang name whose shards it opens."""
+    environ = {name: value for name, value in installation.environ.items() if name in INHERITED}
+    # Unlike bin/couchdb, this adds no vm.args, and so nothing that could lead to the live files.
+    program = os.path.join(environ.get("BINDIR", installation.root), "erlexec")
+    launcher = _launcher(program, installation.pid)
+    with launcher.handed_over(directory) as home, open(log, "wb") as output:
+        settings = os.path.join(directory, "trial.ini")
+        live_file.create(settings, _settings(installation, home))
+        for path in (settings, directory):
+            os.chown(path, launcher.account.uid, launcher.account.gid)
+        argv = ["env", program] + VM_FLAGS
+        for flag in ("boot", "config"):
+            argv += ["-" + flag, procfs.flag_value(installation.arguments, flag)]
+        argv += ["-couch_ini", os.path.join(installation.root, "etc/default.ini"), os.path.join(home, "trial.ini")]
+        argv += ["-eval", " ".join(OPEN_SHARDS.split())]
+        environ.update(HOME=home, DBFLEET_NODE=node, ERL_CRASH_DUMP_SECONDS="0")
+        process = launcher.start(directory, argv, environ, output, Limits(seconds=0, memory=MEMORY_LIMIT))
+    try:
+        yield process
+    finally:
+        if process.poll() is None:
+            process.kill()
+        process.wait()
+
+
+def _settings(installation, home):
+    # type: (Any, str) -> str
+    text = SETTINGS.format(home=home, data=DATA, random=uuid.uuid4().hex)
+    for (section, key), value in sorted(installation.settings.items()):
+        if section in STORAGE_SECTIONS:
+            text = ini.put(text, (section, key), value)
+    return text

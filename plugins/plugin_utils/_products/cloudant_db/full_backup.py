@@ -1,0 +1,64 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a full backup of a CouchDB node contains."""
+
+from __future__ import annotations
+
+from ....module_utils._errors import FleetError, error_in, name_list
+from ....module_utils._text import plural
+from ..._records.full_backup import BackupContents, BackupProof, CopiedBackup
+from .configuration import reachable_address, ready_probe
+from .detection import PORT, DbNode
+from .scope import CloudantDb
+
+
+def contents(db: CloudantDb) -> BackupContents:
+    """Return the node's paths and its cluster. Raises FleetError if it cannot be backed up."""
+    if not db.is_couchdb:
+        remedy = "unset fleet_backup_dir for this host, and replicate its databases to another cluster"
+        raise FleetError("A full backup of Cloudant Local is not supported", remedy=remedy)
+    members = _members(db.node)
+    version = db.node["running"]
+    found = db.host.call("cloudant_config_info", etc_dir=db.etc_dir, version=version, locate=True)["locations"]
+    address = {"host": reachable_address(found["bind_address"]), "port": found["port"] or PORT}
+    return {
+        "product": "couchdb",
+        "version": version,
+        "data": found["data"],
+        "configuration": found["configuration"],
+        "supporting": found["supporting"],
+        "server": {
+            "service": db.service,
+            "ready": ready_probe(address, version, db.ready_timeout),
+            "log_file": found["log_file"],
+            "members": members,
+            "node": db.node["name"],
+            "etc_dir": db.etc_dir,
+        },
+    }
+
+
+def _members(node: DbNode) -> list[str]:
+    """Return the inventory names of the cluster, which must have as many members."""
+    if not node["server"]:
+        problem = error_in(node["api"], key="message").description
+        remedy = (
+            "check that the server runs, and cloudant_db_host, cloudant_db_admin_user and cloudant_db_admin_password"
+        )
+        raise FleetError(f"The cluster's members cannot be listed: {problem}", remedy=remedy)
+    members = node["server"]["membership"]["cluster_nodes"]
+    hosts = sorted(node["hosts"])
+    if len(members) != len(hosts):
+        raise FleetError(
+            f"The cluster has {plural(len(members), 'member')} ({name_list(members)}), "
+            f"but the inventory gives it {plural(len(hosts), 'host')} ({name_list(hosts)})",
+            remedy="list every member in the inventory, with a fleet_cluster that only they have",
+        )
+    return hosts
+
+
+def prove(_db: CloudantDb, copied: CopiedBackup) -> BackupProof:
+    """Return the result of the trial, which node_backup has run after the copy."""
+    return copied["proof"]
