@@ -45,7 +45,7 @@ uuid = {uuid}
 [chttpd]
 bind_address = 0.0.0.0
 
-[chttpd_auth]
+[{auth_section}]
 secret = {secret}
 
 [cluster]
@@ -90,7 +90,14 @@ class CouchDB(Clustered):
         install = self._install_rpm if nodes[0].kind.packages == "rpm" else self._install
         in_parallel(partial(install, fleet, _Identity(min(len(nodes), 3))), nodes)
         for node in nodes[1:]:
-            client(nodes[0]).put("_node", "_local", "_nodes", self.erlang_name(node))
+            self._join(fleet, nodes[0], self.erlang_name(node))
+
+    def _join(self, fleet: Fleet, first: Node, name: str) -> None:
+        if first.version.startswith("2."):  # _nodes is only on the node-local port
+            url = f"http://127.0.0.1:5986/_nodes/{name}"
+            first.run(fleet.podman, "curl", "-fsS", "-u", ":".join(couch_fixture.ADMIN), "-XPUT", "-d{}", url)
+        else:
+            client(first).put("_node", "_local", "_nodes", name)
 
     def _install(self, fleet: Fleet, identity: _Identity, node: Node) -> None:
         """Configure before installing: the package starts the server, which must never run under another name."""
@@ -99,7 +106,7 @@ class CouchDB(Clustered):
         unpack = 'dpkg-deb --fsys-tarfile "$0" | tar -xO ".$1"'
         packaged = run(["sh", "-c", unpack, str(package), f"{ETC}/vm.args"]).stdout
         podman.write(node.container, f"{ETC}/vm.args", self._vm_args(packaged, node, identity))
-        podman.write(node.container, f"{ETC}/local.ini", identity.local_ini())
+        podman.write(node.container, f"{ETC}/local.ini", identity.local_ini(node.version))
         kind = "standalone" if len(fleet.clusters(self)[node.cluster]) == 1 else "clustered"
         answers = ANSWERS.format(kind=kind, name=self.erlang_name(node))
         podman.run("exec", "-i", node.container, "debconf-set-selections", stdin=answers)
@@ -112,7 +119,7 @@ class CouchDB(Clustered):
         node.install(podman, packages.find(fleet.cache, self.name, node.version, "rpm"))
         packaged = node.run(podman, "cat", f"{ETC}/vm.args")
         podman.write(node.container, f"{ETC}/vm.args", self._vm_args(packaged, node, identity))
-        podman.write(node.container, f"{ETC}/local.ini", identity.local_ini())
+        podman.write(node.container, f"{ETC}/local.ini", identity.local_ini(node.version))
         node.run(podman, "systemctl", "enable", "--now", "couchdb")
         wait_until(f"couchdb on {node.name} responds", lambda: bool(client(node).version()))
 
@@ -120,7 +127,9 @@ class CouchDB(Clustered):
         """Return the packaged vm.args with the node's name and cookie, listening on the lab's network."""
         named = re.sub("^-name .*$", f"-name {self.erlang_name(node)}", packaged, flags=re.MULTILINE)
         named = named.replace("inet_dist_use_interface {127,0,0,1}", "inet_dist_use_interface {0,0,0,0}")
-        if vendor_packages.versions(self.name):  # the lab's own launcher has these flags
+        if node.version.startswith("2."):  # its Erlang has no dirty schedulers
+            named += "\n+sbwt none\n"
+        elif vendor_packages.versions(self.name):  # the lab's own launcher has these flags
             named += f"\n{NO_SPINNING}\n"
         return re.sub("^(# )?-setcookie.*$", f"-setcookie {identity.cookie}", named, flags=re.MULTILINE)
 
@@ -135,9 +144,10 @@ class _Identity:
     secret: str = field(default_factory=partial(secrets.token_hex, 16))
     salt: str = field(default_factory=partial(secrets.token_hex, 16))
 
-    def local_ini(self) -> str:
+    def local_ini(self, version: str) -> str:
         user, password = couch_fixture.ADMIN
         return LOCAL_INI.format(
+            auth_section="couch_httpd_auth" if version.startswith("2.") else "chttpd_auth",
             uuid=self.uuid,
             secret=self.secret,
             admin=user,
