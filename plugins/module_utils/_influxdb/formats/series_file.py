@@ -15,11 +15,12 @@ __metaclass__ = type
 import io
 import os
 import re
+import struct
 
 from ..._host.paths import list_dir, status
 
 try:
-    from typing import IO  # noqa: F401 (read by type comments)
+    from typing import IO, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -33,6 +34,7 @@ FIRST_SEGMENT_BITS = 22
 LARGEST_SEGMENT_BITS = 28
 HEADER_BYTES = 5
 ID_BYTES = 8
+NAME_LENGTH = struct.Struct(">H")
 INSERTION = b"\1"
 """The flag of an entry that adds a series."""
 UNUSED = b"\0"
@@ -79,18 +81,42 @@ def has_only_insertions(path, known_length):
     known_length: the position after the last byte of the known entries that is not zero.
     """
     with io.open(path, "rb") as stream:
-        stream.seek(max(known_length, HEADER_BYTES))
-        flag = stream.read(1)
-        # The last known entry may end with the zeros of an id.
-        for _byte in range(ID_BYTES):
-            if flag == UNUSED:
-                flag = stream.read(1)
-        while flag == INSERTION:
-            stream.seek(ID_BYTES, os.SEEK_CUR)
-            key_length = _read_length(stream)
-            stream.seek(key_length, os.SEEK_CUR)
+        next_flag, _last_key = _skip_insertions(stream, known_length)
+    return next_flag in (UNUSED, b"")
+
+
+def has_whole_insertions(path, known_length, length):
+    # type: (str, int, int) -> bool
+    """Return whether a segment has grown only by entries that add a series, of which the last is completely written.
+
+    Each length is the position after the last byte that is not zero.
+    """
+    with io.open(path, "rb") as stream:
+        next_flag, last_key = _skip_insertions(stream, known_length)
+        end = stream.tell() - len(next_flag)
+    if len(last_key) < NAME_LENGTH.size:
+        return False
+    # A key is the measurement, the number of tags, and the tags. So only one without tags ends with a zero.
+    (name_length,) = NAME_LENGTH.unpack_from(last_key)
+    has_tags = len(last_key) > NAME_LENGTH.size + name_length + 1
+    return length == (end if has_tags else end - 1)
+
+
+def _skip_insertions(stream, known_length):
+    # type: (IO[bytes], int) -> Tuple[bytes, bytes]
+    """Read the entries after the known ones while they add series. Return the flag that follows, and the last key."""
+    stream.seek(max(known_length, HEADER_BYTES))
+    flag = stream.read(1)
+    # The last known entry may end with the zeros of an id.
+    for _byte in range(ID_BYTES):
+        if flag == UNUSED:
             flag = stream.read(1)
-    return flag in (UNUSED, b"")
+    key = b""
+    while flag == INSERTION:
+        stream.seek(ID_BYTES, os.SEEK_CUR)
+        key = stream.read(_read_length(stream))
+        flag = stream.read(1)
+    return flag, key
 
 
 def _read_length(stream):

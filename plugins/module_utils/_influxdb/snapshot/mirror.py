@@ -195,7 +195,7 @@ class Mirror(object):
 
         remove_entry(target)
         if path.endswith(IMMUTABLE):
-            if _link(source, target):
+            if hard_link(source, target):
                 return
             self.copied_immutable = True
             if self._link_earlier_copy(path, info):
@@ -207,7 +207,7 @@ class Mirror(object):
         """Link a file from the earlier mirror if that has a copy of it, and return whether this succeeded."""
         if not self._reuse or not _is_copy(self._reuse + path, info):
             return False
-        return _link(self._reuse + path, self.target + path)
+        return hard_link(self._reuse + path, self.target + path)
 
 
 def _is_ignored(directory, name):
@@ -280,12 +280,12 @@ def _is_copy(path, info):
 def link_or_copy(source, target, info):
     # type: (str, str, os.stat_result) -> None
     """Link a file if it is immutable and that is possible, or else copy it. info: the source's status."""
-    if source.endswith(IMMUTABLE) and _link(source, target):
+    if source.endswith(IMMUTABLE) and hard_link(source, target):
         return
     _copy(source, target, info)
 
 
-def _link(source, target):
+def hard_link(source, target):
     # type: (str, str) -> bool
     """Create a hard link, and return True; or return False if the file system does not allow it."""
     try:
@@ -316,12 +316,12 @@ def _copy(source, target, info, offset=0):
         with io.open(safe_source, "rb") as reader, io.open(safe_target, "r+b") as writer:
             reader.seek(offset)
             writer.seek(offset)
-            _copy_sparsely(reader, writer, length)
+            copy_sparsely(reader, writer, length)
             os.utime(safe_target, (info.st_atime, info.st_mtime))
     _set_ownership(target, info)
 
 
-def _copy_sparsely(reader, writer, length):
+def copy_sparsely(reader, writer, length):
     # type: (Any, Any, int) -> None
     """Copy at most a number of bytes, and end the target there. Zeros become holes, because series files are sparse."""
     remaining = length

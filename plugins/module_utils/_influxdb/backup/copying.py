@@ -1,0 +1,116 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Writes the data of InfluxDB 1.x or 2.x into a full backup, from a local clone, so that the destination may be slow.
+
+The clone takes the place of a trial, with its lock. After a kill, the next backup, trial or cleanup removes it. It keeps
+the files that compactions replace meanwhile, and so is given up before the server's disk is full.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import contextlib
+import os
+import resource
+import shutil
+import threading
+
+from ..._errors import FleetError
+from ..._host.paths import free_space, os_path, path_text
+from ..._host.store import make_dir
+from ..trial.resources import disk_reserve
+from ..trial.workspace import Workspace
+from .clone import ServerClone
+
+try:
+    from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+WATCH_SECONDS = 0.2
+
+
+def copy_data(data, writer, state_dir):
+    # type: (Dict[str, str], Any, str) -> None
+    """Add the server's parts to a backup. data: their real paths."""
+    parts = {part: os_path(path) for part, path in data.items()}
+    if not os.path.isdir(parts.get("data", "")):
+        raise FleetError("The data directory of InfluxDB does not exist", remedy="check its configuration and mounts")
+    _soft_limit, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (hard_limit, hard_limit))  # for the files that cannot be linked
+
+    with _storage(state_dir, parts["data"]) as root:
+        clone = ServerClone(parts, root, excluded=[os.path.realpath(os_path(state_dir)), os.path.dirname(root)])
+        try:
+            clone.take()
+            with _giving_way(clone, root, parts["data"]):
+                for path in sorted(parts.values()):
+                    if os.path.exists(root + path):
+                        _move(path, root, writer)
+        finally:
+            clone.release()
+
+
+@contextlib.contextmanager
+def _storage(state_dir, data_dir):
+    # type: (str, str) -> Iterator[str]
+    """Yield an empty directory, on the data's file system if possible."""
+    workspace = Workspace(state_dir)
+    workspace.cancel()
+    make_dir(workspace.path)
+    if not workspace.lock.take({"run_id": "backup"}):
+        raise FleetError("A trial is using {0}".format(path_text(workspace.path)), remedy="wait for it, and run again")
+    try:
+        workspace.create_storage(data_dir)
+        yield os.path.realpath(workspace.storage)
+    finally:
+        workspace.remove()
+        workspace.lock.release()
+
+
+def _move(path, root, writer):
+    # type: (str, str, Any) -> None
+    """Add a tree of the clone to the backup, and remove each file as soon as it is there."""
+    source = root + path
+    if os.path.isdir(source):
+        writer.add_directory(path, source)
+        for name in sorted(os.listdir(source)):
+            _move(os.path.join(path, name), root, writer)
+    else:
+        writer.add_file(path, source)
+        os.unlink(source)  # fails if the writer has not found it
+
+
+@contextlib.contextmanager
+def _giving_way(clone, root, data_dir):
+    # type: (ServerClone, str, str) -> Iterator[None]
+    """Remove the clone and fail if the server's disk is almost full. A thread watches, as the destination can hang."""
+    has_ended = threading.Event()
+    is_full = threading.Event()
+
+    def watch():
+        # type: () -> None
+        while not has_ended.wait(WATCH_SECONDS):
+            disk = free_space(data_dir)
+            if disk["free"] < disk_reserve(disk) // 2:
+                is_full.set()
+                shutil.rmtree(root, ignore_errors=True)
+                clone.release()
+                return
+
+    watcher = threading.Thread(target=watch)
+    watcher.start()
+    try:
+        yield
+    finally:
+        has_ended.set()
+        watcher.join()
+        if is_full.is_set():
+            raise FleetError(
+                "The backup was stopped because the disk of {0} was almost full".format(path_text(data_dir)),
+                remedy="free some disk space",
+                reason="space",
+            )
