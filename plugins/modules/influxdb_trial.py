@@ -148,6 +148,12 @@ options:
   storage:
     description: To try a rollback, the option of M(dbfleet.upgrade.node_swap) with this name. It is applied to the clone.
     type: dict
+  backup:
+    description:
+      - A backup that M(dbfleet.upgrade.node_backup) has copied and not finished. The trial server gets a copy of its data, and is
+        verified only against those files. With O(verify_files), production is checked to explain a difference.
+    type: path
+    version_added: 0.6.0
   earlier_bolt:
     description: To try a rollback of InfluxDB 2, the bolt file from before the upgrade. The clone gets its schema.
     type: path

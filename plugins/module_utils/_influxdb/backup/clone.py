@@ -34,7 +34,7 @@ from .series import SeriesClone
 from .tree import TreeClone
 
 try:
-    from typing import Dict, List, Set  # noqa: F401 (read by type comments)
+    from typing import Callable, Dict, List, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -42,13 +42,17 @@ DATABASE_FILES = (("bolt", files.try_bolt), ("sqlite", files.try_sqlite))
 
 
 class ServerClone(object):
-    """parts: the server's paths. root: where the clone has them. excluded: paths that are not the server's."""
+    """parts: the server's paths. root: where the clone has them. excluded: paths that are not the server's.
 
-    def __init__(self, parts, root, excluded):
-        # type: (Dict[str, str], str, List[str]) -> None
+    on_progress is called after each shard, and may raise to cancel.
+    """
+
+    def __init__(self, parts, root, excluded, on_progress):
+        # type: (Dict[str, str], str, List[str], Callable[[], None]) -> None
         self._parts = parts
         self._root = root
-        self._shard_tops = [parts[part] for part in ("data", "wal") if part in parts]
+        self._on_progress = on_progress
+        self._shard_tops = [parts["data"], parts["wal"]]
         self._shards = {}  # type: Dict[str, TreeClone]
 
         tops = [parts[part] for part in ("meta", "data", "wal") if part in parts]
@@ -62,8 +66,8 @@ class ServerClone(object):
         # type: () -> None
         files.repeat(self._try_round, self._parts["data"])
         # A server misreads the log of a field index that has a deletion, and then hides fields. A clean stop leaves none.
-        dirs = {part: self._root + self._parts.get(part, self._parts["data"]) for part in ("data", "wal")}
-        field_log.merge_logs(dirs, adds_unlogged=True)
+        dirs = {part: self._root + self._parts[part] for part in ("data", "wal")}
+        field_log.merge_logs(dirs, adds_unlogged=True, on_shard=self._on_progress)
 
     def release(self):
         # type: () -> None
@@ -135,6 +139,7 @@ class ServerClone(object):
             # type: () -> bool
             for tree in shards:
                 tree.sync()
+                self._on_progress()
             return series.sync()
 
         files.repeat(try_pass, directory)

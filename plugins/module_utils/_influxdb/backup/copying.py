@@ -13,11 +13,13 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import contextlib
+import io
 import os
 import resource
 import shutil
 import threading
 
+from ..._backup.contents import outermost
 from ..._errors import FleetError
 from ..._host.paths import free_space, os_path, path_text
 from ..._host.store import make_dir
@@ -37,17 +39,18 @@ def copy_data(data, writer, state_dir):
     # type: (Dict[str, str], Any, str) -> None
     """Add the server's parts to a backup. data: their real paths."""
     parts = {part: os_path(path) for part, path in data.items()}
-    if not os.path.isdir(parts.get("data", "")):
-        raise FleetError("The data directory of InfluxDB does not exist", remedy="check its configuration and mounts")
+    if not os.path.isdir(parts["data"]):
+        raise FleetError("The data directory {0} does not exist".format(path_text(parts["data"])), remedy="check the configuration and the mounts", reason="source")
     _soft_limit, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard_limit, hard_limit))  # for the files that cannot be linked
 
     with _storage(state_dir, parts["data"]) as root:
-        clone = ServerClone(parts, root, excluded=[os.path.realpath(os_path(state_dir)), os.path.dirname(root)])
+        own_directories = [os.path.realpath(os_path(state_dir)), os.path.dirname(root)]
+        clone = ServerClone(parts, root, own_directories, writer.meter.add)
         try:
             clone.take()
             with _giving_way(clone, root, parts["data"]):
-                for path in sorted(parts.values()):
+                for path in outermost(parts.values()):
                     if os.path.exists(root + path):
                         _move(path, root, writer)
         finally:
@@ -79,9 +82,10 @@ def _move(path, root, writer):
         writer.add_directory(path, source)
         for name in sorted(os.listdir(source)):
             _move(os.path.join(path, name), root, writer)
-    else:
-        writer.add_file(path, source)
-        os.unlink(source)  # fails if the writer has not found it
+        return
+    with io.open(source, "rb") as reader:
+        writer.add_open_file(path, reader)
+    os.unlink(source)
 
 
 @contextlib.contextmanager

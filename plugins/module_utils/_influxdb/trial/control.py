@@ -64,6 +64,7 @@ ARGUMENTS = {
     "replace": {"type": "bool", "default": False},
     "left_by_new": {"type": "list", "elements": "dict", "default": []},
     "storage": {"type": "dict"},
+    "backup": {"type": "path"},
     "earlier_bolt": {"type": "path"},
     "conversion": {"type": "dict", "options": SETUP},
 }  # type: Dict[str, Dict[str, Any]]
@@ -118,7 +119,7 @@ def _plan(params, workspace):
     storage = workspace.storage_for(dirs["data"])
     # A trial that is replaced gives its space back. The start checks again after that.
     is_replacing = params["replace"] and not workspace.lock.is_free()
-    disk_plan = resources.disk_plan(dirs, storage, workspace.path, params["package_bytes"], must_fit=not is_replacing)
+    disk_plan = resources.disk_plan(dirs, storage, workspace.path, params["package_bytes"], must_fit=not is_replacing, copies_all=bool(params["backup"]))
     return dict(disk_plan, memory_limit_bytes=memory_limit, production_memory_bytes=production_memory or None)
 
 

@@ -29,7 +29,7 @@ from ..formats.protobuf import encode, encode_bytes, fields, last_values, values
 from ..storage.field_index import CHANGE_TYPE, FIELD, INDEX, LOG, MAGIC, MEASUREMENTS, NAME, TYPE, log_entries
 
 try:
-    from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
 
     Fields = Dict[bytes, List[bytes]]  # the encoded fields by measurement, oldest first. A name can recur.
 except ImportError:  # Python 2.7 on the node has no typing
@@ -42,13 +42,14 @@ VALUE_TYPES = {1: encoding.FLOAT, 2: encoding.INTEGER, 3: encoding.STRING, 4: en
 """The type of the stored values, by the number that the index has for it (influxql.DataType)."""
 
 
-def merge_logs(dirs, adds_unlogged=False):
-    # type: (Dict[str, str], bool) -> None
+def merge_logs(dirs, adds_unlogged=False, on_shard=lambda: None):
+    # type: (Dict[str, str], bool, Callable[[], None]) -> None
     """Merge each shard's log into its index. dirs: the clone's "data" and "wal".
 
     adds_unlogged: also add the stored fields that neither file has. That reads every key of these shards.
     """
     for path in shards.find(dirs["data"]):
+        on_shard()
         index_path = os.path.join(dirs["data"], path, INDEX)
         log_path = os.path.join(dirs["data"], path, LOG)
         if not os.path.exists(log_path):

@@ -118,10 +118,12 @@ def disk_reserve(disk):
     return int(max(DISK_RESERVE, min(LARGEST_DISK_RESERVE, disk["total"] // 10)))
 
 
-def disk_plan(dirs, storage, work_dir, package_bytes, must_fit=True):
-    # type: (Dict[str, str], str, str, int, bool) -> Dict[str, Any]
+def disk_plan(dirs, storage, work_dir, package_bytes, must_fit=True, copies_all=False):
+    # type: (Dict[str, str], str, str, int, bool, bool) -> Dict[str, Any]
     """Return the snapshot's mode and the bytes needed. Raises FleetError if a disk lacks them."""
     snapshot_plan = placement.plan(dirs, storage)
+    if copies_all:
+        snapshot_plan.update(mode="copy", copied_bytes=snapshot_plan["bytes"])
     # Mutable files count a second time: the trial server may rewrite them.
     rewritten_bytes = sum(placement.mutable_bytes_in(path) for path in dirs.values())
     needs = {storage: snapshot_plan["copied_bytes"] + rewritten_bytes, work_dir: package_bytes}

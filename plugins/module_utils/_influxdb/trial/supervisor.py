@@ -29,6 +29,7 @@ from ..._host.job import fork
 from ..._host.paths import status
 from ..._host.store import read_json, write_json
 from . import queries, resources
+from .backup_worker import BackupWorker
 from .outcome import Outcome
 from .worker import Worker
 from .workspace import wait_for_exit
@@ -108,7 +109,8 @@ class Supervisor(object):
         os.setpgid(0, switch.pid)
         switch.stdin.close()
         signal.signal(signal.SIGTERM, signal.SIG_DFL)
-        Worker(self._params, self._workspace, self._memory_limit).run()
+        worker_class = BackupWorker if self._params["backup"] else Worker
+        worker_class(self._params, self._workspace, self._memory_limit).run()
 
     def _watch(self, worker_pid):
         # type: (int) -> Optional[resources.Abort]

@@ -342,6 +342,7 @@ class Worker(object):
             raise FleetError(
                 "Production's files are damaged: " + name_list(checked["damage"], 3),
                 remedy="repair them before any restart",
+                reason="damaged",
             )
         baseline = checked["baseline"]
         write_json(os.path.join(self._workspace.storage, snapshot.CHECKED), baseline)
@@ -349,16 +350,22 @@ class Worker(object):
         self._params["unserved"] = baseline["unserved"]
         self._params["served_shards"] = baseline["served_shards"]
 
-    def _snapshot(self, cloned):
-        # type: (Prepared) -> None
+    def _snapshot(self, cloned, checks_files=True):
+        # type: (Prepared, bool) -> None
         """Take the snapshot of a clone with which its files are compared after the start."""
         remove_entry(os.path.join(self._workspace.storage, "snapshots"))
         builder = snapshot.Builder(cloned.dirs, self._workspace.storage)
         builder.prepare()
-        builder.check_new_files()
+        if checks_files:
+            builder.check_new_files()
         taken = builder.finish(snapshot.UPGRADE, converted=cloned.converted)
         # The trial server has no clients, so nothing that it changes is attributed to them.
         replace(os.path.join(taken.activity, "complete"), b"")
+
+    def _report_version(self, params):
+        # type: (Dict[str, Any]) -> None
+        ping = Probe(params["url"] + "/ping", certificate=params["certificate"]).request(params["timeout"])
+        self._report(version=ping.version)
 
     def _verify(self, params, served, caches):
         # type: (Dict[str, Any], Served, Caches) -> Any
@@ -366,8 +373,7 @@ class Worker(object):
         trial = connect(params)
         caches.read_trial(trial)
         served.compare(trial)
-        ping = Probe(params["url"] + "/ping", certificate=params["certificate"]).request(params["timeout"])
-        self._report(version=ping.version)
+        self._report_version(params)
 
         # A shard that was not counted needs other evidence: its probes and its cache. Without that, it is counted next.
         shards_to_probe = served.uncounted.union(params["deferred_shards"])

@@ -6,10 +6,10 @@
 
 from __future__ import annotations
 
-from ..._node.product import Installation, Product, StartNeeds
+from ..._node.product import FullBackup, Installation, Product, StartNeeds
 from ..._node.readiness import PROBE_SECONDS
 from ..._records import Facts
-from . import arguments, footprint
+from . import arguments, footprint, full_backup
 from .scope import InfluxDB
 from .start import start_needs
 from .steps import catch_up, detection, preflight, rollback, service, stage, trial, upgrade
@@ -61,5 +61,6 @@ PRODUCT = Product(
     kept_paths=lambda db: start_needs(db.node),
     ready_probe=ready_probe,
     login_variables={"username": "influxdb_admin_user", "password": "influxdb_admin_password"},
+    full_backup=FullBackup(full_backup.contents, full_backup.prove),
     installations=[Installation(label="influxdb", package="influxdb", program="influxd", service="influxdb")],
 )

@@ -138,7 +138,7 @@ def _rehearsal_outcome(result: Facts, target: str, accept: Any) -> dict[str, Any
     outcome = {name: result.get(name) for name in REPORTED_RESULTS}
     if _is_dry_run(result):
         return {**outcome, "status": "ready", "reason": ""}
-    if problem := _problem(result, target):
+    if problem := trial_problem(result, target):
         return {**outcome, "status": "failed", "reason": problem}
 
     comparison = result["comparison"]
@@ -165,7 +165,7 @@ def _change_outcome(result: Facts, target: str, policy: str) -> dict[str, Any]:
     if _is_dry_run(result):
         return {"status": "ready", "findings": []}
 
-    problem = _problem(result, target)
+    problem = trial_problem(result, target)
     served = result.get("served") or {}
     if not problem and not SERVED_KEYS.issubset(served):
         problem = "The trial returned no comparison with the live server."
@@ -215,7 +215,7 @@ def _is_dry_run(result: Facts) -> bool:
     return "memory_limit_bytes" in result and not has_started
 
 
-def _problem(result: Facts, target: str) -> str:
+def trial_problem(result: Facts, target: str) -> str:
     """Return why a result has no usable comparison, with secrets masked; or ""."""
     if "comparison" not in result or "problem" not in result:
         return mask(result.get("msg") or "The trial returned no result.")

@@ -6,8 +6,9 @@
 
 from __future__ import annotations
 
-from ..._node.product import Health, Installation, Product, StartNeeds, api_health
+from ..._node.product import FullBackup, Health, Installation, Product, StartNeeds, api_health
 from ..._records import Facts
+from ..influxdb import full_backup
 from ..influxdb.product import ready_probe
 from ..influxdb.start import start_needs
 from ..influxdb.steps import rollback, trial, upgrade
@@ -68,6 +69,7 @@ PRODUCT = Product(
         "password": "influxdb_admin_password",
         "token": "influxdb_token",
     },
+    full_backup=FullBackup[InfluxDB2](full_backup.contents, full_backup.prove),
     installations=[Installation(label=PACKAGE, package=PACKAGE, program="influxd", service="influxdb")],
     health=health,
 )

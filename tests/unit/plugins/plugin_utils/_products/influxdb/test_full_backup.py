@@ -1,0 +1,95 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.full_backup import contents, prove
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb2.scope import InfluxDB2
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
+
+HTTP = {"host": "h", "address": "h:8086", "port": 8086, "https": True, "certificate": "/cert", "key": "/key"}
+ENGINE = {"http": HTTP, "data_dir": "/e/data", "wal_dir": "/e/wal"}
+NODE = {
+    "settings": {**ENGINE, "meta_dir": "/m"},
+    "service": {"user": "influxdb", "pid": 7, "environment_files": ["/etc/default/influxdb", "/etc/environment"]},
+    "package": {},
+    "config_path": "/conf",
+    "config_error": None,
+    "resume": None,
+    "peers": [],
+    "version": "1.8.10",
+    "server": {"version": "1.8.10"},
+    "api": {"reason": None},
+}
+SAME = {"before": {"values": 1}, "after": {"values": 1}, "differences": [], "skipped": [], "sentence": "all verified"}
+PASSED = {"problem": "", "version": "1.8.10", "comparison": SAME, "findings": []}
+COPIED = {"path": "/backup"}
+
+
+def server(node=None, trial=PASSED, **variables):
+    known = {"influxdb2_node": {**NODE, **(node or {})}, "fleet_old_package": {"path": "/old.deb"}}
+    db, _modules = scripted(InfluxDB2, {"influxdb_trial": [trial, {}]}, **known, **variables)
+    return db
+
+
+def test_a_node_that_is_about_to_be_converted_is_backed_up_as_1x():
+    found = contents(server())
+    assert (found["product"], found["data"]) == ("influxdb", {"meta": "/m", "data": "/e/data", "wal": "/e/wal"})
+    assert found["configuration"] == ["/conf", "/etc/default/influxdb"]
+    assert found["supporting"] == ["/cert", "/etc/environment", "/key"]
+
+
+def test_2x_has_its_queues():
+    settings = {**ENGINE, "bolt_path": "/b", "sqlite_path": "/s", "config_files": ["/conf"]}
+    found = contents(server({"settings": settings, "version": "2.7.12"}))
+    assert (found["product"], found["data"]["replicationq"]) == ("influxdb2", "/e/replicationq")
+
+
+@pytest.mark.parametrize(
+    ("node", "error"),
+    [
+        ({"version": ""}, "No InfluxDB"),
+        ({"version": "0.13.0"}, "not supported"),
+        ({"settings": None, "config_error": "Bad TOML"}, "Bad TOML"),
+        ({"settings": {**ENGINE, "meta_dir": "meta"}}, "relative"),
+        ({"shards": {"elsewhere": ["/old/1.tsm"]}}, "other files"),
+        ({"other_bolt": True}, "other files"),
+    ],
+)
+def test_unknown_files_are_refused(node, error):
+    with pytest.raises(FleetError, match=error):
+        contents(server(node))
+
+
+def test_the_proof_says_what_was_done():
+    assert prove(server(), COPIED) == {"method": "started", "detail": "1.8.10 served a copy: all verified"}
+    assert prove(server(influxdb_trial="never"), COPIED) == {"method": "read", "detail": "influxdb_trial is never"}
+    partial = {**PASSED, "comparison": {**SAME, "skipped": ["shard 3"]}}
+    assert "not compared: shard 3" in prove(server(trial=partial), COPIED)["detail"]
+
+
+@pytest.mark.parametrize("reason", ["memory", "disk", "credentials"])
+def test_an_impossible_trial_is_an_error_only_if_it_is_required(reason):
+    refused = {"failed": True, "msg": "Not now.", "reason": reason}
+    assert prove(server(trial=refused), COPIED) == {"method": "read", "detail": "Not now"}
+    with pytest.raises(FleetError, match="Not now"):
+        prove(server(trial=refused, influxdb_trial="always"), COPIED)
+
+
+@pytest.mark.parametrize(
+    ("result", "finding_id"),
+    [
+        ({"problem": "It exited"}, "trial-failed"),
+        ({"version": "1.12.4"}, "trial-failed"),
+        ({"comparison": {}}, "trial-failed"),
+        ({"problem": "Bad block", "reason": "damaged"}, "data-damaged"),
+        ({"comparison": {**SAME, "differences": ["Shard 1"]}}, "trial-loss"),
+        ({"findings": [{"id": "trial-shards", "message": "Shard 1"}]}, "trial-shards"),
+    ],
+)
+def test_a_failed_trial_never_counts_as_started(result, finding_id):
+    with pytest.raises(FleetError, match=f"add {finding_id} to"):
+        prove(server(trial=PASSED | result), COPIED)
+    assert prove(server(trial=PASSED | result, fleet_accept=[finding_id]), COPIED)["method"] == "read"
