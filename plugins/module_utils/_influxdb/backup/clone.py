@@ -59,8 +59,8 @@ class ServerClone(object):
         self._excluded = set(excluded).union(os.path.join(top, "lost+found") for top in parts.values())
         self._excluded.update(os.path.join(top, "meta.dbtmp") for top in tops)
         self._frame = TreeClone(tops, root, self._is_outside_frame, files.copy_start)
-        queue_tops = [parts[queues.PART]] if queues.PART in parts else []
-        self._queues = TreeClone(queue_tops, root, self._excluded.__contains__, files.copy_queue_segment)
+        self._queue_tops = [path for part, path in parts.items() if part == queues.PART]
+        self._queues = TreeClone(self._queue_tops, root, self._excluded.__contains__, files.copy_queue_segment)
 
     def take(self):
         # type: () -> None
@@ -94,8 +94,8 @@ class ServerClone(object):
         return paths
 
     def _queue_names(self):
-        # type: () -> List[str]
-        return list_dir(self._parts[queues.PART]) if queues.PART in self._parts else []
+        # type: () -> List[List[str]]
+        return [list_dir(top) for top in self._queue_tops]
 
     def _try_round(self):
         # type: () -> bool
@@ -106,7 +106,8 @@ class ServerClone(object):
         self._frame.sync()
         self._copy_database_files()
 
-        databases = {name: [] for name in list_dir(self._root + self._parts["data"])}  # type: Dict[str, List[TreeClone]]
+        names = list_dir(self._root + self._parts["data"])
+        databases = {name: [] for name in names}  # type: Dict[str, List[TreeClone]]
         for path in sorted(shard_paths):
             if path not in self._shards:
                 tops = [os.path.join(top, path) for top in self._shard_tops]
