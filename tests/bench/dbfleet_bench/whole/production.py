@@ -42,7 +42,7 @@ def sized(shape: Shape, small: bool) -> Shape:
 
 
 @contextmanager
-def _sampling(read: Callable[[], Any], pause: float) -> Iterator[list[Any]]:
+def sampling(read: Callable[[], Any], pause: float) -> Iterator[list[Any]]:
     """Collect readings in a thread. A stopped server gives none."""
     samples, done = [read()], threading.Event()
 
@@ -75,7 +75,7 @@ def _dashboard(one: Server, shape: Shape) -> float:
     return 1000 * (time.monotonic() - begun)
 
 
-def _collection_megabytes(init_pid: int) -> float:
+def collection_megabytes(init_pid: int) -> float:
     """Return the peak resident memory of the largest module process on a node, including its workers."""
     largest = 0.0
     for pid in descendants(init_pid):
@@ -90,14 +90,14 @@ def upgrade_in_use(one: Server, shape: Shape) -> Measurement:
     """Upgrade a server while a dashboard queries it."""
     usage = partial(_usage, one.pid)
     query = partial(_dashboard, one, shape)
-    memory = partial(_collection_megabytes, one.init_pid)
+    memory = partial(collection_megabytes, one.init_pid)
     query()
-    with _sampling(usage, SAMPLE_PAUSE) as idle, _sampling(query, QUERY_PAUSE) as before:
+    with sampling(usage, SAMPLE_PAUSE) as idle, sampling(query, QUERY_PAUSE) as before:
         time.sleep(BASELINE_SECONDS)
     with (
-        _sampling(usage, SAMPLE_PAUSE) as used,
-        _sampling(query, QUERY_PAUSE) as during,
-        _sampling(memory, MEMORY_PAUSE) as megabytes,
+        sampling(usage, SAMPLE_PAUSE) as used,
+        sampling(query, QUERY_PAUSE) as during,
+        sampling(memory, MEMORY_PAUSE) as megabytes,
     ):
         upgrade = one.measure_upgrade()
     if not any(megabytes):

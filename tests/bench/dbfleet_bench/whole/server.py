@@ -103,9 +103,9 @@ class Server(Fleet):
             raise ToolError(f"{self.label}: {version} serves, expected {self.new}")
         return seconds
 
-    def measure_upgrade(self) -> Upgrade:
+    def measure_upgrade(self, *options: str) -> Upgrade:
         shutil.rmtree(self.bench.folder / "cache", ignore_errors=True)
-        seconds = self.play(self.upgrade())
+        seconds = self.play([*self.upgrade(), *options])
         report = Path(self.bench.folder, "reports", self.label, "report.json")
         (node,) = json.loads(report.read_bytes())["nodes"]
         phases = {one["phase"]: one for one in node["timeline"]}
