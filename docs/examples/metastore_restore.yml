@@ -3,6 +3,7 @@
 ---
 # Returns the users, grants, retention policies, continuous queries and subscriptions of InfluxDB 1.x to those of a backup.
 # Needs backup: its directory on the node. Adapt the directories below to the server's configuration.
+# If the restore would lose points, it fails and names their shards. To accept that, add -e 'drop_shards=[6,7]'.
 # Preview it with --check --diff, and select the host with --limit.
 - name: Restore the metastore of InfluxDB 1.x
   hosts: influxdb
@@ -16,25 +17,31 @@
       data_dir: /var/lib/influxdb/data
       wal_dir: /var/lib/influxdb/wal
       force: true
-      drop_shards: "{{ drop_shards | default([]) }}"
+      drop_shards: "{{ drop_shards | default([]) | string | from_yaml }}"
   tasks:
     - name: Check that the restore is needed and possible, before the server stops
       dbfleet.upgrade.influxdb_metastore_restore:
       check_mode: true
       register: preview
+      changed_when: ansible_check_mode and preview.kept is not none # in a real run, the restore shows the diff
 
     - name: Restore while the server is stopped
       block:
-        - name: Stop the server # noqa: no-handler (the restore needs it now)
+        - name: Stop the server
           ansible.builtin.service:
             name: influxdb
             state: stopped
-          when: preview is changed
+          when: preview.kept is not none
 
         - name: Replace the metastore, and keep the old one
           dbfleet.upgrade.influxdb_metastore_restore:
           when: not ansible_check_mode
-          diff: false
+          register: restore
+
+        - name: Show where the old metastore is # noqa: no-handler (also needed if the start fails)
+          ansible.builtin.debug:
+            msg: The old meta directory is kept. To undo the restore, run again with -e backup={{ restore.kept }}
+          when: restore is changed
       always:
         - name: Start the server
           ansible.builtin.service:

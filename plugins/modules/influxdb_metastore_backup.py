@@ -41,6 +41,7 @@ options:
       - Whether to back up the metastore of 0.12 to 1.x too.
       - By default, the module does nothing there, so that a playbook for the upgrade of 0.11 can run again. It then warns unless
         O(dest) has the backup of that upgrade.
+      - Also allows a backup from the memory of a running server whose metastore file was deleted. Check mode then always reports a change.
     type: bool
     default: false
     version_added: 0.6.0

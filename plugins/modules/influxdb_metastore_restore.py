@@ -29,7 +29,7 @@ attributes:
     support: full
     description:
       - Checks the preconditions and reports whether it would restore, without running influxd.
-      - A running server is only a warning, so you can check before you stop it. So is a missing or outdated backup of C(raft.db).
+      - The server may be running, so you can check before you stop it. A missing or outdated backup of C(raft.db) is only a warning.
   diff_mode:
     support: full
     description: Shows the objects that change, without their secrets. For a migration, shows their numbers.
@@ -37,7 +37,7 @@ options:
   backup:
     description:
       - The O(dbfleet.upgrade.influxdb_metastore_backup#module:dest) of a backup, a directory that C(influxd backup) wrote with or without
-        C(-portable), or RV(kept). The last backup in it is used.
+        C(-portable), or RV(kept) or its parent. The last backup in it is used.
       - For an earlier one, name its file, such as C(attempt-1/meta.00) in that directory.
     type: path
     required: true
@@ -51,7 +51,7 @@ options:
     description:
       - The ids of the shards whose points may be lost. The module fails for any other, and prints the list to set.
       - A shard that is newer than the backup is no longer served. Its files stay and its id is not reused,
-        so a restore of RV(kept) returns it.
+        so a restore of RV(kept) returns it. To keep the points of both, see the notes.
       - A shard that has expired under the backup's retention policy is deleted by the server, for good. To prevent that, disable
         C([retention]) in the configuration until you have altered the policy.
     type: list
@@ -99,6 +99,14 @@ options:
     type: int
     default: 300
 notes:
+  - To keep the points of a dropped shard, stop the server before the restore. Copy the shard's directories from O(data_dir)
+    and O(wal_dir) to C(COPY/data/DATABASE/POLICY/ID) and C(COPY/wal/DATABASE/POLICY/ID).
+    Run C(influx_inspect export -datadir COPY/data -waldir COPY/wal -out FILE).
+    After the restore, create any dropped policy, and run C(influx -import -path FILE).
+    That overwrites values of the same series and time. Its error about a conflicting retention policy is harmless.
+  - A server that starts without its metastore reuses shard ids, and writes into other databases' directories, which the module names.
+    Copy those in the same way, to the C(DATABASE/POLICY) that the points were meant for, and delete the other database's lines
+    from C(FILE). After the import, use C(DROP MEASUREMENT) in the other database for the measurements that it never had.
   - With Python 2.7 on the node, times are kept to the microsecond.
 seealso:
   - module: dbfleet.upgrade.influxdb_metastore_backup

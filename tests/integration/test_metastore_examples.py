@@ -7,10 +7,12 @@
 from __future__ import annotations
 
 import os
+import shutil
 import subprocess
 from pathlib import Path
 
 import pytest
+import yaml
 from printed_examples import PrintedExamples
 
 from dbfleet_lab.cache import Cache
@@ -89,6 +91,21 @@ class Node:
     def back_up_by_hand(self, *options):
         subprocess.run([self.server.binary, "backup", *options, "-host", self.rpc, self.dest], check=True)
 
+    def export(self, shard, meant_for):
+        """Follow the module's notes for a directory DATABASE/POLICY/ID, and return the file."""
+        self.server.stop()
+        copy = self.dest.with_name("copy")
+        for name in ("data", "wal"):
+            shutil.copytree(self.server.directory / name / shard, copy / name / meant_for)
+        options = ["-datadir", copy / "data", "-waldir", copy / "wal", "-out", copy / "points"]
+        subprocess.run([self.server.binary.with_name("influx_inspect"), "export", *options], check=True)
+        return copy / "points"
+
+    def import_points(self, path):
+        options = ["-host", self.server.host, "-port", str(self.server.port), "-import", "-path", path]
+        login = {"INFLUX_USERNAME": ADMIN[0], "INFLUX_PASSWORD": ADMIN[1]}
+        subprocess.run([self.server.binary.with_name("influx"), *options], env=login, check=True)
+
     def replace_with(self, **options):
         self.restore.examples[REPLACE][self.restore.module].update(options)
         self.server.stop()
@@ -99,6 +116,7 @@ class Node:
 
 UPGRADES = pytest.mark.parametrize(("old", "new"), [("lab-0.11.1", "lab-1.8.10"), ("0.11.1", "1.4.3")])
 VERSIONS = pytest.mark.parametrize("version", ["lab-1.8.10", "1.4.3", "1.8.10", "1.12.4"])
+WITH_TOOLS = pytest.mark.parametrize("version", ["1.4.3", "1.8.10", "1.12.4"])
 
 
 @UPGRADES
@@ -184,3 +202,79 @@ def test_a_lost_metastore_returns_from_a_portable_backup(request, tmp_path, vers
     node.restore.run(MIGRATE)
     node.server.start()
     assert node.values() == [7]
+
+
+@VERSIONS
+def test_a_deleted_metastore_is_saved_from_memory(request, tmp_path, version):
+    node = Node(request, tmp_path, version)
+    before = node.definitions()
+    (node.server.meta_dir / "meta.db").unlink()
+    assert [result["changed"] for result in node.backup.run(REPLACE, REPLACE)] == [True, False]
+    assert "memory" in node.backup.output
+    node.replace_with(force=False)
+    assert (node.definitions(), node.values()) == (before, [7])
+
+
+@WITH_TOOLS
+def test_an_undo_can_keep_the_points_of_both_metastores(request, tmp_path, version):
+    node = Node(request, tmp_path, version)
+    node.back_up_by_hand()
+    node.server.write("db", f"cpu value=8 {NEXT_YEAR}")
+    kept = Path(node.replace_with(drop_shards=[2])["kept"])
+    node.server.write("db", f"cpu value=9 {NEXT_YEAR + 1}")
+    points = node.export("db/autogen/3", "db/autogen/3")
+    node.replace_with(backup=kept.parent, drop_shards=[3])
+    # The file's CREATE DATABASE must neither stop the import nor change the default policy.
+    node.server.query("ALTER RETENTION POLICY year ON db DEFAULT")
+    before = node.definitions()
+    node.import_points(points)
+    assert node.definitions() == before
+    node.server.query("ALTER RETENTION POLICY autogen ON db DEFAULT")
+    assert node.values() == [7, 8, 9]
+
+
+@WITH_TOOLS
+@pytest.mark.parametrize("other", ["_internal", "iot"])
+def test_points_in_a_reused_shard_can_be_separated(request, tmp_path, version, other):
+    node = Node(request, tmp_path, version)
+    server = node.server
+    server.query(f"CREATE DATABASE {other}")
+    server.write(other, "own value=1 1")
+    node.back_up_by_hand()
+    server.stop()
+    (server.meta_dir / "meta.db").unlink()
+    server.start()
+    server.query(f"CREATE USER admin WITH PASSWORD '{ADMIN[1]}' WITH ALL PRIVILEGES")
+    server.query("CREATE DATABASE db")
+    server.write("db", "cpu value=8 2")
+    server.write("db", f"cpu value=9 {NEXT_YEAR}")
+    [refusal] = node.restore.run(REPLACE, check=True, fails=True)
+    assert f"are in {server.data_dir}/{other}/autogen/2" in refusal["msg"]
+
+    points = node.export(f"{other}/autogen/2", "db/autogen/2")
+    points.write_text(points.read_text().replace("own value=1 1\n", ""))
+    node.replace_with(drop_shards=[2])
+    node.import_points(points)
+    assert server.query("SHOW MEASUREMENTS", other)[0]["values"] == [["cpu"], ["own"]]
+    server.query("DROP MEASUREMENT cpu", other)
+    assert server.query("SHOW MEASUREMENTS", other)[0]["values"] == [["own"]]
+    assert node.values() == [7, 8, 9]
+
+
+@pytest.mark.parametrize("drop_shards", ["[2,3]", [2, 3]], ids=["text", "list"])
+def test_the_playbook_shows_one_diff_and_the_kept_metastore(request, tmp_path, drop_shards):
+    node = Node(request, tmp_path, "lab-1.8.10")
+    node.back_up_by_hand()
+    node.server.write("db", f"cpu value=8 {NEXT_YEAR}")
+    node.server.stop()
+    text = (Path(__file__).parents[2] / "docs/examples/metastore_restore.yml").read_text()
+    text = text.replace("/var/lib/influxdb", str(node.server.directory))
+    # This server is no service.
+    [play] = yaml.safe_load(text.replace("builtin.service", "builtin.set_fact"))
+    play.update(hosts="all", vars={"backup": node.dest, "drop_shards": drop_shards})
+    play["module_defaults"][node.restore.module]["program"] = node.server.binary
+    node.restore.examples = [play]
+    assert node.restore.run(check=True)[0]["changed"]
+    _preview, result = node.restore.run()
+    assert node.restore.output.count("--- before") == 1
+    assert f"backup={result['kept']}" in node.restore.output

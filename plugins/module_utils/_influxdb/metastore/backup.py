@@ -11,13 +11,15 @@ A backup is recorded only if it can be parsed and lists every shard on disk. It 
 and shards only if the options expect and shards are set. An attempt that fails is removed. The recorded backup is used
 again while it is current, and verified each time. The server's own files are only read.
 
-From 0.12, meta.db takes the place of raft.db, and the backup must also equal it.
+From 0.12, meta.db takes the place of raft.db, and the backup must also equal it. If the file was deleted, a running
+server still has the metastore in memory. That is backed up too, and only the shards on disk can verify it.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import contextlib
 import hashlib
 import os
 import re
@@ -32,9 +34,20 @@ from ..formats.shards import CLIENT_FILE
 from ..storage.backup import MARKER, execute, expected_shards
 from .completeness import differences, named_on_disk, shards_on_disk, unknown_on_disk, unknown_to_backup
 from .effects import is_blank
+from .process import users_of
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import (  # noqa: F401 (read by type comments)
+        Any,
+        Callable,
+        Dict,
+        Iterator,
+        List,
+        Optional,
+        Sequence,
+        Set,
+        Tuple,
+    )
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -42,14 +55,24 @@ RAFT = "raft.db"
 """The metastore of 0.10 and 0.11."""
 META_DB = "meta.db"
 """The metastore of 0.12 and later."""
+NODE_JSON = "node.json"
+"""Beside raft.db. A migration removes it."""
 ATTEMPT = re.compile(r"^attempt-(\d+)$")
 LOST = ", or restore a backup with influxdb_metastore_restore. No other file holds the users, durations and queries"
+STILL_RUNNING = (
+    ". If the file was deleted, do not stop the server: set any_version: true to back up what it has in memory"
+)
+FROM_MEMORY = (
+    "{0} has no metastore, so the backup is of the server's memory. Unless meta_dir is wrong, the server would restart empty:"
+    " stop it, and run influxdb_metastore_restore before it starts"
+)
 NOT_SERVING = (
     "check host and program. 0.10 or 0.11 must be running; if a later version is installed, reinstall the old one first"
 )
 NOTHING_WRITTEN = (
     "No backup was taken, because this node has the metastore of 0.12 or later. To back it up, set any_version: true"
 )
+NOT_ANSWERING = "check host and program, and that the server answers"
 NOT_LISTENING = "start the server, or set host to the top-level bind-address of its configuration"
 CONNECT_TIMEOUT = 10
 MAX_LISTED = 5
@@ -58,11 +81,38 @@ EMPTY_RESULT = {"path": None, "sha256": None, "raft_sha256": None, "taken_at": N
 """The result fields if there is no backup."""
 
 
-def backup(params, run_command, clock, check_mode):
-    # type: (Dict[str, Any], Callable[[List[str]], Any], Callable[[], float], bool) -> Dict[str, Any]
+def backup(params, run_command, clock, check_mode, proc="/proc"):
+    # type: (Dict[str, Any], Callable[[List[str]], Any], Callable[[], float], bool, str) -> Dict[str, Any]
     """Return the result of influxdb_metastore_backup. clock returns seconds since 1970."""
-    refuse_other_host(os_path(params["meta_dir"]))
+    meta_dir = os_path(params["meta_dir"])
+    refuse_other_host(meta_dir)
     destination = Backup(params, run_command, clock)
+    try:
+        if {RAFT, META_DB}.isdisjoint(list_dir(meta_dir)) and users_of(meta_dir, proc):
+            return _back_up_memory(destination, check_mode)
+        return _back_up_file(destination, check_mode)
+    except EnvironmentError as error:
+        raise FleetError("The backup failed: {0}".format(error), remedy="correct dest, and check its free disk space")
+
+
+def _back_up_memory(destination, check_mode):
+    # type: (Backup, bool) -> Dict[str, Any]
+    meta_dir = destination.meta_dir
+    if not destination.params["any_version"]:
+        raise no_metastore(meta_dir, destination.shard_dirs, STILL_RUNNING)
+    destination.refuse_missing_data_dir()
+    if check_mode:
+        result = dict(EMPTY_RESULT, changed=True, diff=destination.diff())  # type: Dict[str, Any]
+    else:
+        _refuse_closed_port(destination.params["host"])
+        result = destination.take_from_memory()
+    migrated = NODE_JSON not in list_dir(meta_dir)
+    return dict(result, migrated=migrated, warnings=[FROM_MEMORY.format(path_text(meta_dir))])
+
+
+def _back_up_file(destination, check_mode):
+    # type: (Backup, bool) -> Dict[str, Any]
+    params = destination.params
     migrated = destination.is_migrated
     if migrated and not params["any_version"]:
         result = dict(destination.recorded(), changed=False, migrated=True)
@@ -74,20 +124,17 @@ def backup(params, run_command, clock, check_mode):
         return dict(current, changed=False, migrated=migrated)
 
     if migrated:
-        destination.refuse_other_origin()
+        destination.refuse_other_origin(load(os.path.join(destination.meta_dir, META_DB)))
     diff = destination.diff()
     if check_mode:
         return dict(EMPTY_RESULT, changed=True, migrated=migrated, diff=diff)
     if migrated:
         _refuse_closed_port(params["host"])
-    try:
-        return dict(destination.take(), changed=True, migrated=migrated, diff=diff)
-    except EnvironmentError as error:
-        raise FleetError("The backup failed: {0}".format(error), remedy="correct dest, and check its free disk space")
+    return dict(destination.take(), changed=True, migrated=migrated, diff=diff)
 
 
-def refuse_other_host(meta_dir, further_remedy=""):
-    # type: (str, str) -> None
+def refuse_other_host(meta_dir):
+    # type: (str) -> None
     """Fail unless this process can read the meta directory of a standalone server."""
     try:
         names = os.listdir(meta_dir)
@@ -95,7 +142,7 @@ def refuse_other_host(meta_dir, further_remedy=""):
         raise FleetError(
             "{0} cannot be read on {1}: {2}".format(path_text(meta_dir), socket.gethostname(), error.strerror),
             "a task that runs on the InfluxDB host as root",
-            "remove delegate_to and set become, or correct meta_dir" + further_remedy,
+            "remove delegate_to and set become, or correct meta_dir, or create it for the service's user if it is lost",
         )
     if CLIENT_FILE in names and META_DB not in names:
         raise FleetError(
@@ -142,9 +189,9 @@ class Backup(object):
         self.dest = os_path(params["dest"])
         self.data_dir = os_path(params["data_dir"])
         self.shard_dirs = [self.data_dir, os_path(params["wal_dir"])]
-        meta_dir = os_path(params["meta_dir"])
-        self.is_migrated = is_migrated(meta_dir, self.shard_dirs)
-        self._live_file = os.path.join(meta_dir, META_DB if self.is_migrated else RAFT)
+        self.meta_dir = os_path(params["meta_dir"])
+        self.is_migrated = is_migrated(self.meta_dir, self.shard_dirs)
+        self._live_file = os.path.join(self.meta_dir, META_DB if self.is_migrated else RAFT)
         self._digest_key = "meta_db_sha256" if self.is_migrated else "raft_sha256"
         self._record_path = os.path.join(self.dest, MARKER)
         self._record = read_json(self._record_path)
@@ -183,11 +230,11 @@ class Backup(object):
         metastore = self._verified(path, content, on_disk)
         return self._result(record, metastore)
 
-    def refuse_other_origin(self):
-        # type: () -> None
+    def refuse_other_origin(self, metastore):
+        # type: (Dict[str, Any]) -> None
         """A restore takes the last backup, so that of a server which lost its metastore must not follow a good one."""
         last_id = self._record.get("cluster_id")
-        if last_id is not None and last_id != load(self._live_file)["cluster_id"]:
+        if last_id is not None and last_id != metastore["cluster_id"]:
             raise FleetError(
                 "{0} holds the backups of another metastore".format(path_text(self.dest)),
                 remedy="if this server has lost its own, use influxdb_metastore_restore. Otherwise set another dest",
@@ -219,37 +266,77 @@ class Backup(object):
         """Take one backup in a new directory, and describe it. Return None if the metadata changed meanwhile."""
         started = self.clock()
         live_digest = self._live_digest()
+        with self._download(NOT_ANSWERING if self.is_migrated else NOT_SERVING) as path:
+            content = content_of(path)
+            on_disk = shards_on_disk(self.shard_dirs)
+            live_content = content_of(self._live_file)
+            if hashlib.sha256(live_content).hexdigest() != live_digest:
+                remove_entry(os.path.dirname(path))
+                return None
+            metastore = self._verified(path, content, on_disk)
+            if self.is_migrated:
+                self._refuse_other_server(content, live_content)
+        return self._save(
+            path, metastore, {self._digest_key: live_digest, "taken_at": int(started), "attempts": attempt}
+        )
+
+    def take_from_memory(self):
+        # type: () -> Dict[str, Any]
+        """Back up a server whose file is gone. Only a new backup shows whether the recorded one is current."""
+        started = self.clock()
+        diff = self.diff()
+        on_disk = shards_on_disk(self.shard_dirs)
+        with self._download(NOT_ANSWERING) as path:
+            content = content_of(path)
+            metastore = parse(content, path_text(path))
+            self.refuse_other_origin(metastore)
+            if not on_disk.isdisjoint(shards_of(metastore)):
+                on_disk = _without_dropped(on_disk, metastore)
+            self._verified(path, content, on_disk)
+        if self._has_recorded(content):
+            remove_entry(os.path.dirname(path))
+            return dict(self.recorded(), changed=False)
+        result = self._save(path, metastore, {"taken_at": int(started), "attempts": 1})
+        return dict(result, changed=True, diff=diff)
+
+    def _has_recorded(self, content):
+        # type: (bytes) -> bool
+        """Return whether the recorded backup is intact, and has the same metastore."""
+        if not self._record:
+            return False
+        path = self._backup_path(self._record)
+        if not os.path.isfile(path) or digest_of(path) != self._record["sha256"]:
+            return False
+        return not differing_parts(metastore_in(content), metastore_in(content_of(path)))
+
+    @contextlib.contextmanager
+    def _download(self, remedy):
+        # type: (str) -> Iterator[str]
+        """Run influxd backup into a new directory, and yield the file's path. A failure in the block removes it."""
         make_dir(self.dest)
         directory = self._next_directory()
         os.mkdir(directory, 0o700)
         try:
             # Without -database, influxd backs up the metastore alone.
             argv = [self.params["program"], "backup", "-host", self.params["host"], directory]
-            remedy = "check host and program, and that the server answers" if self.is_migrated else NOT_SERVING
             execute(argv, self.params["timeout"], self.run_command, remedy=remedy)
-            path = single_backup(directory)
-            content = content_of(path)
-            on_disk = shards_on_disk(self.shard_dirs)
-            live_content = content_of(self._live_file)
-            if hashlib.sha256(live_content).hexdigest() != live_digest:
-                remove_entry(directory)
-                return None
-            metastore = self._verified(path, content, on_disk)
-            if self.is_migrated:
-                self._refuse_other_server(content, live_content)
+            yield single_backup(directory)
         except Exception:  # never leave files that could pass for a backup
             remove_entry(directory)
             raise
+
+    def _save(self, path, metastore, details):
+        # type: (str, Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+        """Record a verified backup as the last one, and describe it."""
+        directory = os.path.dirname(path)
         record = {
             "attempt": os.path.basename(directory),
             "file": os.path.basename(path),
-            "sha256": hashlib.sha256(content).hexdigest(),
-            self._digest_key: live_digest,
-            "taken_at": int(started),
-            "attempts": attempt,
+            "sha256": digest_of(path),
             "cluster_id": metastore["cluster_id"],
             "earlier": self._earlier_checksums(),
         }
+        record.update(details)
         for option in ("meta_dir", "data_dir", "wal_dir"):
             record[option] = os.path.normpath(self.params[option])
         sync_tree(directory)
@@ -288,15 +375,21 @@ class Backup(object):
     def _live_digest(self):
         # type: () -> str
         """Return the digest of raft.db or meta.db. Raises FleetError if it or the data directory is missing."""
+        self.refuse_missing_data_dir()
+        if not os.path.isfile(self._live_file):
+            names = list_dir(self.meta_dir)
+            is_lost = not names or META_DB in names  # a server that starts without its metastore creates one
+            raise no_metastore(self.meta_dir, self.shard_dirs, LOST if is_lost else "")
+        return digest_of(self._live_file)
+
+    def refuse_missing_data_dir(self):
+        # type: () -> None
         if not os.path.isdir(self.data_dir):
             raise FleetError(
                 "There is no directory {0}".format(path_text(self.data_dir)),
                 "the server's data directory",
                 "correct data_dir",
             )
-        if not os.path.isfile(self._live_file):
-            raise no_raft(self._live_file, self.shard_dirs)
-        return digest_of(self._live_file)
 
     def _verified(self, path, content, on_disk):
         # type: (str, bytes, Set[Tuple[str, str, int]]) -> Dict[str, Any]
@@ -308,8 +401,7 @@ class Backup(object):
             problems += differences(self.params["expect"], metastore)
         problems += unknown_to_backup(expected, metastore)
         if self.is_migrated:
-            # A restore leaves the files of the shards that it drops. Their ids are not used again.
-            on_disk = {shard for shard in on_disk if shard[2] > metastore["max_shard_id"]}
+            on_disk = _without_dropped(on_disk, metastore)
         problems += unknown_on_disk(on_disk, metastore)
         if problems:
             listed = "; ".join(problems[:MAX_LISTED])
@@ -332,6 +424,12 @@ class Backup(object):
         return dict(result, path=path_text(self._backup_path(record)), counts=counts(metastore))
 
 
+def _without_dropped(on_disk, metastore):
+    # type: (Set[Tuple[str, str, int]], Dict[str, Any]) -> Set[Tuple[str, str, int]]
+    """A restore leaves the files of the shards that it drops. Their ids are not used again, so only higher ones count."""
+    return {shard for shard in on_disk if shard[2] > metastore["max_shard_id"]}
+
+
 def single_backup(directory):
     # type: (str) -> str
     """Return the only meta.NN in a directory. Raises FleetError if there is none, or any other meta.*."""
@@ -349,18 +447,15 @@ def single_backup(directory):
     )
 
 
-def no_raft(raft, shard_dirs):
-    # type: (str, List[str]) -> FleetError
-    """Return the error for a missing raft.db. The startup error of newer versions suggests deleting that file."""
+def no_metastore(meta_dir, shard_dirs, further_remedy):
+    # type: (str, List[str], str) -> FleetError
+    """Return the error for a missing metastore. The startup error of newer versions suggests deleting raft.db."""
     on_disk = sorted(named_on_disk(shard_dirs).items())
     listed = "; ".join("{0} ({1})".format(database, ", ".join(policies)) for database, policies in on_disk)
-    problem = "There is no {0}, and no meta.db that knows this server's data. Databases (policies) on disk: {1}"
-    remedy = "correct meta_dir"
-    if os.path.exists(os.path.join(os.path.dirname(raft), META_DB)):  # a newer version has started without it
-        remedy += LOST
+    problem = "{0} has no meta.db or raft.db that knows this server's data. Databases (policies) on disk: {1}"
     return FleetError(
-        problem.format(path_text(raft), listed or "none"),
+        problem.format(path_text(meta_dir), listed or "none"),
         "the metastore of the running server",
-        remedy,
+        "correct meta_dir" + further_remedy,
         on_disk=dict(on_disk),
     )

@@ -34,8 +34,8 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-Disk = collections.namedtuple("Disk", ["shards", "is_guessed"])
-"""The shards that have files, and whether nobody has confirmed the directory in which they were found."""
+Disk = collections.namedtuple("Disk", ["shards", "is_guessed", "dropped"])
+"""The shards that have files, whether nobody has confirmed their directory, and those that a restore has hidden."""
 Span = collections.namedtuple("Span", ["time_range", "has_begun", "is_expired"])
 Definition = collections.namedtuple("Definition", ["shown", "secret"])
 """The properties of an object that a diff may show, and those that it must not."""
@@ -63,7 +63,8 @@ class Effects(object):
 
         with_data = _with_data(served, disk)
         if not current or is_foreign(current, backup):  # nothing says which shards the lost metastore had
-            with_data.update(shard for shard in disk.shards - deleted if shard[0] != INTERNAL)
+            still_hidden = disk.dropped - set(restored)
+            with_data.update(shard for shard in disk.shards - deleted - still_hidden if shard[0] != INTERNAL)
 
         self.hidden = []  # type: List[Shard]
         self.expiring = []  # type: List[Shard]
@@ -137,12 +138,20 @@ def colliding(on_disk, metastore):
     return sorted(shard for shard in on_disk - known if shard[2] in used_ids)
 
 
+def misplaced(listed, on_disk):
+    # type: (Set[Shard], Set[Shard]) -> Dict[Shard, Shard]
+    """Map each listed shard whose id is on disk under another name to that shard, whose files got its points."""
+    by_id = {shard[2]: shard for shard in sorted(on_disk - listed)}
+    return {shard: by_id[shard[2]] for shard in listed if shard[2] in by_id}
+
+
 def _with_data(served, disk):
     # type: (Dict[Shard, Span], Disk) -> Set[Shard]
     """Return the shards that may hold data. The server lists a shard ahead of its time, and before it has files."""
     with_data = disk.shards & set(served)
     if not with_data:  # the data is elsewhere, so missing files prove nothing
         return set(served)
+    with_data.update(misplaced(set(served), disk.shards))
     if disk.is_guessed:  # it may be an old copy, which lacks the newest shards
         highest = max(shard_id for _database, _policy, shard_id in disk.shards)
         with_data.update(shard for shard, span in served.items() if span.has_begun and shard[2] > highest)

@@ -16,9 +16,9 @@ import tempfile
 
 from ..._errors import FleetError
 from ..._host import files
-from ..._host.error_output import failure_text
 from ..._host.paths import path_text
 from ..formats.meta_file import as_backup, content_of, differing_parts, load
+from ..storage.backup import execute
 from .backup import META_DB, RAFT
 
 try:
@@ -43,14 +43,8 @@ def staged(message):
 def run_restore(params, run_command, backup_dir, meta):
     # type: (Dict[str, Any], Callable[..., Any], str, str) -> None
     argv = [params["program"], "restore", "-metadir=" + meta, backup_dir]
-    result = run_command(["timeout", "-k", "10", str(params["timeout"])] + argv)
-    if result.rc == 0:
-        return
-    raise FleetError(
-        "{0} failed (exit code {1}): {2}".format(path_text(" ".join(argv)), result.rc, failure_text(result)),
-        "a restored metastore",
-        "check that program is the influxd of 0.12 to 1.x; the meta directory is unchanged",
-    )
+    remedy = "check that program is the influxd of 0.12 to 1.x; the meta directory is unchanged"
+    execute(argv, params["timeout"], run_command, "a restored metastore", remedy)
 
 
 def verify_restore(meta, message):

@@ -27,6 +27,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 CHANGING = "changing"
 RESTORED = "restored"
+FORMER = "former"
 KEEP_SUFFIX = ".dbfleet-original"
 """Of the directory beside the meta directory that holds the copies by default."""
 
@@ -37,7 +38,7 @@ class OriginalCopy(object):
     def __init__(self, directory):
         # type: (str) -> None
         self.directory = directory
-        self.former = os.path.join(directory, "former")
+        self.former = os.path.join(directory, FORMER)
         self._progress_path = os.path.join(directory, "restore.json")
 
     def progress(self):

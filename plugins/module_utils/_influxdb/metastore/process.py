@@ -4,8 +4,8 @@
 
 """Detects an influxd that uses a meta directory.
 
-A process counts unless its environment, or the configuration file on its command line, names another directory. A lock
-on raft.db counts too, whoever holds it. A server that starts after the check goes unnoticed.
+A process counts unless it is of 2.x, or its environment or the configuration file on its command line names another
+directory. A lock on raft.db counts too, whoever holds it. A server that starts after the check goes unnoticed.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -69,12 +69,19 @@ def may_use(process, meta, proc="/proc"):
         config = procfs.read_text(root + config_in(process["args"]))
         directory = meta_dir_in(config)
     if directory is None:
-        return True
+        return not _is_2_x(process["pid"], proc)
     try:
         return os.path.samefile(root + directory, meta)
     except OSError as error:
         # Only a path that does not exist is certainly another one.
         return error.errno != errno.ENOENT
+
+
+def _is_2_x(pid, proc):
+    # type: (int, str) -> bool
+    """Return whether a process has the metadata of 2.x open. That version has no meta directory."""
+    targets = procfs.try_inspect(pid, "fd", procfs.descriptors, proc) or {}
+    return any(os.path.basename(target) == "influxd.bolt" for target in targets.values())
 
 
 def config_in(args):

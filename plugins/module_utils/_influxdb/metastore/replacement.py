@@ -19,26 +19,38 @@ import io
 import os
 import stat
 
+from ansible.module_utils.common.text.converters import to_native
+
 from ..._errors import FleetError, name_list
 from ..._host import files, links
 from ..._host.paths import os_path, path_text
+from ..._host.store import read_json, write_json
 from ..api.metadata import INTERNAL
-from ..formats.meta_file import content_of, parse_metastore, with_highest_ids
+from ..formats.meta_file import content_of, parse_metastore, shards_of, with_highest_ids
 from .backup import META_DB, RAFT
 from .completeness import shard_name, shard_paths
-from .effects import Disk, Effects, colliding, is_blank, is_foreign
+from .effects import Disk, Effects, colliding, is_blank, is_foreign, misplaced
 from .influxd_restore import owner_of, run_restore, staged, verify_restore
 from .original import KEEP_SUFFIX, OriginalCopy, refuse_nested
 from .process import refuse_running
 from .source import Source  # noqa: F401 (read by type comments)
 
 try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+
+    Shard = Tuple[str, str, int]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 NEW_FILE_MODE = 0o644
 """As the server creates meta.db."""
+HIDDEN_FILE = "hidden.json"
+"""Beside the copies: the shards that the last replacement left hidden, for a time when the metastore is lost."""
+SET_DATA_DIR = "check meta_dir, and set data_dir to the server's data directory. It must exist, but may be empty"
+NOTES = "see the notes in ansible-doc dbfleet.upgrade.influxdb_metastore_restore"
+KEEP_POINTS = (
+    "To keep the points, copy these files first, and afterwards use influx_inspect export and influx -import: " + NOTES
+)
 
 
 class Replacement(object):
@@ -56,9 +68,12 @@ class Replacement(object):
         if self.found:  # an empty file holds nothing to lose
             self._classify(self.found)
         self.on_disk = shard_paths([os_path(params["data_dir"]), os_path(params["wal_dir"])])
-        self.disk = Disk(set(self.on_disk), params["is_data_dir_guessed"])
-        self.effects = Effects(self.current, source.message, self.disk, now)
         self.keep = links.resolve(os_path(params["keep"] or self.meta + KEEP_SUFFIX))
+        self.disk = Disk(set(self.on_disk), params["is_data_dir_guessed"], self._hidden_earlier())
+        self.effects = Effects(self.current, source.message, self.disk, now)
+        self.misplaced = {}  # type: Dict[Shard, Shard]
+        if self.found and not self.is_damaged:
+            self.misplaced = misplaced(shards_of(parse_metastore(self.found), deleted=True), self.disk.shards)
         self.owner = owner_of(params, self.meta if self.found is None else self.meta_db)
 
     def _read(self):
@@ -76,6 +91,19 @@ class Replacement(object):
         if not is_blank(metastore) or not is_foreign(found, self.source.message):
             self.current = found
 
+    def _hidden_earlier(self):
+        # type: () -> Set[Shard]
+        record = read_json(os.path.join(self.keep, HIDDEN_FILE))
+        if record.get("cluster_id") != self.source.metastore["cluster_id"]:
+            return set()
+        return {(to_native(database), to_native(policy), shard_id) for database, policy, shard_id in record["shards"]}
+
+    def _record_hidden(self):
+        # type: () -> None
+        hidden = self.disk.shards - shards_of(self.source.metastore)
+        record = {"cluster_id": self.source.metastore["cluster_id"], "shards": sorted(hidden)}
+        write_json(os.path.join(self.keep, HIDDEN_FILE), record, durable=True)
+
     def is_needed(self):
         # type: () -> bool
         return self.current is None or not self.effects.are_none()
@@ -91,15 +119,22 @@ class Replacement(object):
     def warnings(self):
         # type: () -> List[str]
         """Return the losses, and the harm that a start without the metastore has done."""
-        warnings = self._losses()
-        if self.found and not self.is_damaged:
-            mixed = [
-                shard for shard in colliding(self.disk.shards, parse_metastore(self.found)) if shard[0] != INTERNAL
-            ]
-            if mixed:
-                names = name_list([shard_name(shard) for shard in mixed])
-                warnings.append("The replaced metastore reused ids, so other databases' points may be in " + names)
-        return warnings
+        return self._losses() + self._mixed_points()
+
+    def _mixed_points(self):
+        # type: () -> List[str]
+        """Say where a server that reused ids has put its points."""
+        places = []
+        for shard, holder in sorted(self.misplaced.items()):
+            if shard[0] != INTERNAL or holder[0] != INTERNAL:
+                places.append("those for {0} are in {1}".format(shard_name(shard), path_text(self.on_disk[holder][0])))
+        if not places:
+            return []
+        message = (
+            "The server reused shard ids, so any new points went into other shards' files: {0}. After the restore they belong"
+            " to that directory's database, and expire with its shard. To separate them, {1}"
+        )
+        return [message.format(name_list(places, len(places)), NOTES)]
 
     def _losses(self):
         # type: () -> List[str]
@@ -108,9 +143,12 @@ class Replacement(object):
         objects = self.effects.dropped_objects()
         if objects:
             losses.append("The restore drops {0}".format(name_list(objects)))
-        if self.effects.hidden:
-            names = name_list([shard_name(shard) for shard in self.effects.hidden])
-            losses.append("The restore hides the points in {0}; the files stay on disk".format(names))
+        hidden = [shard_name(shard) for shard in self.effects.hidden if shard not in self.misplaced]
+        if hidden:
+            losses.append("The restore hides the points in {0}; the files stay on disk".format(name_list(hidden)))
+        mixed = [shard_name(shard) for shard in self.effects.hidden if shard in self.misplaced]
+        if mixed:
+            losses.append("The restore drops {0}".format(name_list(mixed)))
         if self.effects.expiring:
             names = name_list([shard_name(shard) for shard in self.effects.expiring])
             losses.append("The backup's retention policies make the server delete {0}".format(names))
@@ -134,14 +172,16 @@ class Replacement(object):
             losses = self._losses()
             if not losses and not self.is_damaged:
                 losses.append("The restore drops no shard and no user")
-            if self.disk.is_guessed and not self.disk.shards.issuperset(self.effects.hidden + self.effects.expiring):
+            ids_on_disk = {shard_id for _database, _policy, shard_id in self.on_disk}
+            if self.disk.is_guessed and not ids_on_disk.issuperset(shard_ids):
                 doubt = "Some of these have no files in {0}. To leave out empty shards, set data_dir"
                 losses.append(doubt.format(path_text(self.params["data_dir"])))
+            remedy = "to restore this backup, set {0}. Preview that with --check --diff".format(" and ".join(settings))
+            if self.effects.hidden:
+                remedy += ". " + KEEP_POINTS
             raise FleetError(
-                ". ".join(problems + losses),
-                remedy="to restore this backup, set {0}. Preview that with --check --diff".format(
-                    " and ".join(settings)
-                ),
+                ". ".join(problems + losses + self._mixed_points()),
+                remedy=remedy,
                 reason="needs-force" if problems else "drops-shards",
                 dropped=self.dropped(),
             )
@@ -168,7 +208,7 @@ class Replacement(object):
         if self.disk.is_guessed or not os.path.isdir(os_path(data_dir)):
             raise FleetError(
                 "None of the backup's shards is in {0}".format(path_text(data_dir)),
-                remedy="check meta_dir, and set data_dir to the server's data directory. It must exist, but may be empty",
+                remedy=SET_DATA_DIR,
             )
 
     def _refuse_collisions(self):
@@ -208,6 +248,7 @@ class Replacement(object):
         if self._read() != self.found:
             raise FleetError("{0} changed during the restore".format(path_text(self.meta_db)), remedy="run again")
 
+        self._record_hidden()
         mode = NEW_FILE_MODE if self.found is None else stat.S_IMODE(os.stat(self.meta_db).st_mode)
         uid, gid = self.owner
         if self.params["owner"] or self.params["group"]:

@@ -20,7 +20,7 @@ from ..._host import files, links
 from ..._host.files import digest_of
 from ..._host.paths import matches, os_path, path_text
 from ..formats.meta_file import content_of, differing_parts, load
-from .backup import META_DB, RAFT
+from .backup import META_DB, NODE_JSON, RAFT
 from .effects import is_blank
 from .influxd_restore import owner_of, run_restore, staged, verify_restore
 from .original import CHANGING, KEEP_SUFFIX, RESTORED, OriginalCopy, refuse_nested
@@ -32,8 +32,6 @@ try:
     from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
-
-NODE_JSON = "node.json"
 
 
 class Restore(object):
@@ -77,25 +75,28 @@ class Restore(object):
     def is_interrupted(self):
         # type: () -> bool
         """Return whether this migration was killed, and no server has used the directory since."""
-        if not self.original.is_interrupted() or self.is_restored():
-            return False
-        current = self._migrated_metastore()
-        return current is None or is_blank(current) or self._is_own(current)
+        return self.original.is_interrupted() and not self.is_restored() and not self._has_foreign_meta_db()
+
+    def _has_foreign_meta_db(self):
+        # type: () -> bool
+        """Return whether a server has started without its metastore, and has got users or databases since."""
+        current = self._current()
+        return current is not None and not is_blank(current) and not self._is_own(current)
 
     def has_reached(self, index):
         # type: (int) -> bool
         """Return whether raft.db is gone, and meta.db is of the backup's server and has at least an index."""
-        current = self._migrated_metastore()
+        if os.path.exists(self.raft):
+            return False
+        current = self._current()
         return current is not None and self._is_own(current) and current["index"] >= index
 
     def _is_own(self, metastore):
         # type: (Dict[str, Any]) -> bool
         return bool(metastore["cluster_id"] == self.source.metastore["cluster_id"])
 
-    def _migrated_metastore(self):
+    def _current(self):
         # type: () -> Optional[Dict[str, Any]]
-        if os.path.exists(self.raft):
-            return None
         try:
             return load(self.meta_db)
         except FleetError:  # lost or damaged
@@ -106,6 +107,8 @@ class Restore(object):
         """Raise FleetError unless the restore is safe. proc: the path of /proc."""
         # influxd does not check for a running server or existing metadata (cmd/influxd/restore/restore.go).
         refuse_nested(self.meta, self.original.directory)
+        if self._has_foreign_meta_db():  # putting back the copy would delete it
+            refuse_meta_db(self.meta_db)
         # After an interruption, the restore begins from the copy.
         starting_dir = self.original.former if self.original.is_interrupted() else self.meta
         refuse_meta_db(os.path.join(starting_dir, META_DB))

@@ -18,11 +18,11 @@ from ..._errors import FleetError, name_list, problem_of
 from ..._host.files import digest_of
 from ..._host.paths import os_path, path_text
 from ..api.metadata import INTERNAL
-from ..formats.meta_file import counts
+from ..formats.meta_file import counts, shards_of
 from .backup import META_DB, RAFT, is_migrated, refuse_other_host
 from .completeness import shard_name, shard_paths, shards_on_disk, unknown_on_disk
 from .process import refuse_running
-from .replacement import Replacement
+from .replacement import SET_DATA_DIR, Replacement
 from .restore import Restore, refuse_cluster
 from .source import Source, find_source  # noqa: F401 (read by type comments)
 
@@ -31,7 +31,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-PENDING = ("no-backup", "running", "metastore-stale")
+PENDING = ("no-backup", "metastore-stale")
 """The refusals that the earlier tasks of a playbook remove, but not in check mode."""
 MIGRATION_DIFF = {"before": {"metastore": RAFT}, "after": {"metastore": META_DB}}
 ALREADY_MIGRATED = (
@@ -44,7 +44,7 @@ def restore(params, run_command, clock, check_mode=False, proc="/proc"):
     # type: (Dict[str, Any], Callable[..., Any], Callable[[], float], bool, str) -> Dict[str, Any]
     """Return the module's result. On a FleetError, the meta directory is unchanged."""
     started = clock()
-    refuse_other_host(os_path(params["meta_dir"]), ", or create it for the service's user if it is lost")
+    refuse_other_host(os_path(params["meta_dir"]))
     source = find_source(params["backup"] or "", params["sha256"])
     task = _Task(_with_directories(params, source), run_command, clock, check_mode, proc)
     try:
@@ -64,7 +64,8 @@ def _with_directories(params, source):
     recorded = {}  # type: Dict[str, str]
     if source and source.record.get("meta_dir") == meta_dir:
         recorded = source.record
-    completed = dict(params, is_data_dir_guessed=not params["data_dir"] and not recorded)
+    completed = dict(params, is_data_dir_set=bool(params["data_dir"]))
+    completed["is_data_dir_guessed"] = not params["data_dir"] and not recorded
     for name in ("data", "wal"):
         option = name + "_dir"
         completed[option] = params[option] or recorded.get(option) or os.path.join(os.path.dirname(meta_dir), name)
@@ -147,6 +148,7 @@ class _Task(object):
             self._raise_unless_pending(error)
             is_stale = error.facts["reason"] == "metastore-stale"
         if not is_stale:  # the next backup may have the newer shards
+            self._check_data_dir(migration)
             self._refuse_unknown_shards(source)
         if not self.check_mode:
             migration.perform()
@@ -163,10 +165,8 @@ class _Task(object):
             refuse_cluster(source.metastore)
             self._refuse_bolt_shards()
         replacement.refuse()
-        try:
+        if not self.check_mode:
             refuse_running(self.meta, self.raft, self.proc)
-        except FleetError as error:
-            self._raise_unless_pending(error)
 
         self.result.update(
             changed=True,
@@ -183,9 +183,28 @@ class _Task(object):
 
     def _raise_unless_pending(self, error):
         # type: (FleetError) -> None
+        if self.check_mode and error.facts.get("reason") == "running":  # a preview comes before the stop
+            return
         if not self.check_mode or error.facts.get("reason") not in PENDING:
             raise error
         self.result["warnings"].append(problem_of(error) + ". Check mode assumes that another task changes that")
+
+    def _check_data_dir(self, migration):
+        # type: (Restore) -> None
+        """The checks of the shards prove nothing in a directory that is not the server's."""
+        data_dir = os_path(self.params["data_dir"])
+        exists = os.path.isdir(data_dir)
+        listed = {shard for shard in shards_of(migration.source.metastore) if shard[0] != INTERNAL}
+        if exists and (not listed or listed & shards_on_disk([data_dir])):
+            return
+        problem = "None of the backup's shards is in {0}, so b1, bz1 and newer shards would go unnoticed"
+        error = FleetError(problem.format(path_text(data_dir)), remedy=SET_DATA_DIR)
+        if self.params["is_data_dir_set"]:
+            if not exists:
+                raise error
+        elif not migration.raft_digest:  # a playbook for 0.5.0 has this digest, and could not set data_dir
+            raise error
+        self.result["warnings"].append(str(error))
 
     def _refuse_bolt_shards(self):
         # type: () -> None

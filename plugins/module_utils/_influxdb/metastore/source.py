@@ -22,6 +22,7 @@ from ..._host.store import read_json
 from ..formats.meta_file import content_of, metastore_in, parse, parse_metastore
 from ..storage.backup import MARKER, portable_metastore
 from .backup import META_DB
+from .original import FORMER
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
@@ -30,6 +31,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 LEGACY_NAME = re.compile(r"^meta\.\d+$")
 PORTABLE_SUFFIX = ".meta"
+KEPT_FILE = os.path.join(FORMER, META_DB)
 
 
 class Source(object):
@@ -78,14 +80,25 @@ def _last_in(directory):
     names = sorted(list_dir(directory), key=lambda name: (len(name), name))  # meta.100 follows meta.99
     legacy = [name for name in names if LEGACY_NAME.match(name)]
     portable = [name for name in names if name.endswith(PORTABLE_SUFFIX)]
-    copies = [name for name in names if name == META_DB]
+    copies = [name for name in (META_DB, KEPT_FILE) if os.path.isfile(os.path.join(directory, name))]
     candidates = legacy[-1:] + portable[-1:] + copies
     if len(candidates) > 1:
         raise FleetError(
             "{0} holds backups of several formats: {1}".format(path_text(directory), name_list(candidates)),
             remedy="set backup to one of these files",
         )
-    return candidates[0] if candidates else ""
+    if candidates:
+        return candidates[0]
+
+    # Choosing the last one would make a second run undo the first.
+    kept = [path_text(name) for name in reversed(names) if os.path.isfile(os.path.join(directory, name, KEPT_FILE))]
+    if kept:
+        raise FleetError(
+            "{0} holds the metastores that restores have replaced: {1}".format(path_text(directory), name_list(kept)),
+            remedy="set backup to one of these directories. Compare them with --check --diff",
+            reason="no-backup",
+        )
+    return ""
 
 
 def _record_of(path):

@@ -21,6 +21,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import backup as metastore_backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.source import find_source
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import metastore_files as files
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.metastore.test_metastore_restore import (
+    process,
+)
 
 DONE = Result(0, "", "2026/11/21 01:16:14 backing up metastore to DIR/meta.00\n2026/11/21 01:16:14 backup complete\n")
 
@@ -55,7 +58,10 @@ def never(argv):
 @pytest.fixture
 def params(tmp_path):
     files.unpack("folders-0.11.1.tar.gz", tmp_path / "influxdb")
+    (tmp_path / "proc").mkdir()
+    (tmp_path / "proc" / "stat").write_bytes(b"btime 1700000000\n")
     return {
+        "proc": str(tmp_path / "proc"),
         "dest": str(tmp_path / "state" / "metastore"),
         "expect": files.shown(),
         "shards": files.shown_shards(),
@@ -71,7 +77,7 @@ def params(tmp_path):
 
 
 def run(params, program, check_mode=False, **changes):
-    return metastore_backup.backup(dict(params, **changes), program, clock, check_mode)
+    return metastore_backup.backup(dict(params, **changes), program, clock, check_mode, params["proc"])
 
 
 def refused(params, program, **changes):
@@ -328,3 +334,25 @@ def test_a_recreated_metastore_does_not_become_the_last_backup(params):
     with open(os.path.join(params["meta_dir"], "meta.db"), "wb") as stream:
         stream.write(files.metastore((5, files.database(b"telegraf"))))
     assert "another metastore" in str(refused(params, never, any_version=True))
+
+
+def test_a_backup_from_memory_must_be_of_this_server(request, params, tmp_path):
+    os.remove(raft(params))
+    process({"backup": params["dest"]}, [b"/usr/bin/influxd"])
+    assert "do not stop the server" in str(refused(params, never))
+
+    listener = socket.socket()
+    request.addfinalizer(listener.close)
+    listener.bind(("127.0.0.1", 0))
+    listener.listen(9)
+    params.update(any_version=True, expect=None, shards=None, host="{0}:{1}".format(*listener.getsockname()))
+    other = tmp_path / "other"
+    other.write_bytes(files.backup(files.metastore()))
+    assert "missing from the backup" in str(refused(params, Program(str(other))))
+    first = run(params, Program())
+    assert (first["changed"], first["migrated"]) == (True, False)
+    assert not run(params, Program())["changed"]
+    assert "another metastore" in str(refused(params, Program(str(other))))
+    assert sorted(os.listdir(params["dest"])) == ["attempt-1", "verified.json"]
+    os.remove(first["path"])
+    assert run(params, Program())["changed"]

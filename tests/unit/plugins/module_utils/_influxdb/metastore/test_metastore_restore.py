@@ -123,7 +123,9 @@ def refused(site, program=never, **changes):
         run(site, program, **changes)
     reason = caught.value.facts.get("reason")
     has_raft = os.path.exists(os.path.join(site["meta_dir"], "raft.db"))
-    if reason == "running" or (reason in restore_task.PENDING and has_raft):
+    if reason == "running":
+        assert problem_of(caught.value) not in " ".join(run(site, program, True, **changes)["warnings"])
+    elif reason in restore_task.PENDING and has_raft:
         assert problem_of(caught.value) in run(site, program, True, **changes)["warnings"][0]
     else:
         with pytest.raises(FleetError):
@@ -293,6 +295,14 @@ def test_a_running_server_with_an_unknown_directory(site):
     assert "77 (/usr/bin/influxd -config /nosuch/influxdb.conf)" in message
 
 
+def test_a_running_2_x_is_another_server(site, tmp_path):
+    process(site, [b"/usr/bin/influxd"])
+    assert "is running on" in refused(site)
+    (tmp_path / "proc/77/fd").mkdir()
+    (tmp_path / "proc/77/fd/3").symlink_to("/var/lib/influxdb2/influxd.bolt")
+    assert run(site, Program())["changed"]
+
+
 CONFIG = "[data]\n  dir = \"/elsewhere\"\n[meta] # here\n  # dir = \"/nosuch\"\n  dir = \"{0}\"\n\n[http]\n"
 
 
@@ -363,7 +373,7 @@ FAILURES = [
     (other_passwords, None, "differs from the backup in passwords"),
     (fail, None, "No space left"),
     (nothing, Result(1, "", "restore: invalid metadata file\n"), "exit code 1): restore: invalid metadata file"),
-    (nothing, Result(124, "", ""), "exit code 124): no message"),
+    (nothing, Result(124, "", ""), "timed out after 60 seconds): no message"),
     (nothing, Result(127, "", "/usr/bin/influxd: No such file or directory"), "No such file"),
 ]
 
@@ -562,3 +572,17 @@ def test_a_killed_migration_does_not_overwrite_a_metastore_that_was_created_sinc
         run(site, Program(kill))
     write(os.path.join(site["meta_dir"], "meta.db"), files.metastore((5, files.database(b"new"))))
     assert 'drops database "new"' in refused(site)
+    leave_raft(site["meta_dir"])
+    assert "not restored from this backup" in refused(site)
+
+
+@pytest.mark.parametrize("leftover", ["other", "data/_internal/monitor/1"])
+def test_a_wrong_data_directory_is_no_pass(site, tmp_path, leftover):
+    (tmp_path / "influxdb" / "data").rename(tmp_path / "elsewhere")
+    (tmp_path / "influxdb" / leftover).mkdir(parents=True)
+    assert "set data_dir" in refused(site, **DEFAULTS)
+    assert "set data_dir" in refused(site, data_dir=str(tmp_path / "nosuch"))
+    assert run(site, never, True, data_dir=str(tmp_path / "elsewhere"), **DEFAULTS)["warnings"] == []
+    as_released = run(site, Program())
+    assert as_released["changed"]
+    assert "set data_dir" in as_released["warnings"][0]

@@ -236,4 +236,33 @@ def test_a_shard_that_will_be_deleted_is_not_called_hidden(site):
 def test_a_shard_that_a_blank_server_has_written_to_is_named(site):
     internal = files.database(b"_internal", files.policy(b"monitor", files.group(1, [1])))
     write(meta_db(site), files.message((2, 4), (3, 4), (8, 1), (9, 1), (5, internal)))
-    assert 'may be in shard 1 of "db"."rp"' in run(site, Program())["warnings"][0]
+    assert "data/db/rp/1" in run(site, Program())["warnings"][0]
+
+
+def test_points_in_the_files_of_another_shard_are_named_in_the_refusal(site, tmp_path):
+    write(meta_db(site), metastore(shards=[1, 2], cluster=4))
+    add_files(site, "data/_internal/monitor/2")
+    message = refused(site, force=True)
+    assert 'shard 2 of "db"."rp" are in {0}/influxdb/data/_internal/monitor/2'.format(tmp_path) in message
+    assert "drop_shards: [2]" in message
+    assert "influx_inspect export" in message
+    assert "stay on disk" not in message
+
+
+def test_a_hidden_shard_is_accepted_once_unless_it_has_returned(site):
+    write(meta_db(site), metastore(shards=[1, 2]))
+    add_files(site, "data/db/rp/2")
+    kept = run(site, Program(), force=True, drop_shards=[2])["kept"]
+    os.remove(meta_db(site))
+    assert run(site, Program())["dropped"]["shards"] == []
+
+    run(site, Program(), force=True, backup=kept)
+    os.remove(meta_db(site))
+    assert "drop_shards: [2]" in refused(site)
+
+
+def test_the_directories_above_a_kept_metastore_lead_to_it(site):
+    write(meta_db(site), metastore(users=[]))
+    parent = os.path.dirname(run(site, Program(), force=True)["kept"])
+    assert run(site, Program(), force=True, backup=parent)["dropped"]["users"] == ["ann"]
+    assert "replaced-2, replaced-1" in refused(site, force=True, backup=os.path.dirname(parent))

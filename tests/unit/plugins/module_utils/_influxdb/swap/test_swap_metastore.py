@@ -216,3 +216,15 @@ def test_the_member_of_a_cluster_is_refused_before_anything_is_changed(host):
     with pytest.raises(FleetError, match="belongs to a cluster of 3"):
         swap(host)
     assert host.running == OLD and host.meta() == META
+
+
+def test_a_metastore_that_was_created_after_a_kill_is_not_overwritten(host):
+    [migration] = data(host, metastore=metastore(host))
+    host.failing = {"restored": SystemExit()}
+    with pytest.raises(SystemExit):
+        migration.perform(print)
+    host.failing = {}
+    with open(host.path("meta", "meta.db"), "wb") as stream:
+        stream.write(files.metastore((5, files.database(b"new"))))
+    with pytest.raises(FleetError, match="not restored from this backup"):
+        migration.perform(print)
