@@ -192,6 +192,10 @@ hold-unsupported:
     `fleet_hold` is set, but the node cannot hold the package. In a rollback or recovery this is a warning. Holds are not supported with dnf 5,
     archives or Cloudant Local.
   action: Install the versionlock plugin, or set `fleet_hold=false` for the host.
+full-backup:
+  severity: [error, warning]
+  meaning: No full backup can be written. It is a warning if the run relies on an earlier one, resumes a change, or `fleet_backup_dir` is not set.
+  action: Follow the message. Accepting the finding only turns off the default backup before a one-way upgrade.
 hook-failed:
   severity: error
   meaning: The [preflight hook](../hooks.md#your-own-preflight-checks) failed, did not finish, or set an invalid finding.
@@ -385,7 +389,7 @@ rollback-none:
 rollback-removed:
   severity: error
   meaning: The `cleanup` playbook removed the backup that the rollback needs.
-  action: Restore the node from your own backup.
+  action: Return to a full backup with the `restore` playbook, or restore your own.
 server-interrupted:
   severity: [blocker, warning]
   meaning: The server's process ended while the run only inspected it. This blocks a new upgrade, unless the server restarted while it waited for its wave.

@@ -39,6 +39,7 @@ options:
       - C(footprint) lists what the run does on the node besides the package. The plan's node repeats it.
         C(idle_footprint) takes its place if the node keeps its version.
         C(routine_footprint) lists those items that the compact plan leaves out.
+      - C(full_backup) is the directory of the full backup that the change relies on. The plan's node repeats it.
       - C(hold) is C(due) if the run is to hold the package, or C(held) if it is also held already. The plan's node repeats it.
       - C(rollback_removed) says that the backup of the last upgrade was removed. A rollback then gets the error C(rollback-removed).
       - C(findings) is a list of dictionaries with C(id), C(severity) (C(error), C(blocker), C(warning) or C(info)), C(message)

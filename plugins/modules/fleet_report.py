@@ -47,7 +47,7 @@ options:
   nodes:
     description:
       - The results of each host. Only C(name) is required.
-      - The keys are C(name), C(cluster), C(from), C(to), C(outcome), C(fingerprint), C(upgrade_fingerprint), C(backup),
+      - The keys are C(name), C(cluster), C(from), C(to), C(outcome), C(fingerprint), C(upgrade_fingerprint), C(backup), C(full_backup),
         C(rollback_package), C(config), C(swap), C(timeline) and C(findings), as C(docs/report.schema.json) describes them for a node.
       - The outcome C(done) requires a complete or accepted C(fingerprint). C(nothing) requires the outcome's C(phase) to be C(verify),
         or a successful verification in the timeline.

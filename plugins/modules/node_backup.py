@@ -31,8 +31,9 @@ options:
       - V(copied) writes everything but the manifest, so the backup does not count yet.
       - V(finished) then writes the manifest.
       - V(absent) removes the backup that this node has left unfinished.
+      - V(inspected) only lists the node's finished backups.
     type: str
-    choices: [copied, finished, absent]
+    choices: [copied, finished, absent, inspected]
     required: true
   directory:
     description: The directory for backups. It must exist, unless it is C(full-backup) in O(state_dir).
@@ -107,7 +108,7 @@ EXAMPLES = r"""
 RETURN = r"""
 path:
   description: The backup.
-  returned: unless O(state=absent)
+  returned: with O(state=copied) or O(state=finished)
   type: str
 data:
   description: The path of each part of the data within the backup.
@@ -115,7 +116,7 @@ data:
   type: dict
 bytes:
   description: Its size, without holes. In check mode, an estimate.
-  returned: unless O(state=absent)
+  returned: with O(state=copied) or O(state=finished)
   type: int
 files:
   description: The number of its files.
@@ -137,13 +138,26 @@ shares_disk:
   description: Whether O(directory) is on a file system of the data.
   returned: in check mode
   type: bool
+backups:
+  description: Oldest first, each with C(name), C(path), C(version), C(began), C(bytes), C(files), C(proof) and C(members).
+  returned: with O(state=inspected)
+  type: list
+  elements: dict
+file_system:
+  description: Identifies the file system of O(directory) among all nodes.
+  returned: with O(state=inspected)
+  type: str
+shares_state_disk:
+  description: Whether O(state_dir) is on that file system too.
+  returned: with O(state=inspected)
+  type: bool
 reason:
   description: The kind of failure, such as V(directory), V(space), V(source), V(altered) or V(killed).
   returned: failure
   type: str
 """
 
-from ..module_utils._backup import writing
+from ..module_utils._backup import listing, writing
 from ..module_utils._backup.contents import Contents, measure
 from ..module_utils._backup.job import PATIENCE_SECONDS, Job, bounded
 from ..module_utils._backup.meter import Meter
@@ -157,7 +171,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ARGUMENTS = {
-    "state": {"type": "str", "choices": ["copied", "finished", "absent"], "required": True},
+    "state": {"type": "str", "choices": ["copied", "finished", "absent", "inspected"], "required": True},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "directory": {"type": "path"},
     "host": {"type": "str"},
@@ -176,6 +190,7 @@ ARGUMENTS = {
 }  # type: Dict[str, Dict[str, Any]]
 REQUIRED_IF = [
     ("state", "copied", ["directory", "host", "name", "product", "version", "data"]),
+    ("state", "inspected", ["directory", "host"]),
     ("state", "finished", ["directory", "host", "name"]),
 ]
 COPY_DATA = {
@@ -197,6 +212,9 @@ def _follow(options, work):
 def back_up(options, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     """Bring the backup into the requested state, or return the progress toward it."""
+    if options["state"] == "inspected":
+        directory = options["directory"]
+        return bounded(lambda: listing.inspect(directory, options["host"], options["state_dir"]), directory)
     if options["state"] == "absent":
         state_dir = os_path(options["state_dir"])
         if check_mode:

@@ -71,7 +71,6 @@ def step_files() -> dict[str, Path]:
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")  # Ansible imports deprecated names of its libraries
         engine = import_module("plugins.plugin_utils._engine.role")
-        registry = import_module("plugins.plugin_utils._products.registry")
     files = {}
     for role in engine.ROLES:
         for step in role.steps:

@@ -25,7 +25,10 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 IN_STATE_DIR = "full-backup"
 """The directory for a backup that an irreversible upgrade takes by default."""
+PACKAGE_STAGE = "full-backup-package"
+"""In the state directory: the running version's package, while a backup without an upgrade needs it."""
 NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*\Z")
+BESIDE_DATA = re.compile(r"[^/]\.dbfleet-")
 SQUASHED_ROOT = (99, 65534, 4294967294)
 """The ids of nobody, to whom NFS gives root's files by default."""
 FSTAB = "/etc/fstab"
@@ -98,6 +101,16 @@ def require_apart(directory, paths):
         if is_below(real, path):
             problem = "The backup directory {0} is within {1}, which is backed up".format(directory, path_text(path))
             raise FleetError(problem, remedy="choose a fleet_backup_dir outside it", reason="directory")
+
+
+def require_lasting(directory, state_dir):
+    # type: (str, str) -> None
+    """Refuse a directory among the collection's own files, which a cleanup removes."""
+    real = os.path.realpath(os_path(directory))
+    if is_below(real, os.path.realpath(state_dir)) or BESIDE_DATA.search(real):
+        problem = "The backup directory {0} is among the files that dbfleet.upgrade.cleanup removes".format(directory)
+        remedy = "choose a fleet_backup_dir outside the state directory and any *.dbfleet-* directory"
+        raise FleetError(problem, remedy=remedy, reason="directory")
 
 
 def require_private(path, forbidden=stat.S_IWGRP | stat.S_IWOTH):

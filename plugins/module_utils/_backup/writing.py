@@ -73,9 +73,11 @@ class Backup(object):
 
     def _require_location(self, contents):
         # type: (Contents) -> None
-        location.require_apart(self.directory, contents.tops())
+        own_directory = path_text(os.path.dirname(self.path))  # in /var/lib, that of a host "influxdb" is its data
+        location.require_apart(own_directory, contents.tops())
         if os.path.normpath(os_path(self.directory)) == os.path.join(self.state_dir, location.IN_STATE_DIR):
             return
+        location.require_lasting(own_directory, self.state_dir)
         location.require_directory(self.directory)
         location.require_mounted(self.directory)
         parent = os.path.dirname(self.path)

@@ -184,7 +184,7 @@ def role_of(info: Facts, products: Sequence[Facts], direction: str = "", groups:
         *installed_roles,
     ]
     roles = [role for role in by_priority if role]
-    if direction == "status":  # it describes the server, not a migration
+    if direction in ("status", "backup"):  # these concern the server, not a migration
         roles = [role for role in roles if not moves(role)]
     return roles[0] if roles else ""
 

@@ -34,6 +34,17 @@ def packages(hosts: Sequence[str], hostvars: HostVars, path: str) -> list[Packag
     return distinct
 
 
+def running_packages(hosts: Sequence[str], hostvars: HostVars) -> list[PackageRequest]:
+    """Return each distinct fleet_rollback_package."""
+    distinct = []
+    for host in hosts:
+        for source in package_sources(requested(host, hostvars), "rollback_package"):
+            request = _request(source, "")
+            if request not in distinct:
+                distinct.append(request)
+    return distinct
+
+
 def _requests_of(host: str, settings: HostSettings, path: str) -> list[PackageRequest]:
     """Return a host's target packages, and then its rollback packages."""
     is_migration = moves(path)

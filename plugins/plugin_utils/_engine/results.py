@@ -10,6 +10,7 @@ from collections import ChainMap
 from collections.abc import Sequence
 from typing import Final
 
+from .._node.full_backup import FINISHED
 from .._records import Facts, Finding, HostVars
 from .._records.change import (
     Backup,
@@ -22,6 +23,7 @@ from .._records.change import (
     Swap,
     Verification,
 )
+from .._records.full_backup import FinishedBackup
 from .._records.packages import RollbackPackage
 from .._records.plan import PlanEntry, PlanRecord, Versions
 from .._records.run import HostSettings
@@ -60,6 +62,7 @@ class NodeResults(Versions, total=False):
     fingerprint: Verification
     upgrade_fingerprint: Verification
     backup: Backup
+    full_backup: FinishedBackup
     rollback_package: RollbackPackage
     config: ConfigChanges
     handback: Handback
@@ -126,6 +129,8 @@ def _report_node(host: str, facts: Facts, plan_entry: PlanEntry) -> NodeResults:
     for section in ("outcome", "upgrade_fingerprint", "backup", "config", "handback", "scheduled_work", "swap"):
         if facts.get(f"fleet_{section}"):
             node[section] = facts[f"fleet_{section}"]
+    if full_backup := finished_backup(facts):
+        node["full_backup"] = full_backup
     if facts.get("fleet_rollback_staged"):
         node["rollback_package"] = facts["fleet_rollback_staged"]
 
@@ -152,6 +157,13 @@ def _report_node(host: str, facts: Facts, plan_entry: PlanEntry) -> NodeResults:
     return node
 
 
+def finished_backup(facts: Facts) -> FinishedBackup:
+    """Return the host's full backup, or {} if it has none that counts."""
+    if facts.get("fleet_backup_progress") != FINISHED:
+        return {}
+    return facts["fleet_full_backup"]
+
+
 def _marked_findings(facts: Facts) -> list[MarkedFinding]:
     """Return the host's findings, each with the key accepted."""
     settings: HostSettings = facts.get("fleet_wish") or {}
@@ -168,7 +180,7 @@ def _implied_outcome(facts: Facts, plan_entry: PlanEntry) -> Outcome:
     """Return the outcome of a host that has recorded none, or {} if its facts imply none."""
     if facts.get("fleet_entered"):  # Ansible runs no rescue for a lost connection
         return {"status": "unreachable", "phase": facts.get("fleet_phase_entered") or "gate", "reason": UNREACHABLE}
-    if facts.get("fleet_staging_wave"):
+    if facts.get("fleet_staging_wave") and plan_entry.get("state") != "later":
         return not_started("held", "the run stopped before its wave")
     if plan_entry.get("state") == "nothing" and is_verified(facts):
         return nothing_to_do(plan_entry)

@@ -12,7 +12,8 @@ from .._node.fleet import Fleet
 from .._node.packages import stage_installer
 from .._products.registry import PRODUCTS, UTILITIES
 from .._steps.scope import Role
-from .steps import change, controller, health, inspection, pacing, report, restart, review, rounds, stage
+from .backup_role import BACKUP
+from .steps import backup, change, controller, health, inspection, pacing, report, restart, review, rounds, stage
 from .usage import check_usage
 
 FLEET = Role(
@@ -45,6 +46,10 @@ FLEET = Role(
         stage.record_stage_failure,
         stage.check_installation,
         stage.stage_packages,
+        backup.survey_backup,
+        backup.open_backups,
+        backup.write_backup,
+        backup.finish_backup,
         change.enter,
         change.enter_phase,
         change.finish_phases,
@@ -74,4 +79,4 @@ FLEET = Role(
     ),
 )
 
-ROLES: tuple[Role[Any], ...] = (FLEET, *PRODUCTS, *UTILITIES)
+ROLES: tuple[Role[Any], ...] = (FLEET, BACKUP, *PRODUCTS, *UTILITIES)

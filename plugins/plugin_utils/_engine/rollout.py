@@ -62,6 +62,7 @@ class Rollout:
     skips_left: int  # of fleet_skip_refused, after the plan's own
     canaries: Collection[str]
     releases: Mapping[str, str]  # by node
+    postponed: Collection[str] = ()  # by fleet_pause_after; they take part only in their cluster's full backup
 
     @classmethod
     def of(cls, plan: PlanRecord) -> Rollout:
@@ -79,6 +80,7 @@ class Rollout:
             skips_left=count_of(plan["skip_refused"], len(plan["nodes"])) - len(skipped),
             canaries=set(plan["canaries"]),
             releases=releases,
+            postponed=[node["name"] for node in plan["nodes"] if node["state"] == "later"],
         )
 
     @property
@@ -101,7 +103,7 @@ class Rollout:
                 return f"{names(relapsed)} did not stay healthy after the upgrade"
             not_ready = _having(states, states, State.NOT_READY)
             # A node that is not queued has the new version already, and has failed its verification.
-            if unverified := sorted(set(not_ready).difference(self.queue)):
+            if unverified := sorted(set(not_ready).difference(self.queue, self.postponed)):
                 return f"{names(unverified)} could not be verified"
             if len({self.cluster_of[name] for name in not_ready}) > self.skips_left:
                 return f"{names(not_ready)} could not be staged (fleet_skip_refused)"
@@ -195,7 +197,8 @@ class Rollout:
         for number, wave in enumerate(self.waves, 1):
             for name in wave:
                 first_wave.setdefault(self.cluster_of[name], number)
-        return {name: first_wave[self.cluster_of[name]] for name in self.queue}
+        postponed = [name for name in self.postponed if self.cluster_of[name] in first_wave]
+        return {name: first_wave[self.cluster_of[name]] for name in (*self.queue, *postponed)}
 
     def attendance(self, absent: Collection[str]) -> dict[str, set[int]]:
         """Return each node's own wave, and the later ones before which its health is checked.

@@ -16,7 +16,7 @@ from .._records.plan import PlanRecord
 from .._records.run import HostSelection, RunInfo, RunSettings, RunStart
 from .._report.artifacts import job_name
 from .hooks import hook_files
-from .packages import packages
+from .packages import packages, running_packages
 from .peers import outside_peers
 from .settings import deadline_time, requested, require_current, settings, soak_seconds
 from .undo import run_ids
@@ -81,6 +81,8 @@ def _read_input(result: RunStart, run: RunInfo, hostvars: HostVars, selection: H
         result["peers"] = outside_peers(hosts, hostvars, selection)
     if direction == "upgrade":
         result["packages"] = packages(hosts, hostvars, run["path"])
+    elif direction == "backup":
+        result["packages"] = running_packages(hosts, hostvars)
 
 
 def _read_rollout(run_settings: RunSettings) -> None:

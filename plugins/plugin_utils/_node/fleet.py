@@ -36,6 +36,7 @@ from .._records.change import (
     Verification,
 )
 from .._records.container import Container
+from .._records.full_backup import BackupSurvey, FinishedBackup
 from .._records.node import LiveProcess, LockResult, NodeState, NodeSummary, Recovery, Slurped, StateInfo, Usage
 from .._records.packages import (
     DisplacedPackage,
@@ -68,6 +69,9 @@ class Run(Scope):
     input_error = Fact[str]()
     planning = LargeFact[Planning]()
     planned = LargeFact[list[str]]()  # the nodes to change, to verify or to unlock
+    backed_up = LargeFact[list[str]]([])  # the nodes that get a full backup
+    reused_backups = LargeFact[dict[str, FinishedBackup]]({})  # of those that rely on an earlier one
+    backup_obstacle = Fact("")  # why no node will change, so that none needs its backup
     resumes_first = Fact(False)  # interrupted nodes go before the staging of other clusters
     queue = Fact[list[str]]()
     batch_sizes = Fact[list[int]]()
@@ -184,8 +188,12 @@ class Fleet(Scope):
     config = Fact[ConfigChanges]({})  # the report's section
     installation = Fact[InstallInfo]({})
     displaced = Fact[list[DisplacedPackage]]([])
+    one_way_findings = Fact[list[Finding]]([])  # these ask for a full backup, on which their remedy depends
+    backup_survey = Fact[BackupSurvey]({})
 
     # Set by stage:
+    backup_progress = Fact("")  # of the full backup: due, copied or finished
+    full_backup = Fact[FinishedBackup]({})  # it counts only once it is finished
     new_package = Fact[StagedPackage]({})
     old_package = Fact[StagedPackage]({})
     displaced_packages = Fact[list[SwapPackage]]([])
@@ -218,7 +226,7 @@ class Fleet(Scope):
 
     @property
     def direction(self) -> str:
-        """The kind of run: upgrade, rollback, recover or status."""
+        """The kind of run: upgrade, rollback, recover, status, backup or restore."""
         run_info: RunInfo | None = self.run.variables.get("fleet_run")
         if not run_info:  # a user's playbook may call a role's detect without starting a run
             return "upgrade"

@@ -71,7 +71,7 @@ def describe_target(fleet: Fleet, installed: str = "", version: str = "") -> Pac
 
 def find_rollback_package(fleet: Fleet, name: str, version: str) -> PackageInfo | StagedPackage:
     """Return the package that a rollback would use, with its source; or the error, with msg. Changes nothing."""
-    if fleet.rollback_package and fleet.packages["old"].get("source") != "repository":
+    if fleet.packages["old"] and fleet.packages["old"].get("source") != "repository":
         return fleet.packages["old"]
     return fleet.host.dry_run.attempt(NODE_PACKAGE, **_options(fleet, name, version), sources=_old_sources(fleet))
 
@@ -142,7 +142,7 @@ def stage_packages(fleet: Fleet, name: str, installed: str, sha256: str = "", ol
     fleet.old_package = {}
     fleet.rollback_staged = {}
     if not fleet.has_finding("rollback-none"):
-        _stage_rollback_package(fleet, old_name or name, installed)
+        stage_rollback_package(fleet, old_name or name, installed)
     fleet.displaced_packages = [_stage_displaced(fleet, package) for package in fleet.displaced]
     fleet.staged_detail = _describe_staged(fleet)
 
@@ -160,11 +160,15 @@ def _stage_target(fleet: Fleet, name: str, planned_sha256: str) -> None:
     )
 
 
-def _stage_rollback_package(fleet: Fleet, name: str, version: str) -> None:
+def stage_rollback_package(fleet: Fleet, name: str, version: str, directory: str = "") -> None:
+    """Stage the package of the running version, by default beside the target."""
     package = fleet.packages["old"]
+    options = _options(fleet, name, version)
+    if directory:
+        options["dest"] = directory
     fleet.old_package = fleet.host.call(
         NODE_PACKAGE,
-        **_options(fleet, name, version),
+        **options,
         src=package.get("path"),
         sources=_old_sources(fleet),
         sha256=package.get("sha256"),

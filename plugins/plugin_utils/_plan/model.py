@@ -203,6 +203,7 @@ class Node:
     routine_footprint: tuple[str, ...] = ()
     idle_footprint: tuple[str, ...] = ()  # if the node keeps its version
     hold: str = ""  # held or due, if fleet_hold applies
+    full_backup: str = ""  # the directory, if the change has one
     excluded: str = ""  # why the run must not change it
     failed_phase: str = ""  # of its last attempt with the same package
     upgraded: bool = False  # by an earlier run, to its target
@@ -261,6 +262,7 @@ def read_node(entry: Any) -> Node:
         routine_footprint=tuple(data.texts("routine_footprint")),
         idle_footprint=tuple(data.texts("idle_footprint")),
         hold=data.text("hold"),
+        full_backup=data.text("full_backup"),
         excluded=data.text("excluded"),
         failed_phase=data.text("failed_phase"),
         upgraded=data.flag("upgraded", default=False),
@@ -351,6 +353,7 @@ class PlannedNode:
     hooks: tuple[Hook, ...] = ()
     footprint: tuple[str, ...] = ()
     hold: str = ""  # held or due, if fleet_hold applies
+    full_backup: str = ""  # the directory, if the change has one
     reason_kind: str = ""
     routine_footprint: tuple[str, ...] = field(default=(), compare=False)  # only for the terminal
 
@@ -389,6 +392,7 @@ class PlannedNode:
             "hook_sha256": {hook.name: hook.sha256 for hook in self.hooks},
             "footprint": list(self.footprint),
             "hold": self.hold,
+            "full_backup": self.full_backup,
             "from": self.from_version,
             "to": self.to_version,
         }
@@ -408,6 +412,7 @@ def plan_entry(node: Node, options: Options, state: str, reason: str = "") -> Pl
         reason=reason,
         hooks=node.hooks,
         hold=node.hold,
+        full_backup=node.full_backup,
         footprint=node.idle_footprint if state == NOTHING else (),
     )
 
@@ -446,6 +451,7 @@ def _read_planned_node(data: Reader) -> PlannedNode:
         hooks=_read_hooks(data),
         footprint=tuple(data.texts("footprint")),
         hold=data.text("hold"),
+        full_backup=data.text("full_backup"),
         backup_id=data.text("backup_id"),
         package=read_package_facts(data.part("package")),
     )

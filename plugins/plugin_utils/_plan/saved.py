@@ -6,6 +6,7 @@
 
 The plans must agree in their settings, their canaries and the order within each cluster, and for each node in its
 cluster, versions, path, package, hooks and hold. A saved plan that was refused always differs, and so does a new node.
+A full backup may be added, but not moved or left out.
 
 Progress is no difference, and a part of the plan may run: a node may have reached its target, be refused, or be absent.
 The others may then move to other waves.
@@ -114,6 +115,8 @@ def _different_goal(before: PlannedNode, now: PlannedNode) -> Iterable[str]:
 def _different_work(before: PlannedNode, now: PlannedNode) -> Iterable[str]:
     """Yield the differences in what the run would do to a node."""
     yield from _different_hooks(before, now)
+    if before.full_backup and before.full_backup != now.full_backup:
+        yield f"The full backup of {now.name} changed from {before.full_backup} to {now.full_backup or 'none'}"
     if before.image and before.image != now.image:
         yield f"The image of {now.name} changed from {before.image} to {now.image or 'a package'}"
     elif not _is_approved_package(before, now):

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Literal, TypedDict
 
-from . import Facts, ModuleResult
+from . import Facts, Finding, ModuleResult
 from .container import Container
 
 
@@ -61,3 +61,33 @@ class CopiedBackup(ModuleResult, total=False):
 class BackupProof(TypedDict):
     method: Literal["started", "read"]
     detail: str  # what was served, or why no trial was possible
+
+
+class FinishedBackup(TypedDict, total=False):
+    """fleet_full_backup, and an item of the result backups of node_backup."""
+
+    name: str
+    path: str
+    version: str
+    began: float
+    bytes: int
+    files: int
+    proof: BackupProof
+    members: list[str]
+    reused: bool  # an earlier run wrote it
+
+
+class BackupSurvey(TypedDict, total=False):
+    """fleet_backup_survey: whether a node can be backed up. With an error, only the first group is certain."""
+
+    directory: str
+    is_default: bool  # the user has not asked for it
+    version: str
+    members: list[str]
+    backups: list[FinishedBackup]
+
+    error: Finding
+    bytes: int
+    file_system: str
+    free_bytes: int
+    other_bytes: int  # what the upgrade itself needs on that file system

@@ -50,6 +50,7 @@ class PlannerNode(TypedDict, total=False):
     routine_footprint: list[str]
     idle_footprint: list[str]
     hold: str
+    full_backup: str
     excluded: str
     failed_phase: str
     upgraded: bool
@@ -108,6 +109,7 @@ class PlanEntry(Versions, total=False):  # pylint: disable=inherit-non-class
     hook_sha256: dict[str, str]  # of their files
     footprint: list[str]
     hold: str
+    full_backup: str
 
 
 class PlanFinding(FindingDetails):

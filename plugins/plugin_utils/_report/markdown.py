@@ -241,6 +241,8 @@ def _swap_step(step: SwapStepReport) -> str:
 def _backup(node: NodeReport) -> str:
     """Describe a node's backup, snapshot and old package."""
     sentences = []
+    if full := node["full_backup"]:
+        sentences.append(f"Full backup: {code(full['path'] or '?')}.")
     backup = node["backup"]
     if backup:
         checks = "; ".join(backup["verified"]) or "NOT verified"

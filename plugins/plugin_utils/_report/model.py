@@ -200,6 +200,7 @@ def _node_report(node: Evidence, planned: PlanEntryReport, run: RunDetails, plan
         "clients": node["clients"],
         "scheduled_work": node["scheduled_work"],
         "backup": node["backup"],
+        "full_backup": node["full_backup"],
         "rollback_package": node["rollback_package"],
         "config": node["config"],
         "handback": node["handback"],

@@ -93,6 +93,23 @@ class BackupReport(TypedDict):
     snapshot: SnapshotReport | None
 
 
+class ProofReport(TypedDict):
+    method: str | None
+    detail: str | None
+
+
+class FullBackupReport(TypedDict):
+    name: str | None
+    path: str | None
+    version: str | None
+    began: float | None
+    bytes: int | None
+    files: int | None
+    proof: ProofReport | None
+    members: list[str]
+    reused: bool
+
+
 class RollbackPackageReport(TypedDict):
     path: str | None
     source: str | None
@@ -170,6 +187,7 @@ Evidence = TypedDict(
         "clients": ClientsReport | None,
         "scheduled_work": ScheduledWorkReport | None,
         "backup": BackupReport | None,
+        "full_backup": FullBackupReport | None,
         "rollback_package": RollbackPackageReport | None,
         "config": ConfigReport | None,
         "handback": HandbackReport | None,

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from . import clients, fold, interruptions, not_checked, overview, release_notes, scheduled_work
+from . import clients, fold, full_backup, interruptions, not_checked, overview, release_notes, scheduled_work
 from . import formatting as fmt
 from .records import Line, PlanFindingReport, Report
 
@@ -38,6 +38,7 @@ class Sections:
         self.rows = overview.rows(nodes)
         self.fleet_findings = overview.findings(nodes)
         self.listings = [
+            Listing("full-backups", full_backup.TITLE, full_backup.lines(nodes)),
             Listing("scheduled", scheduled_work.TITLE, overview.scheduled(nodes)),
             Listing("not-checked", not_checked.TITLE, report["not_checked"]),
             Listing("release-notes", release_notes.TITLE, notes, release_notes.LEAD),

@@ -15,6 +15,7 @@ from . import (
     clients,
     comparisons,
     fold,
+    full_backup,
     handback,
     next_steps,
     not_checked,
@@ -63,6 +64,7 @@ def summary(
     lines += _client_lines(report["clients"])
     if not (plan_shown and _ended_with_plan(report)):
         lines += _node_table(nodes)
+    lines += _section(full_backup.TITLE, full_backup.lines(nodes), has_report=bool(page))
     lines += _section(scheduled_work.TITLE, overview.scheduled(nodes), has_report=bool(page))
     lines += _section(not_checked.TITLE, report["not_checked"], has_report=bool(page))
     lines += _handback_lines(report["handback"])

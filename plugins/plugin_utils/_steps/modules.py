@@ -12,6 +12,7 @@ from typing import Generic, TypeVar
 from .._records import ModuleResult
 from .._records.change import Copies, HandbackResult, Service, Swap
 from .._records.container import ContainerResult
+from .._records.full_backup import CopiedBackup
 from .._records.node import LockResult, Slurped, StateInfo
 from .._records.packages import InstallInfo, PackageInfo, StagedPackage
 from .._records.plan import Planning
@@ -29,6 +30,7 @@ class Module(Generic[R]):
 
 FLEET_PACKAGE = Module("fleet_package", PackageInfo)
 FLEET_PLAN = Module("fleet_plan", Planning)
+NODE_BACKUP = Module("node_backup", CopiedBackup)
 NODE_CONTAINER = Module("node_container", ContainerResult)
 NODE_COPIES = Module("node_copies", Copies)
 NODE_HANDBACK = Module("node_handback", HandbackResult)

@@ -10,7 +10,7 @@ argument_specs:
         description:
           - Set by the playbook. V(recover) undoes an interrupted change and releases its locks. V(rollback) undoes the last upgrade.
         type: str
-        choices: [upgrade, recover, rollback, status]
+        choices: [upgrade, recover, rollback, status, backup, restore]
         default: upgrade
       fleet_path:
         description: The role that upgrades the nodes, or C(auto) to choose it by what is installed. Set by the playbook.

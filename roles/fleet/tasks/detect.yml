@@ -20,9 +20,9 @@
         rolespec_validate: false
 
     # One condition for all, because even a skipped task costs a process for each host.
-    - name: Check the hooks and the peers, and run the preflight hook
+    - name: Check the hooks, the peers and the full backup, and run the preflight hook
       ansible.builtin.include_tasks: optional_checks.yml
-      when: fleet_hook_files | length > 0 or fleet_preflight_tasks | length > 0 or fleet_peers | length > 0
+      when: fleet_hook_files | length > 0 or fleet_preflight_tasks | length > 0 or fleet_peers | length > 0 or __fleet_backs_up
 
   rescue:
     - name: Report the check that could not run

@@ -16,3 +16,7 @@
 - name: Run the preflight hook
   ansible.builtin.include_tasks: hook_preflight.yml
   when: fleet_preflight_tasks | length > 0
+
+- name: Check the full backup
+  ansible.builtin.include_tasks: full_backup_check.yml
+  when: __fleet_backs_up

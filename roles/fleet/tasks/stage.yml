@@ -24,9 +24,10 @@
       dbfleet.upgrade.fleet_step: {step: fleet.finish_stage}
       when: fleet_staging_wave == 0
 
-    - name: Repeat the hooks that an earlier run did not finish
-      ansible.builtin.include_tasks: hooks_final.yml
-      when: fleet_hooks_pending and fleet_plan_node.state == 'nothing'
+    # One condition for both, because even a skipped task costs a process for each host.
+    - name: Repeat unfinished hooks, or write the full backup
+      ansible.builtin.include_tasks: after_stage.yml
+      when: (fleet_hooks_pending and fleet_plan_node.state == 'nothing') or fleet_backup_progress == 'due'
 
   rescue:
     - name: Record why the node is not ready

@@ -3,6 +3,7 @@
 __fleet_run: "{{ hostvars['localhost'].fleet_run
   | mandatory('This entry point cannot run alone. Run a whole playbook, such as dbfleet.upgrade.fleet, without --start-at-task.') }}"
 __fleet_upgrades: "{{ __fleet_run.direction == 'upgrade' }}"
+__fleet_backs_up: "{{ (fleet_backup_dir not in ['', none] or fleet_one_way_findings | length > 0) and __fleet_upgrades }}"
 __fleet_started: "{{ fleet_outcome.phase | default('') != 'gate' }}"
 __fleet_succeeded: "{{ fleet_outcome.status | default('') in ['done', 'nothing', 'waiting'] }}"
 

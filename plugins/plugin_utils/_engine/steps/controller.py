@@ -19,12 +19,13 @@ from ..._node.fleet import Fleet
 from ..._node.inventory import playbook_group, possible_peers
 from ..._records import Facts
 from ..._records.packages import PackageRequest, RequestedPackage
-from ..._records.plan import PlannerOptions, Planning
+from ..._records.plan import PlannerNode, PlannerOptions, Planning
 from ..._records.run import HostSelection, RunInfo, RunSettings
 from ..._steps.errors import reason
 from ..._steps.modules import FLEET_PACKAGE, FLEET_PLAN
 from ..._steps.scope import flag
 from .. import waves
+from ..backup_plan import BackupPlan
 from ..detection import plan_nodes
 from ..packages import architecture_errors
 from ..spelling import spelling_warning
@@ -162,7 +163,10 @@ def _package_errors(results: list[RequestedPackage]) -> str:
 def plan(fleet: Fleet) -> None:
     """Compute the plan, and select the nodes that the rest of the run works on."""
     run = fleet.run
-    result = _call_planner(fleet)
+    nodes = plan_nodes(run.selected_hosts, fleet.host.hostvars, fleet.direction)
+    backups = BackupPlan(nodes, fleet.host.hostvars)
+    backups.decide()
+    result = _call_planner(fleet, nodes)
     if "plan" in result:
         run.planning = result
     else:
@@ -172,16 +176,18 @@ def plan(fleet: Fleet) -> None:
     if is_dry_run or run.planning["verdict"] == "refused":
         run.planned = []
     else:
-        run.planned = waves.planned(run.plan, fleet.host.hostvars)
+        run.backed_up = backups.written_in(run.plan)
+        run.reused_backups = backups.reused
+        planned = waves.planned(run.plan, fleet.host.hostvars)
+        run.planned = list(dict.fromkeys([*planned, *run.backed_up]))
     is_upgrading = bool(run.planned) and fleet.direction == "upgrade"
     run.resumes_first = is_upgrading and waves.resumes_first(run.plan, fleet.host.hostvars)
 
 
-def _call_planner(fleet: Fleet) -> Planning:
+def _call_planner(fleet: Fleet, nodes: list[PlannerNode]) -> Planning:
     """Return the result of fleet_plan, also if it failed."""
     run = fleet.run
     settings = run.settings
-    nodes = plan_nodes(run.selected_hosts, fleet.host.hostvars, fleet.direction)
     if settings["rollback_run"]:
         nodes = without_bystanders(nodes, fleet.host.hostvars)
         if not nodes:

@@ -59,7 +59,7 @@ def connect(fleet: Fleet) -> None:
     found.reset()
     review.bind_to_saved_plan(fleet)
     run_start = fleet.run.start
-    probe_result = _probe(fleet)
+    probe_result = probe_node(fleet)
     probe = probe_result["stdout"]
     fleet.machine = machine(probe_result)
     fleet.journal_size = lock_commands.journal_size(probe)
@@ -78,12 +78,12 @@ def connect(fleet: Fleet) -> None:
         return
     announce(fleet, "preflight", "started")
     try:
-        _select_server(fleet)
+        select_server(fleet)
     except AnsibleConnectionFailure as error:  # as a finding, it reaches the plan
         raise FleetError(str(error)) from error
 
 
-def _probe(fleet: Fleet) -> Result:
+def probe_node(fleet: Fleet) -> Result:
     """Run PROBE on the node. Without a connection, the result has msg and no output."""
     commands = [PROBE.format(shlex.quote(fleet.state_dir)), lock_commands.measure_journal(fleet.state_dir)]
     try:
@@ -92,7 +92,7 @@ def _probe(fleet: Fleet) -> Result:
         return {"msg": str(error), "stdout": ""}
 
 
-def _select_server(fleet: Fleet) -> None:
+def select_server(fleet: Fleet) -> None:
     """Select the server's container, if it has one, and the role that handles it."""
     if fleet.container or fleet.image:
         containers.select(fleet)

@@ -48,6 +48,8 @@ def queue(fleet: Fleet) -> None:
     run.batch_sizes = waves.batch_sizes(run.plan)
     attendance = rollout.attendance(absent={name for name in states if states[name] == State.NOT_READY})
     first_wave = min((min(attended) for attended in attendance.values()), default=1)
+    for name in set(run.backed_up).intersection(rollout.postponed):
+        attendance[name] = set()
     for name, attended in attendance.items():
         staging_wave = fleet.host.hostvars[name].get("fleet_staging_wave", 0)
         if staging_wave >= first_wave:  # otherwise it is staged already, or left out with its cluster
@@ -92,7 +94,7 @@ def open_wave(fleet: Fleet) -> None:
     candidates = starting(rollout.decide(fleet.wave, states, is_late))
     run.wave_timing = {"soak": soak if candidates else 0, "late": is_late, "soaking": is_soaking}
     clusters = {rollout.cluster_of[name] for name in candidates}
-    run.staging = [name for name in rollout.queue if rollout.cluster_of[name] in clusters]
+    run.staging = [name for name in rollout.staging_waves() if rollout.cluster_of[name] in clusters]
     if candidates and soak:
         console.show(f"Soak time before wave {fleet.wave} (fleet_soak_time)")
     if candidates and (has_started or soak):

@@ -6,7 +6,8 @@
 
 A node that is to change is locked before anything is staged. It becomes ready only if staging has added no error, and
 no blocker that is not accepted; a failure refuses it. A node that already has its version gets its outcome here, and
-is locked only to finish what is outstanding: an earlier run's lock or hooks, or a hold.
+is locked only to finish what is outstanding: an earlier run's lock or hooks, or a hold. A postponed node comes here
+only for the full backup of its cluster.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from ....module_utils._evidence import is_gap, noted_difference
 from ....module_utils._node_state import CHANGE
 from ....module_utils._verdict import objection
 from ..._ansible import console, keeper
-from ..._node import live_process
+from ..._node import full_backup, live_process
 from ..._node import packages as staging
 from ..._node.checks import blocker_messages
 from ..._node.fleet import Fleet
@@ -58,7 +59,8 @@ def lock(fleet: Fleet) -> None:
         fleet.plan_node = entry
 
     has_outstanding_work = fleet.recovery.get("locked") or fleet.hooks_pending or fleet.hold_state == "due"
-    if will_change or has_outstanding_work:
+    is_prepared = will_change or entry["state"] == "later"
+    if is_prepared or has_outstanding_work:
         fleet.lock = fleet.host.call(
             NODE_LOCK,
             state_dir=fleet.state_dir,
@@ -71,7 +73,7 @@ def lock(fleet: Fleet) -> None:
         )
         if fleet.lock.get("at_risk"):
             pulse.hurry(fleet)
-    if will_change:
+    if is_prepared:
         require_unchanged(fleet)
         fleet.staging_wave = _staging_wave(fleet)
         if not fleet.staging_wave:
@@ -107,6 +109,13 @@ def finish_stage(fleet: Fleet) -> None:
         fleet.findings = bind_late_findings(fleet, fleet.findings)
         _show_late_findings(fleet)
         fail_on(". ".join(blocker_messages(fleet.findings, fleet.accept)))
+    if fleet.host.name in fleet.run.backed_up:  # steps/backup.py goes on
+        fleet.backup_progress = full_backup.DUE
+        return
+    if reused := fleet.run.reused_backups.get(fleet.host.name):
+        fleet.full_backup = reused
+        fleet.backup_progress = full_backup.FINISHED
+    if fleet.plan_node["state"] == "upgrade":
         announce(fleet, "stage", "ok", fleet.staged_detail)
     elif adopts(fleet):
         adopted = {fleet.state["latest"]: fleet.state["running"]}

@@ -127,7 +127,7 @@ def check_upgrade(db: CloudantDb) -> None:
         new_default_ini = db.candidate.get("defaults") or ""
     fleet.findings += edited_default_findings(package_check, db.etc_dir, files, new_default_ini)
     fleet.findings += rollback_package_findings(rollback_package)
-    fleet.findings += formats.conversion_findings(node["version"], target)
+    fleet.one_way_findings = formats.conversion_findings(node["version"], target)
     packages.check_installation(fleet, db.candidate, service=node["service"]["name"])
 
 

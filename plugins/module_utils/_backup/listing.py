@@ -1,0 +1,73 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Lists a host's finished backups, and identifies their file system. Only the manifests are read."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from .._errors import FleetError
+from .._host.paths import free_space, os_path, path_text
+from .._host.procfs import read_text
+from . import location, manifest
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+NETWORK_TYPES = ("nfs", "nfs4", "cifs", "smb3", "ceph", "lustre", "fuse.glusterfs", "fuse.sshfs")
+LOOPBACK = ("localhost", "127.", "[::1]")
+"""Behind such a server, as with a TLS tunnel, each node may have other storage."""
+
+
+def inspect(directory, host, state_dir):
+    # type: (str, str, str) -> Dict[str, Any]
+    """Return the result of node_backup's state inspected."""
+    backups = []
+    for name in location.backups(directory, host):
+        path = location.path_of(directory, host, name)
+        try:
+            written = manifest.read(path)
+            manifest.require_own(path, written, host)
+        except FleetError:  # a restore would refuse it
+            continue
+        backups.append(_summary(path, written))
+    device = free_space(os_path(directory))["device"]
+    return {
+        "changed": False,
+        "backups": sorted(backups, key=lambda backup: backup["began"]),
+        "file_system": file_system(device),
+        "shares_state_disk": device == free_space(os_path(state_dir))["device"],
+    }
+
+
+def _summary(path, written):
+    # type: (str, Dict[str, Any]) -> Dict[str, Any]
+    return {
+        "name": path_text(os.path.basename(path)),
+        "path": path_text(path),
+        "version": written["version"],
+        "began": written["began"],
+        "bytes": written["allocated_bytes"],
+        "files": written["files"],
+        "proof": written["proof"],
+        "members": written["server"].get("members", []),
+    }
+
+
+def file_system(device, proc="/proc"):
+    # type: (int, str) -> str
+    """Return a name that two nodes have in common only if they share the file system."""
+    number = "{0}:{1}".format(os.major(device), os.minor(device))
+    for line in read_text(proc + "/self/mountinfo").splitlines():
+        mount, _separator, origin = line.partition(" - ")
+        kind, source = origin.split(" ")[:2]
+        is_remote = kind in NETWORK_TYPES and not source.lstrip("/").startswith(LOOPBACK)
+        if is_remote and mount.split()[2] == number:
+            return source
+    return "{0} {1}".format(read_text(proc + "/sys/kernel/random/boot_id").strip(), number)

@@ -1,0 +1,178 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Decides which nodes of an upgrade get a full backup, from their surveys. Nothing here calls a module.
+
+A cluster is restored from one backup of all its members. So a run writes one only if it has every member, and none has
+begun the upgrade. Otherwise it relies on the newest one of the running versions, which thus stays the newest.
+
+A requested backup that is impossible is an error. A default one is left out with a warning, and so is that of a cluster
+with an interrupted member, which may be out of service. Only mounts of the same name are known to be shared.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from ...module_utils._errors import FleetError
+from .._node.checks import blocking_findings, finding, some
+from .._node.full_backup import FINDING, error_finding
+from .._records import Finding, HostVars
+from .._records.full_backup import BackupSurvey, FinishedBackup
+from .._records.plan import PlannerNode, PlanRecord
+from .._report.formatting import size, timestamp
+from .._versions import same
+
+RESTORE = "to undo it, run dbfleet.upgrade.restore, which returns to the full backup without the writes since"
+
+
+def shortages(surveys: Mapping[str, BackupSurvey]) -> dict[str, FleetError]:
+    """Return the error of each node whose file system cannot hold all that these nodes write to it."""
+    names_by_file_system: dict[str, list[str]] = {}
+    for name, survey in surveys.items():
+        names_by_file_system.setdefault(survey["file_system"], []).append(name)
+    errors = {}
+    for names in names_by_file_system.values():
+        needed = sum(surveys[name]["bytes"] + surveys[name]["other_bytes"] for name in names)
+        free = max(surveys[name]["free_bytes"] for name in names)
+        if not free or needed <= free:  # each has passed its own check, so 0 means that the mount reports no size
+            continue
+        remedy = "free some, or choose another fleet_backup_dir"
+        for name in names:
+            directory = surveys[name]["directory"]
+            problem = f"There is not enough disk space to back up {some(names)}: {directory} has {size(free)} free"
+            errors[name] = FleetError(problem, size(needed), remedy)
+    return errors
+
+
+class BackupPlan:
+    """Adds its findings and side effects to the planner's nodes."""
+
+    def __init__(self, nodes: Sequence[PlannerNode], hostvars: HostVars) -> None:
+        self._nodes = {node["name"]: node for node in nodes}
+        self._hostvars = hostvars
+        self._surveys: dict[str, BackupSurvey] = {}
+        for name in self._nodes:
+            if survey := hostvars[name].get("fleet_backup_survey"):
+                self._surveys[name] = survey
+        self._to_write: list[list[str]] = []
+        self.reused: dict[str, FinishedBackup] = {}
+
+    def decide(self) -> None:
+        for members in self._clusters():
+            self._decide_cluster(members)
+        self._check_space()
+        for members in self._to_write:
+            self._announce(members)
+        for name, node in self._nodes.items():
+            for one_way in self._hostvars[name].get("fleet_one_way_findings", ()):
+                remedy = RESTORE if node.get("full_backup") else one_way["remedy"]
+                node["findings"].append(finding(one_way["id"], one_way["severity"], one_way["message"], remedy))
+
+    def written_in(self, plan: PlanRecord) -> list[str]:
+        """Return the nodes that this run backs up. A postponed one is among them if another member changes."""
+        changing = {node["name"] for node in plan["nodes"] if node["state"] == "upgrade"}
+        postponed = {node["name"] for node in plan["nodes"] if node["state"] == "later"}
+        names = []
+        for members in self._to_write:
+            if changing.intersection(members):
+                names += [name for name in members if name in changing or name in postponed]
+        return names
+
+    def _clusters(self) -> list[list[str]]:
+        """Return the members of each cluster. A node that could not be queried knows only itself."""
+        views = [survey["members"] for survey in self._surveys.values()]
+        clusters = []
+        seen: set[str] = set()
+        for members in sorted(views, key=len, reverse=True):
+            if not seen.issuperset(members):
+                clusters.append(members)
+                seen.update(members)
+        return clusters
+
+    def _decide_cluster(self, members: list[str]) -> None:
+        surveyed = [name for name in members if name in self._surveys]
+        others = [name for name in members if name not in self._surveys]
+        errors = {name: self._surveys[name]["error"] for name in surveyed if "error" in self._surveys[name]}
+        present = [self._nodes[name] for name in members if name in self._nodes]
+        is_resumed = any(self._is_resumed(node) for node in present)
+        if not others and not is_resumed:
+            if errors:
+                self._omit(errors)
+            else:
+                self._to_write.append(members)
+            return
+
+        if self._reuse(surveyed, members):
+            return
+        if is_resumed:
+            problem = "The interrupted upgrade goes first, and there is no full backup from before it"
+            error = FleetError(problem, remedy="run dbfleet.upgrade.backup afterwards")
+            self._omit({name: errors.get(name, error_finding(error)) for name in surveyed}, is_optional=True)
+        elif errors or any(blocking_findings(node["findings"], node["accept"]) for node in present):
+            self._omit(errors)  # a member that is refused has no survey
+        else:
+            error = FleetError(
+                f"A cluster is backed up as a whole, but this run does not back up {some(others)}",
+                remedy="set fleet_backup_dir for all members, and first run dbfleet.upgrade.backup on all of them",
+            )
+            self._omit(dict.fromkeys(surveyed, error_finding(error)))
+
+    def _is_resumed(self, node: PlannerNode) -> bool:
+        facts = self._hostvars[node["name"]]
+        return bool(node["unfinished"] or node["hooks_pending"] or facts.get("fleet_found_out"))
+
+    def _reuse(self, surveyed: list[str], members: list[str]) -> bool:
+        """Choose the newest backup that all these members have of their versions. Return whether there is one."""
+        usable = {name: _usable_backups(self._surveys[name], members) for name in surveyed}
+        common = list(usable[surveyed[0]])
+        for backups in usable.values():
+            common = [backup_name for backup_name in common if backup_name in backups]
+        if not common:
+            return False
+        newest = common[-1]
+        began = min(backups[newest]["began"] for backups in usable.values())
+        message = (
+            f"This run writes no full backup, and relies on {newest}, which has the writes until {timestamp(began)}"
+        )
+        remedy = "for a newer one, run dbfleet.upgrade.backup on all members, while none has an unfinished change"
+        for name in surveyed:
+            self.reused[name] = {**usable[name][newest], "reused": True}
+            self._nodes[name]["full_backup"] = self._surveys[name]["directory"]
+            self._nodes[name]["findings"].append(finding(FINDING, "warning", message, remedy))
+        return True
+
+    def _omit(self, errors: Mapping[str, Finding], is_optional: bool = False) -> None:
+        for name, error in errors.items():
+            reported = error
+            if is_optional or self._surveys[name]["is_default"]:
+                reported = {**error, "severity": "warning", "message": f"No full backup is taken. {error['message']}"}
+            self._nodes[name]["findings"].append(reported)
+
+    def _check_space(self) -> None:
+        surveys = {}
+        for members in self._to_write:
+            surveys.update({name: self._surveys[name] for name in members})
+        errors = shortages(surveys)
+        self._omit({name: error_finding(error) for name, error in errors.items()})
+        self._to_write = [members for members in self._to_write if errors.keys().isdisjoint(members)]
+
+    def _announce(self, members: list[str]) -> None:
+        subject = "a full backup of every member" if len(members) > 1 else "a full backup"
+        for name in members:
+            survey = self._surveys[name]
+            effect = f"First writes {subject} to {survey['directory']}, while the server runs"
+            if survey["is_default"]:
+                effect += ". The playbook cleanup removes it"
+            self._nodes[name]["full_backup"] = survey["directory"]
+            self._nodes[name]["footprint"].insert(0, effect)
+
+
+def _usable_backups(survey: BackupSurvey, members: list[str]) -> dict[str, FinishedBackup]:
+    """Return a node's backups of its version and its whole cluster, by name, oldest first."""
+    usable = {}
+    for backup in survey["backups"]:
+        if same(backup["version"], survey["version"]) and set(backup["members"]).issuperset(members):
+            usable[backup["name"]] = backup
+    return usable

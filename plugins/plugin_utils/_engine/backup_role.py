@@ -1,0 +1,137 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The steps of the role backup, which writes a full backup without an upgrade. It records no change on the node."""
+
+from __future__ import annotations
+
+from ...module_utils._errors import FleetError
+from .._node import full_backup
+from .._node.checks import some
+from .._node.fleet import Fleet
+from .._node.full_backup import COPIED, DUE, FINISHED
+from .._node.gates import fail_on
+from .._node.sources import packages_of
+from .._products.registry import BY_ROLE
+from .._records import Facts
+from .._report import interruptions
+from .._report.formatting import size
+from .._report.full_backup import verification
+from .._steps.errors import reason
+from .._steps.modules import NODE_LOCK
+from .._steps.scope import Role
+from .._versions import same
+from . import utility
+from .backup_plan import shortages
+from .results import finished_backup
+from .steps import inspection
+from .steps.locks import lost_lock
+
+
+def _interrupted() -> FleetError:
+    remedy = "finish it with its playbook, or run dbfleet.upgrade.recover"
+    return FleetError("An earlier run has left a change of the node unfinished", remedy=remedy)
+
+
+def connect(fleet: Fleet) -> None:
+    """Lock the node, and select its role, its container and any given package."""
+    if not fleet.full_backup_dir:
+        remedy = "pass -e fleet_backup_dir=DIRECTORY, which must exist on the node, or leave out the host with --limit"
+        raise FleetError("fleet_backup_dir is not set", remedy=remedy)
+    probe = inspection.probe_node(fleet)
+    if "machine=" not in probe["stdout"]:
+        raise FleetError(f"The node cannot be reached: {reason(probe)}")
+    fleet.packages = packages_of(fleet.run.packages_read["results"], {**fleet.request, "package": {}}, probe["stdout"])
+    if "locked" in probe["stdout"]:
+        takeover = fleet.host.dry_run.call(
+            NODE_LOCK, state_dir=fleet.state_dir, run_id=fleet.run.id, break_lock=fleet.break_lock
+        )
+        if "resumes" in (takeover["lock"] or {}):  # the run that resumes the change must find that lock
+            raise _interrupted()
+    inspection.select_server(fleet)
+    utility.lock(fleet)
+
+
+def check(fleet: Fleet) -> None:
+    if fleet.recovery.get("unfinished"):
+        raise _interrupted()
+    if not fleet.state.get("is_sound", True):  # the package would not be the one that serves the data
+        raise FleetError(fleet.state["message"], remedy=fleet.state["remedy"])
+    if not same(fleet.packages["old"].get("version", ""), fleet.node["version"]):  # left from an earlier upgrade
+        fleet.packages = {"new": {}, "old": {}}
+    full_backup.survey(fleet, BY_ROLE[fleet.role])
+    if error := fleet.backup_survey.get("error"):
+        raise FleetError(error["message"], remedy=error["remedy"])
+    selected = fleet.run.selected_hosts
+    if absent := [name for name in fleet.backup_survey["members"] if name not in selected]:
+        raise FleetError(
+            f"A cluster is backed up as a whole, but this run lacks {some(absent)}", remedy="select all members"
+        )
+    fleet.backup_progress = DUE
+
+
+def check_shared_space(fleet: Fleet) -> Facts:
+    """Return the errors of the nodes whose backups do not fit together."""
+    surveys = {}
+    for name in fleet.run.selected_hosts:
+        facts = fleet.host.hostvars[name]
+        if facts.get("fleet_backup_progress") == DUE:
+            surveys[name] = facts["fleet_backup_survey"]
+    return {"shortages": {name: str(error) for name, error in shortages(surveys).items()}}
+
+
+def _without_members(names: list[str]) -> FleetError:
+    return FleetError(f"A cluster is backed up as a whole, and {some(names)} could not be backed up")
+
+
+def write(fleet: Fleet) -> None:
+    survey = fleet.backup_survey
+    if refused := full_backup.members_without(fleet, [DUE, COPIED]):
+        raise _without_members(refused)
+    for member in survey["members"]:
+        fail_on(fleet.variables["__backup_space"]["shortages"].get(member))
+    if utility.is_dry_run(fleet):
+        fleet.outcome = {"status": "planned", "reason": f"about {size(survey['bytes'])} to {survey['directory']}."}
+        return
+    fleet.entered = True
+    full_backup.write(fleet, BY_ROLE[fleet.role])
+    if interrupted := interruptions.among(fleet.findings):  # its files may be from before and after a restart
+        full_backup.discard(fleet)
+        fleet.backup_progress = ""
+        raise FleetError(interrupted[0]["message"], remedy=interrupted[0]["remedy"])
+
+
+def finish(fleet: Fleet) -> None:
+    if utility.is_dry_run(fleet):
+        return
+    fail_on(lost_lock(fleet))
+    if failed := full_backup.members_without(fleet, [COPIED, FINISHED]):
+        full_backup.discard(fleet)
+        raise _without_members(failed)
+    full_backup.finish(fleet)
+    backup = fleet.full_backup
+    text = f"{backup['path']}, {size(backup['bytes'])}. {verification(backup['proof'])}"
+    fleet.outcome = {"status": "done", "reason": text}
+
+
+def report(fleet: Fleet) -> None:
+    utility.conclude(fleet, "backed up", lambda facts: {"full_backup": finished_backup(facts) or None})
+
+
+BACKUP = Role(
+    name="backup",
+    scope=Fleet,
+    steps=(
+        utility.begin,
+        connect,
+        check,
+        check_shared_space,
+        write,
+        finish,
+        utility.record_failure,
+        utility.unlock,
+        report,
+        utility.require_success,
+    ),
+)

@@ -1,0 +1,202 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Checks and writes one node's full backup, for an upgrade and for the playbook backup.
+
+survey() changes nothing. write() copies and proves, and finish() makes the backup count. Each needs a task of its own:
+a member goes on only if the whole cluster has passed the step before, so that a failure leaves no part of a set.
+"""
+
+from __future__ import annotations
+
+import posixpath
+import time
+from collections.abc import Sequence
+from contextlib import suppress
+from typing import Any
+
+from ansible.errors import AnsibleConnectionFailure
+
+from ...module_utils._backup.location import IN_STATE_DIR, PACKAGE_STAGE
+from ...module_utils._errors import FleetError, error_in
+from .._records import Facts, Finding
+from .._records.full_backup import BackupContents, BackupServer, BackupSurvey
+from .._steps.modules import NODE_BACKUP
+from . import live_process, packages
+from .checks import finding
+from .fleet import Fleet
+from .gates import fail_on
+from .product import FullBackup, Product
+
+FINDING = "full-backup"
+
+# The values of fleet_backup_progress.
+DUE = "due"
+COPIED = "copied"
+FINISHED = "finished"
+
+
+def _support(fleet: Fleet, product: Product[Any]) -> FullBackup[Any]:
+    if product.full_backup:
+        return product.full_backup
+    problem = f"fleet_backup_dir is set, but the role {product.name} has no full backup of {fleet.node['product']}"
+    if fleet.direction == "backup":
+        raise FleetError(problem, remedy="select only the other hosts, with --limit or fleet_hosts")
+    remedy = "set it only for the groups that have one, in their group_vars, and not with -e or for all hosts"
+    raise FleetError(problem, remedy=remedy)
+
+
+def _node(fleet: Fleet) -> Facts:
+    return fleet.variables[f"{fleet.role}_node"]
+
+
+def _contents(fleet: Fleet, product: Product[Any]) -> BackupContents:
+    """Return the product's contents, with what all products have."""
+    contents = _support(fleet, product).contents(product.scope(fleet.host))
+    server: BackupServer = {"role": product.name, "members": [fleet.host.name], "container": fleet.runtime}
+    if fleet.binary:
+        server["binary"] = fleet.binary
+    if fleet.old_package:
+        server["package"] = {"name": fleet.old_package["name"], "version": fleet.old_package["version"]}
+    server.update(contents["server"])
+
+    if fleet.runtime:
+        definition = fleet.runtime["selection"]["files"]
+    else:
+        service = _node(fleet)["service"]
+        definition = [*service["unit_files"], *service["environment_files"], *service["scripts"]]
+    known = [*contents["configuration"], *contents["supporting"]]
+    further = [path for path in dict.fromkeys(definition) if path not in known]
+    return {**contents, "supporting": [*contents["supporting"], *further], "server": server}
+
+
+def _location(fleet: Fleet, directory: str) -> Facts:
+    return {
+        "state_dir": fleet.state_dir,
+        "directory": directory,
+        "host": fleet.host.name,
+        "name": fleet.run.id,
+        "reconnect_timeout": fleet.reconnect_timeout,
+    }
+
+
+def error_finding(error: FleetError) -> Finding:
+    return finding(FINDING, "error", error.description, error.remedy or "fix that, and run again")
+
+
+def survey(fleet: Fleet, product: Product[Any]) -> None:
+    """Set fleet_backup_survey. Its error need not stop a run, which may do without a new backup."""
+    default = posixpath.normpath(f"{fleet.state_dir}/{IN_STATE_DIR}")
+    if fleet.full_backup_dir == default:
+        problem = f"fleet_backup_dir is {default}, which dbfleet.upgrade.cleanup removes"
+        raise FleetError(problem, remedy="choose a directory outside the state directory")
+    unfinished = fleet.recovery.get("unfinished")
+    found: BackupSurvey = {
+        "directory": fleet.full_backup_dir or default,
+        "is_default": not fleet.full_backup_dir,
+        "version": unfinished["source"] if unfinished else fleet.node["version"],
+        "members": [fleet.host.name],
+        "backups": [],
+    }
+    try:
+        _support(fleet, product)
+        _inspect_directory(fleet, found)
+        if not unfinished:
+            _measure(fleet, product, found)
+    except FleetError as error:
+        found["error"] = error_finding(error)
+    fleet.backup_survey = found
+
+
+def _inspect_directory(fleet: Fleet, found: BackupSurvey) -> None:
+    listing = fleet.host.dry_run.call("node_backup", state="inspected", **_location(fleet, found["directory"]))
+    found["backups"] = listing["backups"]
+    found["file_system"] = listing["file_system"]
+    found["other_bytes"] = 0
+    if listing["shares_state_disk"]:
+        found["other_bytes"] = fleet.runtime.get("unsaved_bytes", 0)
+        if fleet.direction == "upgrade":
+            found["other_bytes"] += fleet.node.get("disk_needed", 0)
+
+
+def _measure(fleet: Fleet, product: Product[Any], found: BackupSurvey) -> None:
+    contents = _contents(fleet, product)
+    found["members"] = contents["server"]["members"]
+    checked = fleet.host.dry_run.call("node_backup", state="copied", **_location(fleet, found["directory"]), **contents)
+    package = packages.find_rollback_package(fleet, _node(fleet)["package"]["name"], found["version"])
+    if "source" not in package:
+        problem = f"A full backup needs the package of the running version. {error_in(package).problem}"
+        raise FleetError(problem, remedy="give it as fleet_rollback_package")
+    # A package that is yet to be rebuilt has about the size of the new one.
+    estimate = fleet.runtime.get("unsaved_bytes") or fleet.packages["new"].get("size") or 0
+    found["bytes"] = checked["bytes"] + (package.get("size") or estimate)
+    found["free_bytes"] = checked["free_bytes"]
+
+
+def members_without(fleet: Fleet, progress: Sequence[str]) -> list[str]:
+    """Return the members of the node's cluster whose backup is at none of these points."""
+    hostvars = fleet.host.hostvars
+    members = fleet.backup_survey["members"]
+    return [name for name in members if hostvars[name].get("fleet_backup_progress") not in progress]
+
+
+def write(fleet: Fleet, product: Product[Any]) -> None:
+    """Copy the server's files and prove the copy, which is removed if that fails."""
+    if fleet.old_package:
+        _copy_and_prove(fleet, product)
+        return
+    name = _node(fleet)["package"]["name"]
+    version = fleet.backup_survey["version"]
+    available = packages.find_rollback_package(fleet, name, version)
+    is_staged = not fleet.packages["old"] and not available.get("changed")
+    # Among the staged packages, a new one would look like a planned change.
+    temporary = f"{fleet.state_dir}/{PACKAGE_STAGE}"
+    try:
+        packages.stage_rollback_package(fleet, name, version, "" if is_staged else temporary)
+        _copy_and_prove(fleet, product)
+    finally:
+        fleet.rollback_staged = {}
+        fleet.host.remove(temporary)
+
+
+def _copy_and_prove(fleet: Fleet, product: Product[Any]) -> None:
+    contents = _contents(fleet, product)
+    began = time.time()
+    copied = fleet.host.call(
+        NODE_BACKUP,
+        state="copied",
+        **_location(fleet, fleet.backup_survey["directory"]),
+        **contents,
+        package=[fleet.old_package["path"]],
+        bandwidth=fleet.bandwidth,
+    )
+    try:
+        proof = _support(fleet, product).prove(product.scope(fleet.host), copied)
+        fail_on(live_process.check(fleet, "during its full backup"))
+    except FleetError:
+        discard(fleet)
+        raise
+    fleet.full_backup = {
+        "name": fleet.run.id,
+        "path": copied["path"],
+        "version": contents["version"],
+        "began": began,
+        "bytes": copied["bytes"],
+        "files": copied["files"],
+        "proof": proof,
+        "members": contents["server"]["members"],
+    }
+    fleet.backup_progress = COPIED
+
+
+def finish(fleet: Fleet) -> None:
+    location = _location(fleet, fleet.backup_survey["directory"])
+    fleet.host.call(NODE_BACKUP, state="finished", **location, proof=fleet.full_backup["proof"])
+    fleet.backup_progress = FINISHED
+
+
+def discard(fleet: Fleet) -> None:
+    """Remove the unfinished backup if possible. Otherwise the next backup does."""
+    with suppress(AnsibleConnectionFailure):
+        fleet.host.attempt(NODE_BACKUP, state="absent", state_dir=fleet.state_dir, reconnect_timeout=0)

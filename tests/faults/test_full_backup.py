@@ -1,0 +1,81 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The playbook backup, and the full backup of an upgrade."""
+
+from __future__ import annotations
+
+import json
+
+from test_cloudant_db import NEW, OLD, Cluster
+
+DIRECTORY = "/srv/full backups"
+
+
+def start(fleet, *options, **variables):
+    started = fleet(*options, fleet_backup_dir=DIRECTORY, **variables)
+    for node in started.hosts:
+        started.sh(node, f"mkdir '{DIRECTORY}'")
+    return started
+
+
+def couchdb(fleet):
+    return start(fleet, "--product", "couchdb", "--nodes", "3", kind=Cluster)
+
+
+def backups(started):
+    """Return the names of each node's backups, finished or not."""
+    return [started.sh(node, f"ls '{DIRECTORY}/{node}' 2>/dev/null || true").split() for node in started.hosts]
+
+
+def result(run):
+    return json.loads((run.reports / "backup.json").read_text(encoding="utf-8"))
+
+
+def test_the_playbook_backs_up_a_whole_cluster_or_nothing(fleet):
+    three = couchdb(fleet)
+    dry = three.run("--check", playbook="backup")
+    assert dry.code == 0, dry.text
+    assert "dbfleet" not in three.sh("db1", "ls /var/lib").split()
+
+    three.sh("db2", f"rmdir '{DIRECTORY}'")
+    refused = three.run(playbook="backup")
+    assert (refused.code, {node["status"] for node in result(refused)["nodes"]}) == (2, {"refused"}), refused.text
+    assert backups(three) == [[], [], []]
+
+    three.sh("db2", f"mkdir '{DIRECTORY}'")
+    good = three.run(playbook="backup")
+    assert good.code == 0, good.text
+    assert backups(three) == [[result(good)["run"]]] * 3
+    assert three.left_behind() == ""
+    assert three.sh("db1", "find /var/lib/dbfleet -name '*.deb'") == ""
+
+
+def test_a_cluster_keeps_the_backup_from_before_its_first_change(fleet):
+    three = couchdb(fleet)
+    limited = three.run("--limit", "db1")
+    assert limited.is_stopped_by("full-backup"), limited.text
+
+    first = three.run(fleet_pause_after=1, fleet_deadline="1h")
+    assert [first.nodes[name]["status"] for name in three.hosts] == ["done", "later", "later"], first.text
+    whole_set = [[first.report["run"]["id"]]] * 3
+    assert backups(three) == whole_set
+    assert three.left_behind() == ""
+
+    second = three.run("--limit", "db2")
+    assert three.versions() == [NEW, NEW, OLD], second.text
+    assert second.nodes["db2"]["full_backup"]["reused"]
+    assert backups(three) == whole_set
+
+
+def test_a_backup_leaves_the_other_playbooks_as_they_are(fleet):
+    one = start(fleet, "--nodes", "1", "--image", "oldhost")
+    upgrade = one.run()
+    assert upgrade.code == 0, upgrade.text
+    assert upgrade.nodes["influx1"]["full_backup"]["proof"]["method"] == "started"
+
+    for playbook in ("backup", "status", "rollback", "cleanup"):
+        run = one.run("--limit", "influx1", playbook=playbook, fleet_status_strict=True)
+        assert run.code == 0, run.text
+    assert len(backups(one)[0]) == 2
