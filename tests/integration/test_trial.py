@@ -20,6 +20,7 @@ from trial import USER, Trial, until
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import drift
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.removal import clean
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import memory
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import control, resources, supervisor
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.server import Server
@@ -149,10 +150,10 @@ def test_each_guard_alone_enforces_the_memory_limit(trial, monkeypatch, guard):
     assert trial.run(memory_limit=limit)["problem"] == f"The trial server reached its memory limit of {limit} MiB."
 
 
-@pytest.mark.parametrize("reserve", ["MEMORY_RESERVE", "DISK_RESERVE"])
-def test_a_shortage_refuses_a_trial_or_stops_it(trial, monkeypatch, reserve):
+@pytest.mark.parametrize(("module", "reserve"), [(memory, "MEMORY_RESERVE"), (resources, "DISK_RESERVE")])
+def test_a_shortage_refuses_a_trial_or_stops_it(trial, monkeypatch, module, reserve):
     plan = trial.call(check_mode=True)
-    monkeypatch.setattr(resources, reserve, 1 << 60)
+    monkeypatch.setattr(module, reserve, 1 << 60)
     with pytest.raises(FleetError, match="Not enough"):
         trial.run()
     assert not trial.directory.exists()

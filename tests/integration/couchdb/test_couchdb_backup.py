@@ -125,6 +125,15 @@ def test_the_locations_come_from_the_running_server(new):
     assert found["supporting"] == ["/etc/ssl/couch.key"]
 
 
+@pytest.mark.parametrize(("setting", "part"), [(".", ".shards"), ("missing", "missing"), ("data/views", None)])
+def test_a_restore_replaces_the_views_wherever_they_are(new, setting, part):
+    new.configure({"couchdb": {"view_index_dir": new.directory / setting}})
+    try:
+        assert locations(new)["data"].get("index") == (part and str(new.directory / part))
+    finally:
+        new.configure({"couchdb": {"view_index_dir": new.directory / "data"}})
+
+
 def test_a_database_dir_that_is_not_yet_in_use_is_refused(new, tmp_path):
     new.configure({"couchdb": {"database_dir": tmp_path}})
     try:
@@ -140,6 +149,24 @@ def test_a_member_opens_only_its_own_shards(nodes, tmp_path):
     proof = back_up(nodes[0], tmp_path)["proof"]
     assert proof == {"method": "started", "detail": "CouchDB 3.2.2 opened all 4 shards"}
     assert not (tmp_path / trial.DIRECTORY).exists()
+
+
+@needs_root
+def test_a_trial_that_opens_none_of_the_shards_proves_nothing(new, tmp_path, monkeypatch):
+    monkeypatch.setattr(new, "name", "couchdb@renamed")
+    assert back_up(new, tmp_path)["proof"]["method"] == "read"
+
+
+@needs_root
+def test_a_shard_that_does_not_open_fails_the_backup(new, tmp_path):
+    new.put("/shop?q=1")
+    new.put("/shop/_security", {"members": {"names": ["q7Zx4Lp9"]}})
+    (shard,) = new.directory.glob("data/shards/*/shop.*.couch")
+    content = shard.read_bytes()
+    position = content.index(b"q7Zx4Lp9")
+    shard.write_bytes(bytes(position) + content[position:])
+    with pytest.raises(FleetError, match="cannot open these shards of the backup: shards/00000000-ffffffff/shop"):
+        back_up(new, tmp_path)
 
 
 @needs_root

@@ -14,6 +14,7 @@ __metaclass__ = type
 
 import collections
 import errno
+import fcntl
 import os
 import resource
 import stat
@@ -107,8 +108,12 @@ class HeldFiles(object):
 
     def _await_parent(self):
         # type: () -> None
+        """Become a program that waits for the end of the pipe. A fork of Python would take far more memory."""
+        for descriptor in self._descriptors:
+            fcntl.fcntl(descriptor, fcntl.F_SETFD, 0)
         os.close(self._pipe_in)
-        os.read(self._pipe_out, 1)
+        os.dup2(self._pipe_out, job.STDIN)
+        os.execvp("cat", ["cat"])
 
     def _close_descriptors(self):
         # type: () -> None

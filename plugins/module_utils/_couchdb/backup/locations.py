@@ -80,9 +80,10 @@ class Installation(object):
         index_dir = self._on_host(self.settings.get(("couchdb", "view_index_dir")) or ".")
         self._require_in_use(database_dir)
         data = {"database": database_dir}
-        # The server rebuilds indexes that the backup lacks.
-        is_apart = not _is_inside(index_dir, [database_dir]) and not _is_inside(database_dir, [index_dir])
-        if is_apart and os.path.isdir(index_dir) and self._layout.is_mounted(index_dir):
+        if _is_inside(database_dir, [index_dir]) and not _is_inside(index_dir, [database_dir]):
+            index_dir = os.path.join(index_dir, ".shards")
+        # Even a missing directory is listed, because a restore must not leave newer indexes in it.
+        if not _is_inside(index_dir, [database_dir]) and self._layout.is_mounted(index_dir):
             data["index"] = index_dir
         return data
 

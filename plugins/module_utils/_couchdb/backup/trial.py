@@ -108,6 +108,8 @@ class _Trial(object):
         self._clone()
         self._meter.begin("starting a clone")
         shards = self._serve()
+        if list(shards) == ["finished"] and os.path.isdir(os.path.join(self._home, trial_server.DATA, "shards")):
+            raise NoTrial("the backup has shards, but its _dbs gives none to {0}".format(self._node))
         if shards["finished"]:
             return shards
         last_output = self._last_output()

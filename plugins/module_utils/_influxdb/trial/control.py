@@ -22,6 +22,7 @@ import time
 from ..._errors import FleetError, name_list
 from ..._host.files import remove_entry
 from ..._host.job import detach
+from ..._host.memory import node_memory
 from ..._host.paths import path_text
 from ..._host.store import make_dir, read_json, replace
 from ..._runtime.current import runtime
@@ -119,7 +120,14 @@ def _plan(params, workspace):
     storage = workspace.storage_for(dirs["data"])
     # A trial that is replaced gives its space back. The start checks again after that.
     is_replacing = params["replace"] and not workspace.lock.is_free()
-    disk_plan = resources.disk_plan(dirs, storage, workspace.path, params["package_bytes"], must_fit=not is_replacing, copies_all=bool(params["backup"]))
+    disk_plan = resources.disk_plan(
+        dirs,
+        storage,
+        workspace.path,
+        params["package_bytes"],
+        must_fit=not is_replacing,
+        copies_all=bool(params["backup"]),
+    )
     return dict(disk_plan, memory_limit_bytes=memory_limit, production_memory_bytes=production_memory or None)
 
 
@@ -139,7 +147,7 @@ def _refuse_enclosed_workspace(workspace, dirs):
 def _memory_limit(params, workspace, production_memory):
     # type: (Dict[str, Any], Workspace, int) -> int
     """Return the trial server's limit in bytes. Raises FleetError if the node has too little memory."""
-    available, reserve = resources.node_memory()
+    available, reserve = node_memory()
     if params["replace"] and not workspace.lock.is_free():  # the trial that is replaced gives its memory back
         available += resources.process_memory(workspace.server_pid())
     expected_use = 0 if params["force"] else production_memory

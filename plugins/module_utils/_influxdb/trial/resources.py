@@ -4,7 +4,7 @@
 
 """The memory and disk space that a trial may take from a node in production.
 
-A reserve of each belongs to production. That of memory is a tenth of the node's, and at least MEMORY_RESERVE. That of a
+A reserve of each belongs to production. That of memory is the one that node_memory() returns. That of a
 disk is a tenth of its size, between DISK_RESERVE and LARGEST_DISK_RESERVE. A trial starts only if what it needs leaves
 the reserves untouched, and is stopped when half of one is used up, no matter by whom.
 
@@ -21,6 +21,7 @@ import collections
 import os
 
 from ..._errors import FleetError
+from ..._host.memory import node_memory
 from ..._host.paths import free_space, path_text
 from ..._host.procfs import numbers, read_text
 from ..snapshot import mirror, placement
@@ -32,17 +33,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 MIB = 1 << 20
 SMALLEST_LIMIT = 256 * MIB
-MEMORY_RESERVE = 256 * MIB
 DISK_RESERVE = mirror.RESERVE
 LARGEST_DISK_RESERVE = 512 * MIB
 
-CONTAINER_LIMITS = (
-    ("memory.max", "memory.stat", "anon"),
-    ("memory/memory.limit_in_bytes", "memory/memory.stat", "total_rss"),
-)
-"""For cgroup v2 and v1: the file with the limit, and the file and key with the usage."""
-
-NodeMemory = collections.namedtuple("NodeMemory", ["available", "reserve"])
 Abort = collections.namedtuple("Abort", ["message", "reason"])
 """Why a running trial must be stopped. reason: "memory" or "disk"; None if it is neither."""
 
@@ -51,24 +44,6 @@ def size(number):
     # type: (int) -> str
     """Return a number of bytes in whole MiB, for a message."""
     return "{0} MiB".format(max(0, number) // MIB)
-
-
-def node_memory(root=""):
-    # type: (str) -> NodeMemory
-    """Return the bytes that are available on the node, and those reserved for production."""
-    meminfo = numbers(read_text(root + "/proc/meminfo"))
-    total = meminfo["MemTotal"]
-    estimate_for_old_kernels = meminfo["MemFree"] + meminfo.get("Inactive(file)", 0)
-    available = meminfo.get("MemAvailable", estimate_for_old_kernels)
-
-    # In a container, /proc/meminfo describes the host.
-    for limit_file, usage_file, key in CONTAINER_LIMITS:
-        limit = read_text(root + "/sys/fs/cgroup/" + limit_file).strip()
-        if limit.isdigit():
-            used = numbers(read_text(root + "/sys/fs/cgroup/" + usage_file)).get(key, 0)
-            total = min(total, int(limit))
-            available = min(available, int(limit) - used)
-    return NodeMemory(available, reserve=max(MEMORY_RESERVE, total // 10))
 
 
 def process_memory(pid):

@@ -26,6 +26,7 @@ import time
 from ..._errors import abridged
 from ..._host import procfs
 from ..._host.job import fork
+from ..._host.memory import node_memory
 from ..._host.paths import status
 from ..._host.store import read_json, write_json
 from . import queries, resources
@@ -139,7 +140,7 @@ class Supervisor(object):
             return
         if not server_memory or not self._is_still_the_server(reported["pid"]):
             return
-        node = resources.node_memory()
+        node = node_memory()
         if server_memory > self._memory_limit or node.available < node.reserve:
             procfs.send_signal(self._servers[reported["pid"]], signal.SIGKILL)
             wait_for_exit(reported["pid"])  # until then, its memory would stop the whole trial
