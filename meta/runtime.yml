@@ -123,6 +123,7 @@ action_groups:
     - node_package
     - node_package_info
     - node_record
+    - node_restore
     - node_service
     - node_start_info
     - node_state_info

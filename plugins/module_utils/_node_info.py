@@ -20,7 +20,7 @@ from . import _limits
 from ._errors import FleetError
 from ._host import containers, procfs, restart
 from ._host.command import run_command
-from ._host.run_state import disk, state, wait_for_swap
+from ._host.run_state import disk, refuse_during_restore, state, wait_for_swap
 from ._host.service_info import belongs, init_system, service
 from ._owners import survey
 from ._packages.archive import installation
@@ -58,6 +58,7 @@ def inspect_node(options, uid):
             "set become: true",
         )
     wait_for_swap(options["state_dir"], options["wait"], time.sleep)
+    refuse_during_restore(options["state_dir"])
     return describe(options, run_command, time.time())
 
 

@@ -40,6 +40,9 @@ OPEN = {
 def find(state_dir, accept):
     # type: (str, List[str]) -> List[str]
     """Return one sentence for each lock, unfinished change and unverified change."""
+    restore = run_state.unfinished_restore(state_dir)
+    if restore:  # it ends every other change
+        return ["the restore of the backup {name} is unfinished".format(**restore)]
     state = run_state.state(state_dir)
     return list(_unfinished(state)) + list(_unverified(state_dir, state, accept))
 

@@ -51,6 +51,8 @@ RECORD = "cleanup.json"
 RETIRED_MARK = "~"
 """In the name of an earlier attempt's backup: CHANGE~RUN."""
 MOVED_BY_ROLLBACK = re.compile(r"\.dbfleet-(?:newer|aside)-\d+$")
+RESTORE_SUFFIX = ".dbfleet-restore"
+"""Of the copy of a full backup that a restore has prepared."""
 ASIDE_SUFFIX = ".dbfleet-aside"
 """Of the directory into which paths.move_aside() moves single entries of a data directory."""
 
@@ -206,7 +208,7 @@ def _items_beside(directory):
         if not path.startswith(directory) or not _is_directory(path):
             continue
         suffix = path[len(directory) :]
-        if suffix == SNAPSHOTS_SUFFIX:
+        if suffix in (SNAPSHOTS_SUFFIX, RESTORE_SUFFIX):
             yield Item(SNAPSHOT, path)
         elif suffix == SAVED:  # the original data of a joined server
             yield Item(BACKUP, path)

@@ -24,7 +24,7 @@ import stat
 from collections import Counter
 
 from .._errors import FleetError
-from .._host import change_record, journal
+from .._host import change_record, journal, run_state
 from .._host.command import run_command
 from .._host.copies import CLEANED
 from .._host.files import remove_entry
@@ -182,7 +182,7 @@ def _mark_items_to_keep(items, state_dir, used, remove_newer_data):
         if not item.kept:
             item.kept = in_use.reason(item.path, used)
         if not item.kept and item.kind == leftovers.NEWER_DATA and not remove_newer_data:
-            item.kept = "a rollback moved this data aside, and it may exist nowhere else"
+            item.kept = "a rollback or a restore moved this data aside, and it may exist nowhere else"
 
 
 def _refuse_if_backups_are_needed(state_dir, accept, result):
@@ -191,6 +191,8 @@ def _refuse_if_backups_are_needed(state_dir, accept, result):
     reasons = blockers.find(state_dir, accept)
     if reasons:
         remedy = "finish and verify the change with its playbook or dbfleet.upgrade.recover, then run cleanup again"
+        if run_state.unfinished_restore(state_dir):
+            remedy = "finish it with dbfleet.upgrade.restore, then run cleanup again"
         raise _refusal(reasons, remedy, result)
     findings = _unaccepted_drift(state_dir, accept)
     if findings:

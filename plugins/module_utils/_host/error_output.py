@@ -10,6 +10,9 @@ __metaclass__ = type
 
 import re
 
+from .._errors import FleetError
+from .urls import mask_urls
+
 try:
     from typing import List  # noqa: F401 (read by type comments)
 
@@ -126,3 +129,15 @@ def _dpkg_message(first_line, following):
             break
         parts.append(line.strip())
     return " ".join(parts)
+
+
+def with_logged_error(error):
+    # type: (FleetError) -> FleetError
+    """Return an error whose text has the most relevant line of its log_tail, which is its only fact."""
+    # A server logs the whole URL of a destination that it cannot use.
+    log_tail = [mask_urls(line) for line in error.facts.get("log_tail") or ()]
+    logged_error = error_line(log_tail)
+    problem = error.problem
+    if logged_error:
+        problem += "; from its log: " + logged_error
+    return FleetError(problem, error.expected, error.remedy, log_tail=log_tail)

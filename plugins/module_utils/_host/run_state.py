@@ -18,6 +18,7 @@ docs/state_directory.md has the files that an operator needs. These are the othe
     container.json                the container that the directory belongs to
     cleanup.json                  the backups that a cleanup removed
     influxdb_to_enterprise.json   the databases created in the cluster, and whether the migration has finished
+    restore.json, restore-job.*   the latest restore (_restore/record.py), and its process
     join.json                     the phase of a join
     cloudant_to_new_cluster.json  the state of each database (state.py of that product)
 
@@ -25,6 +26,7 @@ These exist only while work is unfinished:
 
     hooks-pending            the node's hooks have started; it says "undrained" if there was no before_node
     links.json               a package is being installed over the operator's links
+    restore-unfinished.json  a restore has stopped the service
     hold.json                a stopped cluster member waits for its swap
     handback.json            the package from before the change, and digests of the settings
     archive.json             the binaries of an archive install are being replaced
@@ -50,6 +52,7 @@ __metaclass__ = type
 
 import os
 
+from .._errors import FleetError
 from . import change_record, journal, lock
 from .copies import CLEANED
 from .job import Lock, wait_until
@@ -65,6 +68,7 @@ ALWAYS_COMPARED = ("influxdb-", "influxdb_metastore-")
 """The ids of the changes that a playbook never makes without a comparison of the node's own data."""
 SWAP_KEYS = ("id", "state", "step", "finished", "outcome", "downtime", "was_down")
 SWAP_POLL_SECONDS = 0.5
+UNFINISHED_RESTORE = "restore-unfinished.json"
 
 
 def state(state_dir):
@@ -163,6 +167,25 @@ def join(state_dir):
         return None
     record = read_json(path)
     return {key: record.get(key) for key in ("id", "phase", "finished")}
+
+
+def unfinished_restore(state_dir):
+    # type: (str) -> Optional[Dict[str, Any]]
+    """Return the name and directory of the backup whose restore has stopped the service and not ended, or None."""
+    path = os.path.join(state_dir, UNFINISHED_RESTORE)
+    if not os.path.exists(path):
+        return None
+    return dict({"name": "", "directory": ""}, **read_json(path))
+
+
+def refuse_during_restore(state_dir):
+    # type: (str) -> None
+    """Raise FleetError while a restore is unfinished: the node's package, files and records do not belong together."""
+    restore = unfinished_restore(state_dir)
+    if restore:
+        problem = "The restore of the backup {name} is unfinished".format(**restore)
+        remedy = "finish it: repeat ansible-playbook dbfleet.upgrade.restore for this host, or its whole cluster"
+        raise FleetError(problem, remedy=remedy, reason="restoring")
 
 
 def wait_for_swap(state_dir, seconds, sleep):

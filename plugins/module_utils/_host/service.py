@@ -121,11 +121,11 @@ class Systemd(object):
         self._launch = launch
         self._finish = finish
         self._run = run
-        self._runtime_drop_ins = DROP_INS.format(root + "/run", _unit_name(name))
-        self._persistent_drop_ins = DROP_INS.format(root + "/etc", _unit_name(name))
+        self._runtime_drop_ins = DROP_INS.format(root + "/run", unit_name(name))
+        self._persistent_drop_ins = DROP_INS.format(root + "/etc", unit_name(name))
         self._unit = UnitHold(self._runtime_drop_ins, lambda: run(["systemctl", "daemon-reload"]))
         self._script = ScriptHold(root + "/etc/init.d/" + re.sub(r"\.service$", "", name))
-        self._dependents = Dependents(_unit_name(name), os.path.join(self._runtime_drop_ins, DEPENDENTS), run)
+        self._dependents = Dependents(unit_name(name), os.path.join(self._runtime_drop_ins, DEPENDENTS), run)
         self._is_held = False
 
     def files(self):
@@ -390,7 +390,7 @@ class Systemd(object):
         # type: (float) -> List[str]
         """Return the service's own log lines, without systemd's."""
         argv = ["journalctl", "--no-pager", "-o", "cat", "--since", "@{0:.3f}".format(since)]
-        argv.append("_SYSTEMD_UNIT=" + _unit_name(self.name))
+        argv.append("_SYSTEMD_UNIT=" + unit_name(self.name))
         lines = [line for line in self._run(argv).out.splitlines() if line.strip() and not line.startswith("-- ")]
         return excerpt(lines, TAIL)  # with --since, -n would be the first ones
 
@@ -408,7 +408,7 @@ class Systemd(object):
         self._run(["busctl", "call"] + interface + method + arguments)
 
 
-def _unit_name(service):
+def unit_name(service):
     # type: (str) -> str
     return service if "." in service else service + ".service"
 

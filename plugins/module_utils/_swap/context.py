@@ -7,10 +7,6 @@
 The product is one package, or two conflicting ones if the new version has another name (the successor). Displaced
 packages are others whose files conflict with the new version. Nothing here replays a journal: every result comes from
 the request, the backup and the node as it is now.
-
-From an installation or a stop until the next start, the service is held, so that others do not start it on the other
-version's files. A stop succeeds only if the process that served has exited. That process is found by the probe's port
-or through the service manager; one that neither shows is not seen.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -19,50 +15,41 @@ __metaclass__ = type
 
 import os
 
-from .._errors import FleetError
 from .._host import files
-from .._host.clean_stop import CleanStop
 from .._host.paths import move_matches_aside, os_path
 from .._packages.deb import uncompressed
 from .._packages.package_manager import Installed
 from .conffiles import ConffileGuard
+from .control import Control
 from .data import NO_SNAPSHOTS
-from .hooks import Hooks
 from .request import RESTORED, Observation, Package, wanted_properties
 from .service_state import ServiceState
-from .starting import Starting
 
 try:
     from typing import Callable, Dict, List, Optional, Sequence  # noqa: F401 (read by type comments)
 
-    from .._host.procfs import Process  # noqa: F401
-    from .._host.service import State  # noqa: F401
     from .backup import Backup  # noqa: F401
     from .data import DataChange, Snapshots  # noqa: F401
+    from .hooks import Hooks  # noqa: F401
     from .request import FileSpec, Node, Request  # noqa: F401
+    from .starting import Starting  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SELINUX = ["/sys/fs/selinux/enforce", "/selinux/enforce"]
-"""One of these exists if SELinux is enabled; the second on CentOS 6."""
 
-
-class Context(object):
+class Context(Control):
     """The request, node and backup of one swap, and the product's data changes in their order."""
 
     def __init__(self, request, node, backup, data_changes, snapshots=NO_SNAPSHOTS, hooks=None):
         # type: (Request, Node, Backup, Sequence[DataChange], Snapshots, Optional[Hooks]) -> None
+        super(Context, self).__init__(node, hooks)
         self.request = request
-        self.node = node
         self.backup = backup
         self.service_state = ServiceState(request, node, backup)
         self.conffiles = ConffileGuard(node.packages, backup.directory)
         self.data_changes = data_changes
-        self.hooks = hooks or Hooks()
         self.snapshots = snapshots
         self.is_resumed = False  # an earlier run of this swap left the node between the two versions
-        self.is_stopped = False  # by this process, which holds the service until it starts it
-        self.clean_stops = []  # type: List[CleanStop]
         self._has_snapshot = False  # of the last stop
         # By a package's path, the copy that is installed in its place.
         self.uncompressed_packages = {}  # type: Dict[str, str]
@@ -185,12 +172,7 @@ class Context(object):
         self.node.service.hold()
         self._remove_other_name(paths)
         self.node.packages.install(*[self.uncompressed_packages.get(path, path) for path in paths])
-        if not self.is_stopped:
-            return False
-        if self.node.service.state().running or self.node.processes.serving(self.node.probe.port):
-            self.stop()
-            return True
-        return False
+        return self.stop_again()
 
     def _remove_other_name(self, paths):
         # type: (List[str]) -> None
@@ -294,68 +276,19 @@ class Context(object):
 
     # The service
 
-    def server_process(self, service):
-        # type: (State) -> Optional[Process]
-        """Return the listening process, or the service's main process while it is still loading."""
-        listening = self.node.processes.serving(self.node.probe.port)
-        if listening:
-            return listening
-        if service.pid:
-            return self.node.processes.process(service.pid)
-        return None
-
     def stop(self, before_stop=lambda: None):
         # type: (Callable[[], None]) -> None
-        """Hold the service, call before_stop(), stop the service, and verify that its process has exited."""
-        service = self.node.service
-        service.hold()
-        self.is_stopped = True
         self._has_snapshot = False
-        process = self.server_process(service.state())
-        stop_service = self._prepare_stop(process)
-        before_stop()
-        try:
-            stop_service()
-        except FleetError:
-            # If nothing runs, the stop has failed only because the unit or script has gone with a package.
-            state = service.state()
-            if process or state.running or state.restarting:
-                raise
-        if process is None or not self.node.processes.alive(process):
-            return
-
-        service.stop_by_script()
-        if self.node.processes.alive(process):
-            raise FleetError(
-                "the service {0} was stopped, and its process {1} is still running".format(service.name, process.pid),
-                "no process of the old version",
-                "stop the process manually, because this service did not start it, and run again",
-            )
-
-    def _prepare_stop(self, process):
-        # type: (Optional[Process]) -> Callable[[], None]
-        """Return the function that stops the service: with SIGINT, if the server needs and handles that."""
-        if not process:
-            return self.node.service.stop
-        clean_stop = CleanStop(process, self.hooks.has_unsaved_state)
-        if not clean_stop.is_possible() or not self.hooks.needs_sigint():
-            return self.node.service.stop
-        self.clean_stops.append(clean_stop)
-        stop_service = self.node.service.prepare_clean_stop(clean_stop)
-        self.hooks.before_sigint()
-        return stop_service
+        super(Context, self).stop(before_stop)
 
     def start(self):
         # type: () -> Starting
         """Take the snapshot and start the service, without waiting for it."""
-        if any(os.path.exists(path) for path in SELINUX):
-            # Files that came from the state directory need the labels of their new place.
-            placed = [spec.dest for spec in self.request.files + self.request.rollback_files]
-            self.node.run_command(["restorecon", "-R"] + placed + self.request.keep + self.request.preserve)
+        placed = [spec.dest for spec in self.request.files + self.request.rollback_files]
+        self.relabel(placed + self.request.keep + self.request.preserve)
         self.take_snapshot()
         self._has_snapshot = False
-        self.is_stopped = False
-        return Starting(self.node, self.node.service.start())
+        return super(Context, self).start()
 
 
 def _is_within(path, parents):

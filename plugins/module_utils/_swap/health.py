@@ -48,7 +48,7 @@ def check(state_dir, service, probe, period=None):
     period: only the crashes of so many seconds are a problem. The operator has accepted the earlier ones.
     """
     entries = journal.read_journal(os.path.join(state_dir, journal.NAME))
-    changes = [entry for entry in entries if entry["phase"] in ("upgrade", "rollback")]
+    changes = [entry for entry in entries if entry["phase"] in ("upgrade", "rollback", "restore")]
     if not changes:
         return {"problem": _await_answer(probe, PATIENCE), "crashes": 0, "accepted_crashes": 0}
     changed_at = changes[-1]["time"]

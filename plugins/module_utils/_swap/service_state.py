@@ -73,7 +73,7 @@ class ServiceState(object):
         What the backup preserves is included, so a rollback need not repeat the upgrade's options.
         """
         service = self.node.service
-        service_files = [path for path in service.files() if _is_persistent(path)]
+        service_files = [path for path in service.files() if is_persistent(path)]
         stayed = [entry["dest"] for entry in self.backup.before().get("service", []) if entry["stays"]]
         data_directories = self._data_directories()
         return {
@@ -82,7 +82,7 @@ class ServiceState(object):
                 {"path": path, "stays": path in stayed or self._stays(path, package)} for path in service_files
             ],
             "runtime": runtime.record([service.name, package], self.node.processes),
-            "folders": _ownerships(data_directories),
+            "folders": ownerships(data_directories),
         }
 
     def _data_directories(self):
@@ -135,7 +135,7 @@ class ServiceState(object):
             return []
         changed = self.backup.restore_service_files(include_packaged=is_old_package)
         changed += self._restore_directories(self.backup.before())
-        self._restore_enablement(self.backup.before())
+        restore_enablement(self.node.service, self.backup.before())
         return changed
 
     def _restore_saved_state(self, is_old_package):
@@ -153,7 +153,7 @@ class ServiceState(object):
         if is_old_package:
             changed += self.backup.restore_files(_packaged_service_files(saved))
         changed += self._restore_directories(saved)
-        self._restore_enablement(saved)
+        restore_enablement(self.node.service, saved)
         packaged = filter(os.path.isfile, _packaged_service_files(saved))
         self._as_installed = {path: files.digest_of(path) for path in packaged}
         self._installing.discard()
@@ -184,18 +184,18 @@ class ServiceState(object):
                 changed.append(entry["path"])
         return changed + runtime.restore(state.get("runtime", []), self.node.processes)
 
-    def _restore_enablement(self, state):
-        # type: (Dict[str, Any]) -> None
-        """Enable or disable the service as it was. None stands for a state that is neither, and is left alone."""
-        service = self.node.service
-        was_enabled = state.get("enabled")
-        if was_enabled is False and service.enabled():
-            service.disable()
-        elif was_enabled and service.enabled() is False:
-            service.enable()
+
+def restore_enablement(service, state):
+    # type: (Any, Dict[str, Any]) -> None
+    """Enable or disable the service as it was. None stands for a state that is neither, and is left alone."""
+    was_enabled = state.get("enabled")
+    if was_enabled is False and service.enabled():
+        service.disable()
+    elif was_enabled and service.enabled() is False:
+        service.enable()
 
 
-def _is_persistent(path):
+def is_persistent(path):
     # type: (str) -> bool
     """Return whether a path is a regular file that survives a reboot. A killed run's own drop-ins are below /run."""
     return os.path.isfile(path) and not os.path.islink(path) and not path.startswith("/run/")
@@ -214,7 +214,7 @@ def _files_in(paths):
     return expanded
 
 
-def _ownerships(directories):
+def ownerships(directories):
     # type: (List[str]) -> List[Dict[str, Any]]
     """Return owner and mode of the directories' parents, then their own. below: the content is restored too."""
     parents = {os.path.dirname(path) for path in directories} - set(directories)

@@ -24,9 +24,8 @@ import traceback
 
 from .._errors import FleetError, abridged
 from .._host import clean_stop
-from .._host.error_output import error_line
+from .._host.error_output import with_logged_error
 from .._host.paths import list_dir
-from .._host.urls import mask_urls
 from .._packages.package_manager import Fields
 from . import check, steps
 from .forward import Forward
@@ -170,15 +169,10 @@ class Swap(object):
             record["log_tail"] += traceback.format_exc().splitlines()[-TRACEBACK_LINES:]
             return FleetError("{0}: {1}".format(type(error).__name__, error))
 
-        # A server logs the whole URL of a destination that it cannot use.
-        log_tail = [mask_urls(line) for line in error.facts.get("log_tail") or ()]
+        explained = with_logged_error(error)
         if not record["log_tail"]:
-            record["log_tail"] = log_tail
-        logged_error = error_line(log_tail)
-        problem = error.problem
-        if logged_error:
-            problem += "; from its log: " + logged_error
-        return FleetError(problem, error.expected, error.remedy)
+            record["log_tail"] = explained.facts["log_tail"]
+        return explained
 
     def _fail(self, error):
         # type: (FleetError) -> None

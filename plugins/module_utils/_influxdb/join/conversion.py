@@ -29,7 +29,7 @@ from ..._host.store import make_dir
 from ..._packages.conffiles import read_bytes
 from ..._swap import runtime
 from ..._swap.conffiles import ConffileGuard
-from ..._swap.context import SELINUX
+from ..._swap.control import SELINUX
 from ..._swap.journal import Store
 from ..._swap.node import SAFE_ID, node_from
 from ..._swap.starting import Starting

@@ -29,8 +29,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conf
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.lock import PackageLock
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Fields, Installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import backup as copies
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check, completion, keep_copy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import context as site
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check, completion, control, keep_copy
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import FileSpec, Node, Package, Request
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import Call
@@ -438,7 +437,7 @@ def test_a_service_that_is_gone_need_not_be_stopped(host):
 
 def test_selinux_labels_are_restored(host, monkeypatch):
     asked = []
-    monkeypatch.setattr(site, "SELINUX", [host.folder])
+    monkeypatch.setattr(control, "SELINUX", [host.folder])
     monkeypatch.setattr(host, "run_command", asked.append)
     assert [swap(host)["outcome"], swap(host, state="restored")["outcome"]] == ["swapped", "restored"]
     places = [host.path("etc", "influxdb.conf"), host.path("etc", "extra.conf"), host.path("meta")]

@@ -1,0 +1,80 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Keeps a service from starting until a restore allows it, also after a kill or a reboot, unlike _host/hold.py."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import io
+import os
+
+from .._host import files, links
+
+try:
+    from typing import List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+DROP_IN = """# A restore is unfinished, so this service must not start. Finish it with dbfleet.upgrade.restore.
+[Unit]
+ConditionPathExists=!{0}
+"""
+EXECUTABLE = 0o111
+
+
+class UnitBar(object):
+    """A drop-in that makes every start a successful no-op, from the next reload on."""
+
+    def __init__(self, directory):
+        # type: (str) -> None
+        self._directory = directory
+        self._path = os.path.join(directory, "dbfleet-restore.conf")
+
+    def files(self):
+        # type: () -> List[str]
+        """Return the files that the restore of the configuration must leave alone."""
+        return [self._path]
+
+    def close(self):
+        # type: () -> None
+        if os.path.exists(self._path):
+            return
+        links.make_dirs(self._directory, 0o755)
+        text = DROP_IN.format(self._path.replace("%", "%%"))
+        files.write_file(io.BytesIO(text.encode("utf-8")), self._path, (-1, -1, 0o644))
+        files.sync_path(self._directory)
+        files.sync_path(os.path.dirname(self._directory))
+
+    def open(self):
+        # type: () -> None
+        files.remove_file(self._path)
+        if os.path.isdir(self._directory) and not os.listdir(self._directory):
+            files.remove_entry(self._directory)
+
+
+class ScriptBar(object):
+    """The boot and Debian's package scripts skip an init script that is not executable. Close it after each change."""
+
+    def __init__(self, path):
+        # type: (str) -> None
+        self._path = path
+
+    def files(self):
+        # type: () -> List[str]
+        return []
+
+    def close(self):
+        # type: () -> None
+        if os.path.exists(self._path):
+            os.chmod(self._path, files.ownership(self._path)["mode"] & ~EXECUTABLE)
+            files.sync_path(self._path)
+
+    def open(self):
+        # type: () -> None
+        if os.path.exists(self._path):
+            mode = files.ownership(self._path)["mode"]
+            for_readers = (mode >> 2) & EXECUTABLE
+            os.chmod(self._path, mode | for_readers)

@@ -1,0 +1,166 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""One call of node_restore: inspects the node, or starts or follows the detached job that changes it.
+
+The job also holds the swap's lock, so the two never run together.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import time
+
+from .._backup.job import Job, bounded, is_full
+from .._backup.meter import Meter
+from .._backup.verify import verify_listing
+from .._errors import FleetError
+from .._host import run_state
+from .._host.activity import io_mebibytes
+from .._host.paths import os_path, path_text
+from .._swap.journal import Store
+from .._swap.lease import Lease
+from .choice import KEYS, choose
+from .preparation import Preparation
+from .products import PRODUCTS
+from .record import REPLACED, STARTED, Record
+from .restore import Restore, is_restored
+
+try:
+    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
+
+    from .host import Host  # noqa: F401
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+CHECK_SECONDS = 600
+HOLDER = "restore"
+"""In the swap's lock, in place of a swap's id."""
+
+
+class Call(object):
+    """options: those of node_restore. make_host(manifest, state_dir) returns a Host, and must import nothing."""
+
+    def __init__(self, options, make_host):
+        # type: (Dict[str, Any], Callable[[Dict[str, Any], str], Host]) -> None
+        self.options = options
+        self.state_dir = os_path(options["state_dir"])
+        self._make_host = make_host
+        self._swap_lock = Store(self.state_dir, HOLDER).lock
+
+    def inspect(self):
+        # type: () -> Dict[str, Any]
+        """Return the result of state=inspected, or that of check mode."""
+        record = Record(self.state_dir)
+        state = self.options["state"]
+        if state == "absent":
+            return {"changed": _can_abandon(record), "finished": True}
+        backup = choose(self.options, record)
+        host = self._make_host(backup["manifest"], self.state_dir)
+        result = _describe(backup, record, host)
+        if state == "inspected" or (result["restored"] and not self.options["again"]):
+            return result
+        if not self._swap_lock.is_free() and self._swap_lock.holder().get("id") != HOLDER:
+            raise self._busy()
+
+        def check():
+            # type: () -> Dict[str, Any]
+            verify_listing(os_path(backup["path"]), backup["manifest"], Meter())
+            host.require_installable(os_path(backup["path"]))
+            return Preparation(backup, record, host).plan()
+
+        if not record.is_unfinished() or not record.is_about(backup):
+            bounded(check, backup["directory"], CHECK_SECONDS)
+        return dict(result, changed=True)
+
+    def follow(self):
+        # type: () -> Dict[str, Any]
+        """Return the job's result, or its progress with finished=false."""
+        job = Job(self.options["state_dir"], "restore-job", self.options["bandwidth"])
+        try:
+            result = job.follow(self.options["run"], self.work, self.options["wait"])
+        except EnvironmentError as error:
+            if not is_full(error):
+                raise
+            problem = "The disk of {0} is full".format(self.options["state_dir"])
+            raise FleetError(problem, remedy="free some space, and repeat the restore", reason="space")
+        if not result.get("running"):
+            return result
+        # A copy between mounts and an installation show their progress only as I/O.
+        mebibytes = io_mebibytes(self._swap_lock.holder().get("pid", os.getpid()))
+        return {"finished": False, "progress": dict(result["progress"], mebibytes=mebibytes)}
+
+    def work(self, meter):
+        # type: (Meter) -> Dict[str, Any]
+        """Reach the requested state in this process."""
+        record = Record(self.state_dir)
+        if self.options["state"] != "absent":
+            backup = choose(self.options, record)
+        elif _can_abandon(record):
+            backup = {key: record[key] for key in KEYS}
+        else:
+            return {"changed": False, "finished": True}
+        if backup["manifest"]["product"] not in PRODUCTS:
+            problem = "node_restore cannot restore a backup of {product}".format(**backup["manifest"])
+            raise FleetError(problem, remedy="use the playbook dbfleet.upgrade.restore", reason="format")
+        host = self._make_host(backup["manifest"], self.state_dir)
+        if is_restored(backup, record, host) and not self.options["again"]:
+            return _describe(backup, record, host)
+
+        if not self._swap_lock.take({"id": HOLDER, "state": self.options["state"], "pid": os.getpid()}):
+            raise self._busy()
+        began = time.time()
+        before = (record.fields, record.is_unfinished())
+        try:
+            host.node.service.adopt(os.getpid())
+            Lease(self.state_dir).end()
+            restore = Restore(backup, record, host, meter)
+            if self.options["state"] == "absent":
+                restore.abandon()
+            else:
+                restore.reach(self.options["state"])
+        finally:
+            host.node.service.release()
+            host.node.packages.lock.release()
+            self._swap_lock.release()
+        changed = before != (record.fields, record.is_unfinished())
+        return dict(_describe(backup, record, host), changed=changed, seconds=round(time.time() - began, 2))
+
+    def _busy(self):
+        # type: () -> FleetError
+        holder = self._swap_lock.holder()
+        problem = "The change {0} is running on the node, as process {1}".format(holder.get("id"), holder.get("pid"))
+        return FleetError(problem, remedy="wait until it has ended, and repeat the restore", reason="busy")
+
+
+def _can_abandon(record):
+    # type: (Record) -> bool
+    return bool(record.fields) and not record.has(STARTED)
+
+
+def _describe(backup, record, host):
+    # type: (Dict[str, Any], Record, Host) -> Dict[str, Any]
+    manifest = backup["manifest"]
+    paths = [os_path(path) for path in sorted(manifest["data"].values()) + manifest["configuration"]]
+    existing = [path_text(path) for path in paths + host.product.superseded_data() if os.path.lexists(path)]
+    unfinished = run_state.unfinished_restore(record.state_dir)
+    own = record.fields if record.is_about(backup) else {}
+    # Until its records are complete, a started node still needs the last call.
+    unfinished_state = REPLACED if record.has(STARTED) else record.state()
+    return dict(
+        backup,
+        changed=False,
+        finished=True,
+        current=dict(host.current(), paths=existing),
+        unfinished={} if unfinished is None else dict(unfinished, state=unfinished_state),
+        restored=is_restored(backup, record, host),
+        state=record.state() if own else "",
+        aside=own.get("aside", []),
+        notes=own.get("notes", []),
+        downtime=own.get("downtime"),
+        bytes=manifest["allocated_bytes"],
+        seconds=0.0,
+    )

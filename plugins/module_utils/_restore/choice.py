@@ -1,0 +1,84 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Chooses the backup to restore. Read-only."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from .._backup import location, manifest
+from .._backup.job import bounded
+from .._errors import FleetError
+from .._host import run_state
+from .._host.paths import os_path, path_text
+from .._host.store import read_json
+from .record import PREPARED, STARTED
+
+try:
+    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
+
+    from .record import Record  # noqa: F401
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+KEYS = ("name", "directory", "path", "manifest", "backups", "incomplete")
+
+
+def choose(options, record):
+    # type: (Dict[str, Any], Record) -> Dict[str, Any]
+    """Return the KEYS of a backup. One that is already on the node needs no storage, which may hang or be gone."""
+    unfinished = run_state.unfinished_restore(record.state_dir) or {}
+    name = options["name"] or unfinished.get("name")
+    directory = options["directory"] or unfinished.get("directory")
+    directory = directory or os.path.join(options["state_dir"], location.IN_STATE_DIR)
+
+    is_on_node = record.has(PREPARED) and record["name"] == name
+    if is_on_node and not unfinished:
+        is_new_run = record.has(STARTED) or options["state"] == "inspected"
+        is_on_node = record["directory"] == directory and not is_new_run
+    if is_on_node:
+        manifest.require_own(record["path"], record["manifest"], options["host"])
+        return {key: record[key] for key in KEYS}
+    return bounded(lambda: _read(directory, options["host"], name), directory)
+
+
+def _read(directory, host, name):
+    # type: (str, str, Optional[str]) -> Dict[str, Any]
+    location.require_directory(directory)
+    paths = {found: location.path_of(directory, host, found) for found in location.backups(directory, host)}
+    if not paths:
+        problem = "{0} has no backup of {1}".format(directory, host)
+        raise FleetError(problem, remedy="mount it, or correct fleet_backup_dir", reason="directory")
+    location.require_private(location.host_directory(directory, host))
+    finished = [found for found in sorted(paths) if manifest.is_finished(paths[found])]
+    finished.sort(key=lambda found: _began(paths[found]))
+    if not name:
+        name = finished[-1] if finished else max(paths)
+
+    path = location.path_of(directory, host, name)
+    try:
+        content = manifest.read(path)
+        manifest.require_own(path, content, host)
+        manifest.require_entries(path, content)
+    except FleetError as error:
+        raise error.with_facts(backups=finished, **error.facts)
+    return {
+        "name": name,
+        "directory": directory,
+        "path": path_text(path),
+        "manifest": content,
+        "backups": finished,
+        "incomplete": sorted(set(paths) - set(finished)),
+    }
+
+
+def _began(backup):
+    # type: (str) -> float
+    """Return a backup's time. A damaged one keeps its rank, so that an older one is never restored unasked."""
+    path = os.path.join(os_path(backup), manifest.FINISHED)
+    began = read_json(path).get("began")
+    return began if isinstance(began, (int, float)) else os.path.getmtime(path)

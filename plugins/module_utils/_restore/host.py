@@ -1,0 +1,295 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""All that a restore does to the service and the package. The other files here handle only paths on the host."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import grp
+import os
+import pwd
+
+from .._backup.manifest import PACKAGE
+from .._errors import FleetError, problem_of
+from .._host import files, links, service
+from .._host.paths import list_dir, os_path
+from .._host.store import replace
+from .._packages import staging
+from .._packages.package_manager import Installed
+from .._runtime.layout import is_below
+from .._swap import runtime
+from .._swap.control import Control
+from .._swap.journal import Store
+from .._swap.node import node_from
+from .._swap.service_state import is_persistent, ownerships, restore_enablement
+from .._swap.starting import Starting
+from . import obstacles
+from .bar import ScriptBar, UnitBar
+from .products import PRODUCTS, Product
+
+try:
+    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
+
+    from .._swap.request import Node  # noqa: F401
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def swap_options(manifest, state_dir):
+    # type: (Dict[str, Any], str) -> Dict[str, Any]
+    """Return the options of node_swap from which node_from() builds the access to a backup's server."""
+    if not manifest["package"]:
+        raise FleetError(
+            "The backup has no package", remedy="restore it by hand, as docs/backup.md says", reason="package"
+        )
+    package = {"path": manifest["package"][0]}
+    options = {"package": package, "rollback_package": None, "rollback_ready": None, "state_dir": state_dir}
+    return dict(manifest["server"], skip_sleep=True, **options)
+
+
+def host_for(manifest, state_dir):
+    # type: (Dict[str, Any], str) -> Host
+    return Host(manifest, node_from(swap_options(manifest, state_dir), Store(state_dir, "").log), state_dir)
+
+
+class Host(object):
+    """A server from a deb, an rpm or an archive. former is always the result of observe() from before the stop."""
+
+    def __init__(self, manifest, node, state_dir):
+        # type: (Dict[str, Any], Node, str) -> None
+        self.manifest = manifest
+        self.node = node
+        self.state_dir = state_dir
+        self.product = PRODUCTS.get(manifest["product"], Product)(manifest, node, state_dir)
+        self.control = Control(node)
+        self._package = manifest["server"]["package"]
+        self._binary = manifest["server"].get("binary")
+        self._drop_ins = service.DROP_INS.format("/etc", service.unit_name(node.service.name))
+        self._owners = {}  # type: Dict[Tuple[int, int], Tuple[int, int]]
+        self.bar = UnitBar(self._drop_ins)  # type: Any
+        if isinstance(node.service, service.Sysv):
+            self.bar = ScriptBar("/etc/init.d/" + node.service.name)
+
+    # Inspection
+
+    def _rivals(self, name):
+        # type: (str) -> List[str]
+        """Return the packages that must go before one is installed."""
+        return [] if self._binary else [other for other in self.product.packages if other != name]
+
+    def _installed_name(self):
+        # type: () -> str
+        name = self._package["name"]
+        installed = [other for other in [name] + self._rivals(name) if self.node.packages.installed(other).version]
+        return installed[0] if installed else ""
+
+    def current(self):
+        # type: () -> Dict[str, Any]
+        """Return what is installed, and whether it runs and responds."""
+        name = self._installed_name()
+        is_running = bool(self.node.service.state().running)
+        response = self.node.old_probe.request()
+        return {
+            "package": name,
+            "version": self.node.packages.installed(name).version if name else "",
+            "running": is_running,
+            "serves": is_running and self.node.old_probe.passes(response),
+            "served_version": response.version,
+        }
+
+    def process(self):
+        # type: () -> List[int]
+        """Return what identifies the server's process, or [] if there is none."""
+        process = self.control.server_process(self.node.service.state())
+        return [process.pid, process.ticks] if process else []
+
+    def observe(self, directories):
+        # type: (List[str]) -> Dict[str, Any]
+        """Return current(), and what package scripts overwrite. directories: those of the data."""
+        former = dict(self.current(), answers=self.product.answers(), enabled=None, runtime=[], owners=[], logs=[])
+        if not former["package"]:
+            return former
+        name = self.node.service.name
+        former["enabled"] = self.node.service.enabled()
+        former["runtime"] = runtime.record([name], self.node.processes)
+        former["owners"] = ownerships([path for path in directories if os.path.isdir(path)])
+        if os.path.isdir("/var/log/" + name):
+            former["logs"] = [dict(files.ownership("/var/log/" + name), below=True)]
+        return former
+
+    def service_files(self):
+        # type: () -> List[str]
+        """Return the files that define the service now."""
+        return [os.path.realpath(path) for path in self.node.service.files() if is_persistent(path)]
+
+    def added_files(self):
+        # type: () -> List[str]
+        """Return the files that go unless the backup has them. A later drop-in could lead the server to other data."""
+        names = [
+            name for name in list_dir(self._drop_ins) if name.endswith(".conf") and name != service.TIMEOUT_DROP_IN
+        ]
+        paths = [os.path.join(self._drop_ins, name) for name in names]
+        unit = self._drop_ins[: -len(".d")]
+        is_alias = os.path.islink(unit) and os.readlink(unit) != os.devnull
+        if not is_alias:
+            paths.append(unit)
+        unlinked = [path for path in paths if path not in self.manifest["links"]]
+        return unlinked + self.product.added_files()
+
+    def defines_service(self, path):
+        # type: (str) -> bool
+        """Return whether a file is the service's own or the installed package's, and so goes with the version."""
+        stem = os.path.splitext(self.node.service.name)[0]
+        own = [self._drop_ins, "/etc/init.d/" + stem]
+        for directory in ("/etc/default/", "/etc/sysconfig/"):
+            own += [directory + stem, directory + self._package["name"]]
+        if os.path.basename(path) == stem + ".service" or any(is_below(path, top) for top in own):
+            return True
+        name = self._installed_name()
+        return bool(name) and os.path.isfile(path) and self.node.packages.brought(name, path)
+
+    def owner_of(self, entry):
+        # type: (Dict[str, Any]) -> Tuple[int, int]
+        """Return the present uid and gid of an entry's owner. A package that was installed anew may have chosen others."""
+        numbers = (entry["uid"], entry["gid"])
+        if numbers not in self._owners:
+            uid = _number(pwd.getpwnam, entry["user"], entry["uid"])
+            self._owners[numbers] = (uid, _number(grp.getgrnam, entry["group"], entry["gid"]))
+        return self._owners[numbers]
+
+    # Packages
+
+    def _package_in(self, directory):
+        # type: (str) -> str
+        return os.path.join(directory, PACKAGE, os_path(self.manifest["package"][0]))
+
+    def require_installable(self, directory):
+        # type: (str) -> None
+        """Raise FleetError unless the package in the backup, or in a copy of it, can be installed."""
+        rivals = self._rivals(self._package["name"])
+        obstacles.refuse(self._package_in(directory), self._binary, rivals, self.node.run_command)
+
+    def keep_package(self, former, workspace, note):
+        # type: (Dict[str, Any], str, Callable[[str], None]) -> str
+        """Return the path of the installed version's package, for a return to it, or "" if there is none."""
+        if (former["package"], former["version"]) == (self._package["name"], self._package["version"]):
+            return self._package_in(workspace)
+        try:
+            packages, wanted = staging.wanted_here(former["package"], former["version"], binary=self._binary)
+            sources = [staging.Cache(packages), staging.Installed(packages)]
+            return str(staging.obtain(sources, wanted, os.path.join(self.state_dir, "stage"), packages)["path"])
+        except (FleetError, EnvironmentError) as error:
+            note("a failed restore could not have been undone: " + problem_of(error))
+            return ""
+
+    def install(self, workspace, former):
+        # type: (str, Dict[str, Any]) -> None
+        """Install the backup's version, unless it has just served and is complete."""
+        path = self._package_in(workspace)
+        is_installed = self.node.packages.installed(self._package["name"]) == Installed(self._package["version"], True)
+        has_served = former["serves"] and former["version"] == self._package["version"]
+        if not is_installed or not has_served or not self._is_complete():
+            self._install(self._package["name"], path, former)
+
+    def _is_complete(self):
+        # type: () -> bool
+        """Return whether the installed package has its files. A server keeps running without them."""
+        packages, _wanted = staging.wanted_here(self._package["name"], self._package["version"], binary=self._binary)
+        try:
+            return bool(list(packages.files(self._package["name"])))
+        except FleetError:
+            return False
+
+    def reinstall(self, former):
+        # type: (Dict[str, Any]) -> None
+        """Install the version from before the restore."""
+        if self.node.packages.installed(former["package"]) != Installed(former["version"], True):
+            self._install(former["package"], former["package_path"], former)
+
+    def _install(self, name, path, former):
+        # type: (str, str, Dict[str, Any]) -> None
+        if self._binary and not os.path.exists(self._binary):
+            _write_placeholder(links.resolve(self._binary))
+        self.bar.close()
+        self.node.packages.restore_links()
+        try:
+            with self.product.installing(former["answers"]):
+                self.node.packages.remove(self._rivals(name))
+                self.node.packages.install(path)
+        except FleetError as error:
+            raise error.with_facts(**dict(error.facts, reason="package"))
+        finally:
+            self.control.stop_again()
+            self.bar.close()
+
+    def restore_service(self, former):
+        # type: (Dict[str, Any]) -> None
+        """Undo what package scripts did to the service, apart from its files."""
+        self.bar.close()
+        self.node.service.reload()
+        restore_enablement(self.node.service, former)
+        runtime.restore(former["runtime"], self.node.processes)
+        for directory in former["logs"]:
+            files.restore_owner(directory)
+
+    # The service
+
+    def stop(self):
+        # type: () -> None
+        """Stop the server, whatever its state, and keep it from starting until start()."""
+        self.control.hooks = self.product.stop_hooks()
+        self.control.stop()
+        self.bar.close()
+        self.node.service.reload()
+
+    def resume(self, former):
+        # type: (Dict[str, Any]) -> None
+        """Undo stop() for a server that did not respond before, so that no response can be awaited."""
+        self.bar.open()
+        self.node.service.reload()
+        if former["running"]:
+            self.control.start()
+
+    def start(self, probe, paths, on_progress):
+        # type: (Any, List[str], Callable[[], None]) -> float
+        """Start the server unless it runs, require that it stays up, and return when it first responded.
+
+        paths: those that were replaced.
+        """
+        manager = self.node.service
+        self.bar.open()
+        manager.extend_start_timeout()
+        manager.reload()
+        try:
+            manager.require_executables()
+            if manager.state().running:
+                starting = Starting(self.node, job=None)
+            else:
+                self.control.relabel(paths)
+                starting = self.control.start()
+            starting.wait(probe, lambda: None, on_progress)
+            responded_at = self.node.now()
+            starting.stay()
+        except FleetError as error:
+            manager.reset_start_timeout(0.0)
+            raise error.with_facts(**dict(error.facts, reason="start"))
+        return float(responded_at)
+
+
+def _number(look_up, name, default):
+    # type: (Callable[[str], Any], str, int) -> int
+    try:
+        return int(look_up(name)[2])
+    except KeyError:
+        return default
+
+
+def _write_placeholder(binary):
+    # type: (str) -> None
+    """Give an archive's installation something to replace."""
+    links.make_dirs(os.path.dirname(binary), 0o755)
+    replace(binary, b"#!/bin/sh\nexit 1\n")
+    os.chmod(binary, 0o755)

@@ -1,0 +1,75 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Applies a backup's list of entries to the node: parents, owners, modes and sizes."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import stat
+
+from .._backup import manifest
+from .._host import files, links
+from .._host.paths import os_path, status
+from .._runtime.layout import is_below
+
+try:
+    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+
+    from .places import Place  # noqa: F401
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def entries(directory):
+    # type: (str) -> Iterator[Tuple[str, Dict[str, Any]]]
+    """Yield each entry of files/ with its path on the host. directory: the backup, or a copy of its list."""
+    for entry in manifest.entries(directory):
+        if is_below(entry["path"], manifest.FILES):
+            yield os_path(entry["path"][len(manifest.FILES) :]), entry
+
+
+def entries_of(directory, place):
+    # type: (str, Place) -> Iterator[Tuple[str, Dict[str, Any]]]
+    """Yield the entries of a place, each with its live path."""
+    for path, entry in entries(directory):
+        live = place.live_path(path)
+        if live:
+            yield live, entry
+
+
+def is_present(path, entry):
+    # type: (str, Dict[str, Any]) -> bool
+    """Return whether a path exists, and has the size of its entry."""
+    info = status(path, follow=False)
+    return info is not None and entry.get("size") in (None, info.st_size)
+
+
+def make_directories(directory, paths):
+    # type: (str, List[str]) -> None
+    """Create missing directories and their parents, as they were at the backup."""
+    missing = [path for path in paths if not os.path.isdir(path)]
+    if not missing:
+        return
+    for path, entry in entries(directory):
+        if any(is_below(wanted, path) for wanted in missing) and not os.path.isdir(path):
+            links.make_dirs(path, entry["mode"])
+            files.restore_owner(dict(entry, path=path, below=False))
+    for path in missing:
+        links.make_dirs(path, 0o755)
+
+
+def give(path, owner, mode):
+    # type: (str, Tuple[int, int], int) -> None
+    """Set the owner and the mode of a path, unless it has them. A link has only an owner."""
+    info = os.lstat(path)
+    if (info.st_uid, info.st_gid) == owner and stat.S_IMODE(info.st_mode) == mode:
+        return
+    with links.inside(path) as safe:
+        os.lchown(safe, *owner)
+        if not stat.S_ISLNK(info.st_mode):
+            with links.held(safe, follow=False) as held:
+                os.chmod(held, mode)

@@ -1,0 +1,188 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a restore must know of each product, beyond the manifest."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import contextlib
+import os
+
+from .._host import change_record
+from .._host.paths import os_path
+from .._host.procfs import read_text
+from .._influxdb.conversion.last_writer import TRAILING_COMMENT
+from .._influxdb.server.settings import tables
+from .._influxdb.storage.compaction_guard import CompactionGuard
+from .._influxdb.swap.swap_hooks import StorageHooks, Version2Hooks
+from .._influxdb.v2.queues import with_queues
+from .._runtime.layout import is_below
+from .._swap.hooks import Hooks
+from .._version_rules.influxdb import V2_PREFIX
+
+try:
+    from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+
+    from .._swap.request import Node  # noqa: F401
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+V2_CONFIG = "/etc/influxdb/config.toml"
+V2_ENVIRONMENT = "/etc/default/influxdb2"
+DEBCONF_QUESTION = "couchdb/mode"
+
+
+class Product(object):
+    """A product without peculiarities."""
+
+    packages = ()  # type: Tuple[str, ...]
+    """Its packages, which conflict with each other."""
+
+    def __init__(self, manifest, node, state_dir):
+        # type: (Dict[str, Any], Node, str) -> None
+        self.manifest = manifest
+        self.node = node
+        self.state_dir = state_dir
+        self.data = {part: os_path(path) for part, path in manifest["data"].items()}
+
+    def ignores_strangers(self, directory):
+        # type: (str) -> bool
+        """Return whether the server starts with a lost+found in a directory of its data."""
+        return True
+
+    def superseded_data(self):
+        # type: () -> List[str]
+        """Return the data that a later version keeps in other places."""
+        return []
+
+    def added_files(self):
+        # type: () -> List[str]
+        """Return the files that an upgrade may have added."""
+        return []
+
+    def stop_hooks(self):
+        # type: () -> Hooks
+        """Return the hooks for stopping the current server."""
+        return Hooks()
+
+    def answers(self):
+        # type: () -> Dict[str, str]
+        """Return the current debconf answers that installing() overrides."""
+        return {}
+
+    @contextlib.contextmanager
+    def installing(self, answers):
+        # type: (Dict[str, str]) -> Iterator[None]
+        """Surround an installation. answers: an earlier result of answers()."""
+        yield
+
+    def configure_service(self, note):
+        # type: (Callable[[str], None]) -> None
+        """Adapt the service to the restored version and data."""
+
+
+class CouchDB(Product):
+    """In any mode but none, the Debian package's scripts insist on answers, and create databases."""
+
+    def answers(self):
+        # type: () -> Dict[str, str]
+        reply = self.node.run_command(["debconf-communicate"], data="GET {0}\n".format(DEBCONF_QUESTION))
+        code, _space, mode = reply.out.strip().partition(" ")
+        return {DEBCONF_QUESTION: mode} if code == "0" else {}
+
+    @contextlib.contextmanager
+    def installing(self, answers):
+        # type: (Dict[str, str]) -> Iterator[None]
+        self._answer({DEBCONF_QUESTION: "none"})
+        try:
+            yield
+        finally:
+            self._answer(answers)
+
+    def _answer(self, answers):
+        # type: (Dict[str, str]) -> None
+        for question, value in answers.items():
+            self.node.run_command(["debconf-set-selections"], data="couchdb {0} select {1}\n".format(question, value))
+
+
+class InfluxDB2(Product):
+    packages = ("influxdb", "influxdb2")
+
+    def ignores_strangers(self, directory):
+        # type: (str) -> bool
+        """The server takes every directory in its data directory for a database."""
+        return not is_below(directory, self.data["data"])
+
+    def _parts_of_2x(self):
+        # type: () -> Dict[str, str]
+        return self.data
+
+    def stop_hooks(self):
+        # type: () -> Hooks
+        parts = self._parts_of_2x()
+        if not parts or not os.path.isfile(parts["bolt"]):
+            return Hooks()
+        return Version2Hooks(parts["bolt"], parts["data"])
+
+
+class InfluxDB(InfluxDB2):
+    """1.x, which 2.x may have replaced since the backup. Its data would stand in the way of another conversion."""
+
+    def _has_2x(self):
+        # type: () -> bool
+        return self.node.packages.installed("influxdb2").version.startswith(V2_PREFIX)
+
+    def _parts_of_2x(self):
+        # type: () -> Dict[str, str]
+        """Return them according to the record of the conversion, the packaged configuration file, or the default."""
+        for change in reversed(change_record.read(self.state_dir)["changes"]):
+            if "moved" in change and change_record.has_new_copy(change["moved"]):
+                return {part: os_path(path) for part, path in change["moved"]["new"].items()}
+        if not self._has_2x():
+            return {}
+        _name, values = tables(TRAILING_COMMENT.sub("", read_text(V2_CONFIG)))[0]
+        settings = {key: os_path(value.strip("'")) for key, value in values.items()}
+        default = os.path.dirname(self.data["data"])
+        bolt = settings.get("bolt-path") or os.path.join(default, "influxd.bolt")
+        sqlite = settings.get("sqlite-path") or os.path.join(os.path.dirname(bolt), "influxd.sqlite")
+        engine = settings.get("engine-path") or os.path.join(default, "engine")
+        return {
+            "bolt": bolt,
+            "sqlite": sqlite,
+            "data": os.path.join(engine, "data"),
+            "wal": os.path.join(engine, "wal"),
+        }
+
+    def superseded_data(self):
+        # type: () -> List[str]
+        paths = with_queues(self._parts_of_2x()).values()
+        return sorted(os.path.realpath(path) for path in paths if os.path.isabs(path) and os.path.exists(path))
+
+    def added_files(self):
+        # type: () -> List[str]
+        paths = [CompactionGuard(self.node.service.name).functions]
+        if self._has_2x():
+            paths += [V2_CONFIG, V2_ENVIRONMENT]
+        return paths
+
+    def configure_service(self, note):
+        # type: (Callable[[str], None]) -> None
+        guard = CompactionGuard(self.node.service.name)
+        if guard.is_loaded_by(guard.loader):  # as at the backup
+            guard.install()
+            return
+        storage = {
+            "data_dir": self.manifest["data"]["data"],
+            "wal_dir": self.manifest["data"]["wal"],
+            "from_version": self.manifest["version"],
+            "to_version": self.manifest["version"],
+            "index_version": "inmem",  # so only the shards decide
+            "compaction_guard": self.manifest["server"].get("compaction_guard", True),
+        }
+        StorageHooks(storage, guard, "", self.node.run_command).configure_service(note)
+
+
+PRODUCTS = {"influxdb": InfluxDB, "influxdb2": InfluxDB2, "couchdb": CouchDB}

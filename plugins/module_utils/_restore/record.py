@@ -1,0 +1,137 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The progress of the latest restore: restore.json in the state directory.
+
+    name, directory, path, manifest   the backup. Once it is prepared, nothing needs its storage
+    places, works_inside              see places.py
+    done                              the finished steps, in their order
+    follows_unfinished                it began on the remains of another restore, so there is nothing to return to
+    mounts                            the mount points that hold the data
+    former                            the server before the stop (Host.observe)
+    suffix, failed_suffix             of what is moved aside; and of the restored data, in a return
+    saved, kept, placed               the saved configuration, the part that stays, and the part from the backup
+    filled                            the places that had content at the start
+    failure                           the error because of which the node returns to what it had
+    notes, aside, stopped_at, downtime, process   the result, and the restored server
+
+A step counts only once it is on disk. So that a full disk cannot prevent that, a ballast file is removed when needed.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from .._backup.job import is_full
+from .._cleanup.leftovers import RESTORE_SUFFIX
+from .._host import files, run_state
+from .._host.store import read_json, replace, write_json
+from .places import Place
+
+try:
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+PREPARED = "prepared"
+STOPPED = "stopped"
+REPLACED = "replaced"
+STARTED = "started"
+STATES = (PREPARED, STOPPED, REPLACED, STARTED)
+BALLAST_BYTES = 1 << 20
+
+
+class Record(object):
+    """base: the BASE of the configuration, as in places.py. workspace: has its copy, the package and the entries."""
+
+    def __init__(self, state_dir):
+        # type: (str) -> None
+        self.state_dir = state_dir
+        self.base = os.path.join(state_dir, "configuration")
+        self.workspace = self.base + RESTORE_SUFFIX
+        self._path = os.path.join(state_dir, "restore.json")
+        self._marker = os.path.join(state_dir, run_state.UNFINISHED_RESTORE)
+        self._ballast = os.path.join(self.workspace, "ballast")
+        self.fields = read_json(self._path)
+
+    def __getitem__(self, key):
+        # type: (str) -> Any
+        return self.fields[key]
+
+    def places(self):
+        # type: () -> List[Place]
+        return [Place(**fields) for fields in self.fields.get("places", ())]
+
+    def bases(self):
+        # type: () -> List[str]
+        return [place.base for place in self.places()] + [self.base]
+
+    def is_about(self, backup):
+        # type: (Dict[str, Any]) -> bool
+        return bool(self.fields) and self["manifest"]["sha256"] == backup["manifest"]["sha256"]
+
+    def has(self, step):
+        # type: (str) -> bool
+        return step in self.fields.get("done", ())
+
+    def state(self):
+        # type: () -> str
+        """Return the last of STATES that was reached, or ""."""
+        reached = [state for state in STATES if self.has(state)]
+        return reached[-1] if reached else ""
+
+    def save(self, **fields):
+        # type: (Any) -> None
+        updated = dict(self.fields, **fields)
+        try:
+            write_json(self._path, updated, durable=True)
+        except EnvironmentError as error:
+            if not is_full(error):
+                raise
+            files.remove_file(self._ballast)
+            write_json(self._path, updated, durable=True)
+        self.fields = updated
+        files.sync_path(self.state_dir)
+
+    def add(self, step, **fields):
+        # type: (str, Any) -> None
+        self.save(done=self["done"] + [step], **fields)
+
+    def note(self, text):
+        # type: (str) -> None
+        """Add a message for the user."""
+        if text not in self["notes"]:
+            self.save(notes=self["notes"] + [text])
+
+    def is_unfinished(self):
+        # type: () -> bool
+        return os.path.exists(self._marker)
+
+    def mark_unfinished(self):
+        # type: () -> None
+        """Make the other playbooks refuse the node."""
+        replace(self._ballast, os.urandom(BALLAST_BYTES))
+        write_json(self._marker, {"name": self["name"], "directory": self["directory"]}, durable=True)
+        files.sync_path(self.state_dir)
+
+    def mark_finished(self):
+        # type: () -> None
+        files.remove_file(self._marker)
+
+    def discard_copies(self):
+        # type: () -> None
+        """Remove what was copied from the backup and is not in place."""
+        for base in self.bases():
+            files.remove_entry(base + RESTORE_SUFFIX)
+
+    def discard(self):
+        # type: () -> None
+        """Forget the restore. What it has moved aside stays."""
+        if self.fields:
+            self.save(done=[])
+        self.discard_copies()
+        files.remove_file(self._path)
+        self.fields = {}

@@ -1,0 +1,372 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Takes a node through the states of a restore, from wherever its record says that it is.
+
+prepared  the backup is checked and on the node; the server still runs
+stopped   the service cannot start, even after a reboot, and the other playbooks refuse the node
+replaced  the current data and configuration are aside, and the backup's are in place with its package
+started   the backup's version serves
+
+Data is placed before the package is installed, so a script that got past the bar would find all of it. Data that a
+server may have written is removed only after a recorded step has moved or copied it elsewhere.
+
+After a failure, a single node that served returns to what it had, in recorded steps too. Any other node stays as it is:
+a member must not meet restored peers with its newer data.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import traceback
+
+from .._backup.job import is_full
+from .._errors import FleetError
+from .._host import files, procfs
+from .._host.error_output import with_logged_error
+from .._host.paths import os_path, path_text
+from .._host.store import make_dir
+from .._influxdb.snapshot.restore import free_suffix
+from .._runtime.layout import is_below
+from . import history, listing
+from .configuration import Configuration
+from .preparation import Preparation
+from .record import PREPARED, REPLACED, STARTED, STOPPED
+
+try:
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+
+    from .._backup.meter import Meter  # noqa: F401
+    from .host import Host  # noqa: F401
+    from .record import Record  # noqa: F401
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+# The steps between the states that later ones ask about.
+BEGUN = "begun"
+SAVED = "saved"
+SET_ASIDE = "set_aside"
+STARTING = "starting"
+RETURNED = "returned"
+
+
+def is_restored(backup, record, host):
+    # type: (Dict[str, Any], Record, Host) -> bool
+    """Return whether the server that a restore of this backup has started still serves, with its version and data."""
+    if not record.is_about(backup) or not record.has(STARTED) or record.is_unfinished():
+        return False
+    manifest = backup["manifest"]
+    paths = list(manifest["data"].values()) + manifest["configuration"]
+    if not all(os.path.exists(os_path(path)) for path in paths if path not in manifest["absent"]):
+        return False
+    current = host.current()
+    return current["running"] and [current["version"]] + host.process() == record["process"]
+
+
+class Restore(object):
+    """One process's work on a restore. backup: the result of choose()."""
+
+    def __init__(self, backup, record, host, meter):
+        # type: (Dict[str, Any], Record, Host, Meter) -> None
+        self.backup = backup
+        self.record = record
+        self.host = host
+        self.meter = meter
+        self.manifest = backup["manifest"]
+
+    def reach(self, state):
+        # type: (str) -> None
+        """Do all that is missing up to a state."""
+        record = self.record
+        self._require_mounts()
+        if record.is_unfinished() and record.fields.get("failure"):
+            self._resume_return()
+        self._prepare()
+        if state == PREPARED:
+            return
+        if not record.has(BEGUN):
+            self._begin()
+        if not record.has(REPLACED):
+            self._lock_packages()
+        try:
+            self._advance(state)
+        except Exception as error:  # no error may leave a node down that could serve
+            raise self._after_failure(_explained(error))
+        if record.has(STARTED):
+            self._finish()
+
+    def abandon(self):
+        # type: () -> None
+        """End a restore that has replaced nothing."""
+        record = self.record
+        if not record.is_unfinished():
+            record.discard()
+            return
+        if record.has(SAVED) or record["follows_unfinished"]:
+            problem = "The restore of {0} has begun to replace the data, and cannot be abandoned".format(record["name"])
+            raise FleetError(problem, remedy="finish it with dbfleet.upgrade.restore", reason="busy")
+        record.save(done=[PREPARED, BEGUN])
+        self._return()
+
+    def _require_mounts(self):
+        # type: () -> None
+        """Refuse to resume without a disk of the data, as after a reboot. Its place would pass for empty."""
+        missing = sorted(set(self.record.fields.get("mounts", ())) - set(procfs.mounts()))
+        if missing and self.record.is_unfinished():
+            problem = "{0} was mounted when the restore began, and is not now".format(path_text(missing[0]))
+            raise FleetError(problem, remedy="mount it, and repeat the restore", reason="directory")
+
+    def _show(self, activity):
+        # type: (str) -> None
+        """Report progress. From the stop on, neither a lost controller nor a full disk may cancel the work."""
+        try:
+            self.meter.begin(activity)
+        except (FleetError, EnvironmentError):
+            pass
+
+    def _step(self, name, activity, action):
+        # type: (str, str, Callable[[], None]) -> None
+        if not self.record.has(name):
+            self._show(activity)
+            action()
+            self.record.add(name)
+
+    def _step_in_places(self, name, activity, action):
+        # type: (str, str, Callable[[Any], None]) -> None
+        if not self.record.has(name):
+            self._show(activity)
+            for place in self.record.places():
+                action(place)
+            self.record.add(name)
+
+    def _lock_packages(self):
+        # type: () -> None
+        self._show("waiting for the package manager")
+        self.host.node.packages.lock.acquire(self.host.node.sleep)
+
+    def _free_suffix(self):
+        # type: () -> str
+        return free_suffix({base: base for base in self._bases()})
+
+    def _bases(self):
+        # type: () -> List[str]
+        return self.record.bases() + [os_path(link) for link in sorted(self.record["manifest"]["links"])]
+
+    def _aside(self, suffix):
+        # type: (str) -> List[str]
+        return [path_text(base + suffix) for base in self._bases() if os.path.lexists(base + suffix)]
+
+    # Forward
+
+    def _prepare(self):
+        # type: () -> None
+        record = self.record
+        is_resumed = record.is_unfinished() and record.is_about(self.backup)
+        if is_resumed and record.has(SAVED) and not self._has_lost_data():
+            return
+        preparation = Preparation(self.backup, record, self.host)
+        if record.has(SAVED) or not preparation.is_usable():
+            preparation.run(self.meter)
+        elif not is_resumed and record.has(BEGUN):  # the server may have changed since
+            record.save(done=[PREPARED], failure=None)
+
+    def _has_lost_data(self):
+        # type: () -> bool
+        """Return whether restored data was removed during an interruption. The server would start empty."""
+        record = self.record
+        if not record.has(REPLACED) or record.has(STARTED):
+            return False
+        if not record.has(STARTING):
+            return bool(self._missing_file())
+        filled = record["filled"]
+        return any(place.live in filled and not place.content() for place in record.places())
+
+    def _missing_file(self):
+        # type: () -> str
+        """Return a file of the backup's data that is not in place, or ""."""
+        for place in self.record.places():
+            for live, entry in listing.entries_of(self.record.workspace, place):
+                if not listing.is_present(live, entry):
+                    return live
+        return ""
+
+    def _begin(self):
+        # type: () -> None
+        """Record the server as it is, with all that a return to it needs."""
+        record = self.record
+        self.meter.begin("saving the installed version")
+        directories = [place.directory for place in record.places()]
+        mounts = [point for point in procfs.mounts() if any(is_below(path, point) for path in directories)]
+        former = self.host.observe(directories)
+        is_single = len(self.manifest["server"]["members"]) <= 1
+        former["package_path"] = ""
+        if is_single and former["serves"] and not record["follows_unfinished"]:
+            former["package_path"] = self.host.keep_package(former, record.workspace, record.note)
+        self._lock_packages()
+        self.meter.begin("stopping the service")  # the last chance to cancel
+        record.add(BEGUN, former=former, mounts=mounts, suffix=self._free_suffix(), stopped_at=self.host.node.now())
+        record.mark_unfinished()
+
+    def _advance(self, state):
+        # type: (str) -> None
+        record = self.record
+        if not record.has(REPLACED):  # each process stops it, in case someone has started it meanwhile
+            self._show("stopping the service")
+            self.host.stop()
+        if not record.has(STOPPED):
+            record.add(STOPPED)
+        if state == STOPPED:
+            return
+        self._replace()
+        if state == REPLACED or record.has(STARTED):
+            return
+
+        if not record.has(STARTING):
+            record.add(STARTING, filled=[place.live for place in record.places() if place.content()])
+        responded_at = self._start(self.host.node.probe, "starting the service")
+        downtime = round(responded_at - record["stopped_at"], 2) if record["former"]["serves"] else None
+        record.add(STARTED, downtime=downtime, process=[self.host.current()["version"]] + self.host.process())
+
+    def _replace(self):
+        # type: () -> None
+        record = self.record
+        configuration = Configuration(record, self.host)
+        moving = "moving the current data aside"
+        self._step(SAVED, "saving the current configuration", configuration.save)
+        self._step_in_places(SET_ASIDE, moving, lambda place: place.set_aside(record["suffix"]))
+        self._step_in_places("cleared", moving, lambda place: place.remove_copied())
+        self._step_in_places("filled", "placing the data", self._fill)
+        self._step("installed", "installing the package", lambda: self._install(configuration))
+        self._step(REPLACED, "placing the configuration", lambda: self._configure(configuration))
+
+    def _fill(self, place):
+        # type: (Any) -> None
+        if os.path.isdir(place.staged):
+            listing.make_directories(self.record.workspace, [place.directory])
+            place.fill(place.staged)
+
+    def _install(self, configuration):
+        # type: (Configuration) -> None
+        configuration.place()
+        self.host.install(self.record.workspace, self.record["former"])
+
+    def _configure(self, configuration):
+        # type: (Configuration) -> None
+        record = self.record
+        configuration.place()
+        for place in record.places():
+            for live, entry in listing.entries_of(record.workspace, place):
+                if entry["type"] == "directory":  # an empty one can go with a package
+                    make_dir(live)
+                if listing.is_present(live, entry):
+                    listing.give(live, self.host.owner_of(entry), entry["mode"])
+        configuration.give_owners()
+        self.host.product.configure_service(record.note)
+        self.host.restore_service(record["former"])
+        record.save(aside=self._aside(record["suffix"]))
+        missing = self._missing_file()
+        if missing:
+            record.add(REPLACED)  # so that the next attempt copies the backup again
+            raise FleetError("{0} was removed or changed during the restore".format(path_text(missing)))
+
+    def _start(self, probe, activity):
+        # type: (Any, str) -> float
+        self._show(activity)
+        paths = [place.live for place in self.record.places()] + self.record.fields.get("saved", [])
+        return self.host.start(probe, [path for path in paths if os.path.exists(path)], lambda: self._show(activity))
+
+    def _finish(self):
+        # type: () -> None
+        record = self.record
+        record.discard_copies()
+        history.announce_leftovers(
+            record.state_dir, [base for base in self._bases() if os.path.lexists(base + record["suffix"])]
+        )
+        history.end_changes(record.state_dir, self.manifest, record["stopped_at"])
+        history.log(record.state_dir, self.manifest)
+        record.mark_finished()
+
+    # After a failure
+
+    def _after_failure(self, error):
+        # type: (FleetError) -> FleetError
+        """Return the node to what it had if that is possible, and return the error for the user."""
+        record = self.record
+        remedy = "{0}, and repeat the restore; or choose another backup with fleet_backup_name"
+        remedy = remedy.format(error.remedy or "remove the cause")
+        problem = "The restore failed: " + error.description
+        if record["former"]["package_path"]:
+            try:
+                record.save(failure=error.fields(), failed_suffix=self._free_suffix())
+                self._return()
+            except Exception as second:
+                problem += ". The return to the former version failed too: " + _explained(second).problem
+            else:
+                problem += ". The node serves its former version and data again"
+                return FleetError(problem, remedy=remedy, changed=True, returned=True, **error.facts)
+        aside = self._aside(record["suffix"])
+        problem += ". It is unfinished"
+        if aside:
+            problem += ", and the former files are in " + ", ".join(aside)
+        return FleetError(problem, remedy=remedy, changed=True, returned=False, aside=aside, **error.facts)
+
+    def _resume_return(self):
+        # type: () -> None
+        """Finish a return, so that the next attempt finds the data in one place. If that fails, it begins anyway."""
+        try:
+            self._return()
+        except (FleetError, EnvironmentError):
+            traceback.print_exc()
+            self.record.discard()
+
+    def _return(self):
+        # type: () -> None
+        record = self.record
+        if record.has(SAVED):
+            self._step(RETURNED, "returning to the former version", self._undo_replacement)
+        for base in record.bases():
+            files.remove_entry(base + record["suffix"])
+        if record["former"]["serves"]:
+            self._start(self.host.node.old_probe, "starting the former version")
+        else:
+            self.host.resume(record["former"])
+        record.mark_finished()
+        record.discard()
+
+    def _undo_replacement(self):
+        # type: () -> None
+        record = self.record
+        suffix = record["suffix"]
+        activity = "putting the former data back"
+        self._lock_packages()
+        self.host.stop()
+        for place in record.places():  # first, because the disk may be full
+            files.remove_entry(place.staged)
+        if record.has(STARTING):  # the restored server may have acknowledged writes
+            self._step_in_places("kept", activity, lambda place: place.set_aside(record["failed_suffix"]))
+        if record.has(SET_ASIDE):
+            self._step_in_places("emptied", activity, lambda place: place.clear())
+            self._step_in_places("put_back", activity, lambda place: place.fill(place.base + suffix))
+        else:
+            self._step_in_places("put_back", activity, lambda place: place.undo_set_aside(suffix))
+
+        configuration = Configuration(record, self.host)
+        configuration.put_back()
+        self.host.reinstall(record["former"])
+        configuration.put_back()
+        for directory in record["former"]["owners"]:
+            files.restore_owner(directory)
+        self.host.restore_service(record["former"])
+
+
+def _explained(error):
+    # type: (Exception) -> FleetError
+    """Return any error as a FleetError with a reason, and with the most relevant line of its log."""
+    if not isinstance(error, FleetError):
+        traceback.print_exc()
+        return FleetError("{0}: {1}".format(type(error).__name__, error), reason="space" if is_full(error) else "")
+    explained = with_logged_error(error)
+    return explained.with_facts(reason=error.facts.get("reason", ""), **explained.facts)

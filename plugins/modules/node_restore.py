@@ -1,0 +1,213 @@
+#!/usr/bin/python
+
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: node_restore
+short_description: (internal) Return a node to a full backup
+version_added: 0.6.0
+description:
+  - Restores the version, the configuration and the data in a backup of M(dbfleet.upgrade.node_backup). The server may be down, and its
+    package, its files and O(state_dir) may be gone.
+  - The current data is moved to C(PATH.dbfleet-newer-N), and the current configuration is saved in C(configuration.dbfleet-newer-N)
+    below O(state_dir). Earlier upgrades can no longer be rolled back.
+  - Runs as a detached process. If that is killed, the next call resumes it.
+  - After a failure, a single node that served returns to what it had. A member of a cluster does not.
+author:
+  - dbfleet contributors (@dbfleet)
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes
+  - dbfleet.upgrade.node.state_dir
+  - dbfleet.upgrade.node.reconnect
+attributes:
+  check_mode:
+    description: Checks the manifest, the sizes of the files, the package and the disk space, but no checksums of the data.
+    support: full
+options:
+  state:
+    description:
+      - V(inspected) only reads. Each of the next four includes the earlier ones. Bring all members of a cluster to one before the next.
+      - V(prepared) checks the backup and copies it to the node, while the server runs. The later states do not need O(directory).
+      - V(stopped) keeps the service from starting, also after a reboot.
+      - V(replaced) puts the data, the package and the configuration in place.
+      - V(started) starts the service, and waits until the backup's version responds.
+      - V(absent) abandons a restore that has replaced nothing, and starts a service that it has stopped.
+    type: str
+    choices: [inspected, prepared, stopped, replaced, started, absent]
+    default: inspected
+  directory:
+    description: The directory of all hosts' backups. Defaults to that of an unfinished restore, or C(full-backup) below O(state_dir).
+    type: path
+  host:
+    description: The node's inventory name.
+    type: str
+    required: true
+  name:
+    description: The backup. Defaults to that of an unfinished restore, or the newest finished one.
+    type: str
+  again:
+    description: Begin a new restore even if RV(restored) is true.
+    type: bool
+    default: false
+  bandwidth:
+    description: The most MB per second for reading the backup. V(0) is no limit.
+    type: float
+    default: 0
+  wait:
+    description: Seconds that one module call waits for the work.
+    type: float
+    default: 8
+  run:
+    description: An id shared by the calls that follow the same work. The action plugin sets it.
+    type: str
+  timeout:
+    description: Seconds in total until the controller stops waiting and fails, instead of O(stall_timeout).
+    type: int
+  stall_timeout:
+    description: Seconds without progress until the controller stops waiting and fails.
+    type: int
+    default: 1800
+"""
+
+EXAMPLES = r"""
+- name: Restore the newest backup of a single node
+  dbfleet.upgrade.node_restore:
+    state: started
+    directory: /mnt/backups
+    host: "{{ inventory_hostname }}"
+"""
+
+RETURN = r"""
+name:
+  description: The chosen backup.
+  returned: unless O(state=absent)
+  type: str
+directory:
+  description: The effective O(directory).
+  returned: unless O(state=absent)
+  type: str
+path:
+  description: The backup's own directory.
+  returned: unless O(state=absent)
+  type: str
+manifest:
+  description: Its manifest.
+  returned: unless O(state=absent)
+  type: dict
+backups:
+  description: The host's finished backups, oldest first.
+  returned: unless O(state=absent)
+  type: list
+  elements: str
+incomplete:
+  description: Its unfinished ones.
+  returned: unless O(state=absent)
+  type: list
+  elements: str
+current:
+  description: The installed C(package) and C(version), C(running), C(serves), C(served_version), and the C(paths) that a restore replaces.
+  returned: unless O(state=absent)
+  type: dict
+unfinished:
+  description: The C(name), C(directory) and C(state) of a restore that has stopped the service and not ended. Otherwise empty.
+  returned: unless O(state=absent)
+  type: dict
+restored:
+  description: Whether the server that a restore of this backup has started still runs. Then no state changes anything.
+  returned: unless O(state=absent)
+  type: bool
+state:
+  description: The last state that the restore of this backup has reached.
+  returned: unless O(state=absent)
+  type: str
+aside:
+  description: The directories with the former data and configuration.
+  returned: unless O(state=absent)
+  type: list
+  elements: str
+notes:
+  description: Further messages.
+  returned: unless O(state=absent)
+  type: list
+  elements: str
+downtime:
+  description: Seconds from the stop to the first response, or V(null) if the server was already down.
+  returned: unless O(state=absent)
+  type: float
+bytes:
+  description: The size of the backup.
+  returned: unless O(state=absent)
+  type: int
+seconds:
+  description: The duration of this work.
+  returned: unless O(state=absent)
+  type: float
+finished:
+  description: False only if the module is called without its action plugin.
+  returned: success
+  type: bool
+progress:
+  description: The current activity and its counters.
+  returned: while RV(finished) is false
+  type: dict
+reason:
+  description: A code such as V(directory), V(space), V(unfinished), V(altered), V(foreign), V(format), V(package), V(busy) or V(start).
+  returned: failure
+  type: str
+returned:
+  description: Whether the node serves what it had before.
+  returned: failure after the stop
+  type: bool
+log_tail:
+  description: The last lines of the service's log or of the failed program.
+  returned: failure after the stop
+  type: list
+  elements: str
+"""
+
+import uuid
+
+from ..module_utils._errors import run_module
+from ..module_utils._restore.call import Call
+from ..module_utils._restore.host import host_for
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+STATES = ["inspected", "prepared", "stopped", "replaced", "started", "absent"]
+ARGUMENTS = {
+    "state": {"type": "str", "choices": STATES, "default": "inspected"},
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "directory": {"type": "path"},
+    "host": {"type": "str", "required": True},
+    "name": {"type": "str"},
+    "again": {"type": "bool", "default": False},
+    "bandwidth": {"type": "float", "default": 0},
+    "wait": {"type": "float", "default": 8},
+    "run": {"type": "str"},
+    "timeout": {"type": "int"},
+    "stall_timeout": {"type": "int", "default": 1800},
+    "reconnect_timeout": {"type": "int", "default": 300},
+}
+
+
+def restore(options, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Inspect the node, or start or follow the work. The action plugin handles the timeouts."""
+    call = Call(dict(options, run=options["run"] or uuid.uuid4().hex), host_for)
+    if check_mode or options["state"] == "inspected":
+        return call.inspect()
+    return call.follow()
+
+
+if __name__ == "__main__":
+    run_module(restore, ARGUMENTS)

@@ -1,0 +1,421 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A restore of real files, with a simulated service and package manager."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import errno
+import os
+import pwd
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils import _node_info
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import writing
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import blockers, removal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, run_state
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import (
+    choice,
+    host,
+    obstacles,
+    preparation,
+    record,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.bar import ScriptBar, UnitBar
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.call import Call
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products import Product
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.interruption import contents, each_kill
+
+OLD = {"data/a/1": b"old 1", "data/b/2": b"old 2", "db.sqlite": b"old", "etc/local.ini": b"old"}
+NEW = {
+    "data/a/1": b"new 1",
+    "data/b/3": b"new 3",
+    "data/c": b"new 4",
+    "db.sqlite": b"new 5",
+    "db.sqlite-journal": b"new 6",
+    "etc/local.ini": b"new 7",
+    "etc/added.ini": b"new 8",
+}
+MOUNTS = {}
+
+
+class Anything(object):
+    def __getattr__(self, _name):
+        return self
+
+    def __call__(self, *_arguments):
+        return 0
+
+
+class Server(host.Host):
+    """Has taken the backup "first" of version 1 with OLD, and serves version 2 with NEW."""
+
+    def __init__(self, top, members=("db1",), mounts=(), linked=False):  # pylint: disable=super-init-not-called
+        self.top = top
+        self.root = top.mkdir("root")
+        self.state = top.mkdir("state")
+        self.node = Anything()
+        self.bar = UnitBar(str(self.root / "etc/unit.d"))
+        self.members = list(members)
+        self.fails = ""
+        self.starts = 0
+        self._owners = {}
+        MOUNTS.clear()
+        MOUNTS.update({str(self.root.ensure_dir(path)): "ext4" for path in mounts})
+        if linked:
+            self.root.ensure_dir("data").join("b").mksymlinkto(top.mkdir("disk"))
+        self.write(OLD)
+        top.join("key.pem").write("old key")
+        top.join("link").mksymlinkto(self.root / "data")
+        self.back_up("first")
+        self.root.join("data/b/2").remove()
+        self.write(NEW)
+        self.version = "2"
+        self.is_running = True
+
+    def write(self, wanted):
+        for path, content in wanted.items():
+            self.root.ensure(path).write_binary(content)
+
+    def files(self):
+        found = contents(self.root)
+        found.update(("data/b/" + name, content) for name, content in contents(self.top / "disk").items())
+        return {
+            path: content
+            for path, content in found.items()
+            if ".dbfleet-newer" not in path and ".dbfleet-restore" not in path
+        }
+
+    def back_up(self, name):
+        options = {
+            "state_dir": str(self.state),
+            "directory": str(self.top.ensure_dir("backups")),
+            "host": "db1",
+            "name": name,
+            "product": "couchdb",
+            "version": "1",
+            "data": {
+                "data": str(self.top / "link"),
+                "wal": str(self.root / "data/a"),
+                "sqlite": str(self.root / "db.sqlite"),
+            },
+            "configuration": [str(self.root / "etc")],
+            "supporting": [str(self.top / "key.pem")],
+            "package": [str(self.top.ensure("db.deb"))],
+            "server": {"members": self.members},
+            "proof": {},
+        }
+        backup = writing.Backup(options)
+        backup.copy(lambda data, writer, _state_dir: [writer.add_tree(path) for path in data.values()], Meter())
+        backup.finish(False)
+
+    def call(self, state, **options):
+        defaults = {
+            "state_dir": str(self.state),
+            "directory": str(self.top / "backups"),
+            "host": "db1",
+            "name": None,
+            "again": False,
+        }
+        self.product = Product({"data": {}}, self.node, "")
+        return Call(dict(defaults, state=state, **options), lambda _manifest, _state_dir: self)
+
+    def restore(self, state="started", **options):
+        return self.call(state, **options).work(Meter())
+
+    def error(self, state="started", **options):
+        with pytest.raises(FleetError) as caught:
+            self.restore(state, **options)
+        return caught.value.facts
+
+    def boot(self):
+        """Start unless barred. No version may ever see anything but all of its own files."""
+        self.is_running = not os.path.exists(self.bar.files()[0])
+        if self.is_running:
+            seen = {path: content for path, content in self.files().items() if "unit.d" not in path}
+            assert seen == (OLD if self.version == "1" else NEW)
+
+    def assert_restored(self):
+        assert (self.version, self.is_running, self.files()) == ("1", True, OLD)
+        everything = contents(self.top)
+        assert set(NEW.values()) <= {content for path, content in everything.items() if ".dbfleet-newer-" in path}
+        assert not [path for path in everything if ".dbfleet-restore" in path]
+        assert not blockers.find(str(self.state), [])
+
+    def assert_as_before(self):
+        assert (self.version, self.is_running, self.files()) == ("2", True, NEW)
+        assert not [path for path in contents(self.top) if ".dbfleet-restore" in path]
+        assert not run_state.unfinished_restore(str(self.state))
+
+    # In place of the service and the package manager
+
+    def current(self):
+        return {"package": "db", "version": self.version, "running": self.is_running, "serves": self.is_running}
+
+    def process(self):
+        return [self.starts]
+
+    def observe(self, directories):
+        return dict(self.current(), owners=[])
+
+    def service_files(self):
+        return []
+
+    added_files = service_files
+    defines_service = require_installable = restore_service = Anything()
+
+    def keep_package(self, former, workspace, note):
+        return "db.deb"
+
+    def install(self, workspace, former):
+        self.version = "1"
+        self.write({"etc/local.ini": b"default", "etc/script.ini": b"default"})
+        self.boot()
+        if self.fails == "install":
+            raise OSError(errno.ENOSPC, "No space left on device")
+
+    def reinstall(self, former):
+        self.version = former["version"]
+        self.write({"etc/local.ini": b"default"})
+
+    def stop(self):
+        self.is_running = False
+        self.bar.close()
+
+    def start(self, probe, paths, on_progress):
+        self.bar.open()
+        if self.fails == "start" and self.version == "1":
+            raise FleetError("the service failed", reason="start")
+        self.starts += 1
+        self.boot()
+        return 0
+
+
+@pytest.fixture(autouse=True)
+def quick(monkeypatch):
+    monkeypatch.setattr(procfs, "mounts", lambda *_path: MOUNTS)
+    monkeypatch.setattr(os, "fsync", lambda _descriptor: None)
+    monkeypatch.setattr(choice, "bounded", lambda work, _directory: work())
+    monkeypatch.setattr(record, "BALLAST_BYTES", 1)
+
+
+LAYOUTS = [{}, {"mounts": ["data"]}, {"mounts": ["data/a"], "linked": True}]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("layout", LAYOUTS[1:], ids=str)
+def test_killed_at_each_change_it_resumes_with_nothing_lost(tmpdir, layout):
+    for server in each_kill(tmpdir, lambda top: Server(top, **layout), Server.restore):
+        server.boot()
+        server.restore()
+        server.assert_restored()
+
+
+@pytest.mark.slow
+def test_killed_at_each_change_of_a_return(tmpdir):
+    def prepare(top):
+        server = Server(top, mounts=["data/a"])
+        server.restore("replaced")
+        server.fails = "start"
+        return server
+
+    for server in each_kill(tmpdir, prepare, Server.error):
+        server.boot()
+        assert server.error()["returned"]
+        server.assert_as_before()
+
+
+@pytest.mark.parametrize("layout", LAYOUTS, ids=str)
+@pytest.mark.parametrize("step, reason", [("install", "space"), ("start", "start")])
+def test_a_single_node_returns_after_a_failure(tmpdir, layout, step, reason):
+    server = Server(tmpdir, **layout)
+    server.fails = step
+    facts = server.error()
+    assert (facts["returned"], facts["reason"]) == (True, reason)
+    server.assert_as_before()
+    server.fails = ""
+    server.restore()
+    server.assert_restored()
+    assert server.root.join("data/b").islink() == ("linked" in layout)
+
+
+def test_it_is_repeated_only_after_a_stop(tmpdir):
+    server = Server(tmpdir)
+    tmpdir.join("key.pem").write("renewed")
+    assert server.restore()["changed"]
+    assert tmpdir.join("key.pem").read() == "renewed"
+    assert not server.restore()["changed"]
+    server.is_running = False
+    assert str(server.root / "data.dbfleet-newer-2") in server.restore()["aside"]
+
+
+def test_everything_is_gone(tmpdir):
+    server = Server(tmpdir)
+    for name in ("root", "key.pem", "link"):
+        tmpdir.join(name).remove()
+    server.is_running = False
+    assert server.restore()["downtime"] is None
+    assert (tmpdir.join("key.pem").read(), tmpdir.join("link/a/1").read()) == ("old key", "old 1")
+
+
+@pytest.mark.parametrize("state", ["prepared", "stopped", "replaced"])
+def test_copies_that_have_gone_are_taken_again(tmpdir, state):
+    server = Server(tmpdir)
+    server.restore(state)
+    server.root.remove()
+    server.restore()
+    assert server.files() == OLD
+
+
+def test_a_member_needs_no_storage_after_the_preparation_and_never_returns(tmpdir):
+    server = Server(tmpdir, members=["db1", "db2"])
+    server.restore("prepared")
+    assert server.files() == NEW
+    tmpdir.join("backups").remove()
+    for state in ("stopped", "replaced"):
+        assert server.restore(state, name="first")["unfinished"]["state"] == state
+        assert not server.restore("prepared")["changed"]
+        server.boot()
+        assert not server.is_running
+    assert server.error("absent")["reason"] == "busy"
+    server.fails = "start"
+    assert not server.error()["returned"]
+    server.fails = ""
+    server.restore()
+    server.assert_restored()
+
+
+@pytest.mark.parametrize("state", ["prepared", "stopped"])
+def test_it_can_be_abandoned(tmpdir, state):
+    server = Server(tmpdir)
+    server.restore(state)
+    assert server.restore("absent")["changed"]
+    server.assert_as_before()
+    assert not server.restore("absent")["changed"]
+
+
+def test_another_backup_ends_an_unfinished_restore(tmpdir):
+    server = Server(tmpdir)
+    server.back_up("a-later-one")
+    assert server.restore("replaced")["name"] == "a-later-one"
+    server.restore(name="first")
+    server.assert_restored()
+
+
+def test_a_disk_that_is_missing_after_a_reboot(tmpdir):
+    server = Server(tmpdir, mounts=["data"])
+    server.restore("stopped")
+    MOUNTS.clear()
+    assert server.error()["reason"] == "directory"
+
+
+def test_refusals_change_nothing(tmpdir):
+    server = Server(tmpdir)
+    assert server.error(host="db2")["reason"] == "directory"
+    swap = Lock(str(server.state / "swap.lock"))
+    swap.take({"id": "couchdb-1-2"})
+    assert server.error()["reason"] == "busy"
+    swap.release()
+    tmpdir.join("backups/db1/first/files", str(server.root), "data/b/2").write("odd 2")
+    assert server.error()["reason"] == "altered"
+    server.assert_as_before()
+    assert not server.starts
+
+
+def test_check_mode_writes_nothing(tmpdir):
+    server = Server(tmpdir)
+    before = contents(tmpdir)
+    assert server.call("started").inspect()["changed"]
+    assert contents(tmpdir) == before
+
+
+def test_a_mount_point_without_room_beside_it(tmpdir, monkeypatch):
+    server = Server(tmpdir, mounts=["data"])
+    full = [str(server.root / "data")]
+
+    def free_space(path):
+        return {"free": 0, "device": 1} if path.startswith(full[0]) else {"free": 1 << 40, "device": 2}
+
+    monkeypatch.setattr(preparation, "free_space", free_space)
+    assert server.error()["reason"] == "space"
+    server.assert_as_before()
+    full[0] += "."
+    assert str(server.root / "data/lost+found/data.dbfleet-newer-1") in server.restore()["aside"]
+    server.assert_restored()
+
+
+def test_the_ballast_lets_a_step_be_recorded_on_a_full_disk(tmpdir, monkeypatch):
+    server = Server(tmpdir)
+
+    def write(path, value, durable):
+        if path.endswith("restore.json") and server.state.join("configuration.dbfleet-restore/ballast").exists():
+            raise OSError(errno.ENOSPC, "No space left on device")
+        write_json(path, value)
+
+    monkeypatch.setattr(record, "write_json", write)
+    server.restore()
+    server.assert_restored()
+
+
+def test_the_state_during_and_after_a_restore(tmpdir):
+    server = Server(tmpdir)
+    state_dir = str(server.state)
+    for change in ("couchdb-1-2", "haproxy-1-2"):
+        server.state.ensure("backup", change, "swap", "before.json")
+    server.state.join("swap.json").write('{"id": "couchdb-1-2", "finished": false}')
+    server.state.join("maintenance.json").write('{"to": "2"}')
+    cleanup = {"state_dir": state_dir, "data_dirs": [], "accept": [], "remove_newer_data": False}
+
+    server.restore("stopped")
+    with pytest.raises(FleetError, match=r"dbfleet\.upgrade\.restore"):
+        _node_info.inspect_node({"state_dir": state_dir, "wait": 0}, 0)
+    with pytest.raises(FleetError, match=r"dbfleet\.upgrade\.restore"):
+        removal.clean(cleanup, False)
+
+    aside = server.restore()["aside"]
+    state = run_state.state(state_dir)
+    assert (state["swap"], state["open"], state["backups"]) == (None, {}, ["haproxy-1-2"])
+    assert [change["id"] for change in state["changes"]] == ["haproxy-1-2"]
+    assert {item["path"] for item in removal.clean(cleanup, False)["kept"]} == set(aside)
+
+    server.restore("prepared", again=True)
+    removal.clean(dict(cleanup, remove_newer_data=True), False)
+    assert not [path for path in contents(tmpdir) if ".dbfleet-" in path or "couchdb-1-2" in path]
+    assert server.files() == OLD
+
+
+def test_owners_follow_their_names(tmpdir):
+    entry = {"uid": 4242, "user": pwd.getpwuid(0).pw_name, "gid": 4243, "group": "no such group"}
+    assert Server(tmpdir).owner_of(entry) == (0, 4243)
+
+
+def test_an_init_script_is_barred(tmpdir):
+    script = tmpdir.ensure("db")
+    script.chmod(0o750)
+    ScriptBar(str(script)).close()
+    assert not os.access(str(script), os.X_OK)
+    ScriptBar(str(script)).open()
+    assert script.stat().mode & 0o777 == 0o750
+
+
+@pytest.mark.parametrize(
+    "relation, blocks",
+    [
+        ("conflicts with influxdb2", False),
+        ("conflicts with influxdb2-2.7.12-1.x86_64", False),
+        ("conflicts with influxdb2-cli", True),
+        ("depends on curl", True),
+    ],
+)
+def test_only_the_products_other_package_may_conflict(relation, blocks):
+    survey = collections.defaultdict(list, unmet=[{"relation": relation, "found": ""}])
+    assert bool(list(obstacles._problems(survey, ["influxdb2"]))) == blocks
