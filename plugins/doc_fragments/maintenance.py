@@ -93,9 +93,9 @@ options:
     default: []
   wait:
     description:
-      - Seconds to wait for the effect. After that the module fails, and the flag stays set.
+      - Seconds to wait for the effect. After that the module fails, and a node that served gets its former flag back.
       - The node is not taken out of service if a peer or balancer is unreachable, or if HAProxy only checks the TCP port.
-      - With O(state=enabled), the node is first drained with V(nolb). If a balancer keeps it in rotation, the flag is restored.
+      - With O(state=enabled), the node is first drained with V(nolb).
     type: int
     default: 60
   interval:
@@ -103,6 +103,8 @@ options:
     type: float
     default: 1.0
 notes:
+  - A frozen member stalls logins while another is in maintenance mode. V(enabled) therefore refuses one, and stalled requests are
+    repeated for 90 seconds.
   - Warns, also in check mode, if another member is out of service too, or if shard ranges are left without a serving replica.
     The ranges need CouchDB 3.0. Neither is checked with CAST.
   - The flag is written to the last ini file, so it survives a restart unless that file is replaced.

@@ -190,10 +190,14 @@ def root_cause(error):
     # type: (Exception) -> str
     """Return the root cause in an exception of requests, such as "[Errno 111] Connection refused"."""
     text = str(error)
-    match = re.search(r"(\[Errno [^'\"]*|[Rr]ead timed out[^'\"]*|timed out|[Nn]ame[^'\"]* not known)", text)
+    match = re.search(r"(\[Errno [^'\"]*|[Rr]ead timed out|timed out|[Nn]ame[^'\"]* not known)", text)
     if not match:
         return type(error).__name__
-    return match.group(1).rstrip(")( ,.")
+    cause = match.group(1).rstrip(")( ,.")
+    timeout = re.search(r"read timeout=([0-9.]+)", text)
+    if timeout:
+        return "{0} after {1} s".format(cause, timeout.group(1))
+    return cause
 
 
 def error_text(content):

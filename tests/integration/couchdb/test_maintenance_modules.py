@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import json
+import signal
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -15,6 +16,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 import pytest
 from printed_examples import PrintedExamples
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.client import Client
 from ansible_collections.dbfleet.upgrade.plugins.modules import couchdb_maintenance
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.in_process import execute
 from dbfleet_lab.loopback.processes import HOST, ask
@@ -89,9 +91,13 @@ def test_the_examples_of_cloudant_maintenance(nodes, balancer, tmp_path):
     assert not examples.not_run
 
 
+def ensure(node, state, check_mode=False, **options):
+    server = {"host": HOST, "port": node.port, "username": node.user, "password": node.password}
+    return execute(couchdb_maintenance, {"state": state, **server, **options}, check_mode)
+
+
 def warnings(node, check_mode=False):
-    options = {"host": HOST, "port": node.port, "username": node.user, "password": node.password}
-    return " ".join(execute(couchdb_maintenance, {"state": "enabled", **options}, check_mode)["warnings"])
+    return " ".join(ensure(node, "enabled", check_mode)["warnings"])
 
 
 def test_all_members_at_once_are_warned_of(nodes):
@@ -103,3 +109,32 @@ def test_the_only_replica_is_warned_of_in_check_mode(nodes):
     assert not warnings(nodes[0], check_mode=True)
     nodes[0].put("/sole?n=1&q=3")
     assert warnings(nodes[0], check_mode=True).endswith("shard ranges of sole")
+
+
+@pytest.fixture
+def frozen(nodes):
+    nodes[2].process.send_signal(signal.SIGSTOP)
+    yield nodes[2]
+    nodes[2].process.send_signal(signal.SIGCONT)
+
+
+@pytest.mark.parametrize("check_mode", [False, True])
+def test_a_frozen_member_is_named_and_the_healthy_one_keeps_serving(nodes, frozen, check_mode):
+    result = ensure(nodes[0], "enabled", check_mode, timeout=3)
+    assert (result.get("reason"), status(nodes[0])) == ("node-down", "ok")
+    assert result["msg"].startswith(f"No response from {frozen.name}.")
+    assert not result.get("changed")
+
+
+def test_a_node_returns_to_service_once_its_logins_no_longer_stall(nodes, frozen, monkeypatch):
+    nodes[0].put("/_node/_local/_config/couchdb/maintenance_mode", "true")
+    responds = Client.responds
+
+    def resume_afterwards(client):
+        is_up = responds(client)
+        frozen.process.send_signal(signal.SIGCONT)
+        return is_up
+
+    monkeypatch.setattr(Client, "responds", resume_afterwards)
+    assert ensure(nodes[0], "disabled", timeout=3).get("msg") is None
+    assert status(nodes[0]) == "ok"

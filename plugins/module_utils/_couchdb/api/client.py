@@ -105,6 +105,15 @@ class Client(DatabaseApi):
         with self._parsing("GET /_up"):
             return {"status": json.loads(response.text)["status"], "code": response.code}
 
+    def responds(self):
+        # type: () -> bool
+        """Return whether a request without a login gets any response. It does not depend on other members."""
+        try:
+            self._send("GET", self.url + url_path("_up"), anonymous=True)
+        except FleetError:
+            return False
+        return True
+
     def membership(self):
         # type: () -> Dict[str, List[str]]
         """Return all_nodes (connected, including this one) and cluster_nodes (configured members)."""

@@ -7,11 +7,15 @@
 It only warns, because taking a whole cluster or a single node out of service can be intended. The other members' flags
 are read after the change, so that of several simultaneous changes at least the last one sees all others. Check mode
 cannot see those. Before 3.0 the shard maps are not exposed, and only the members are counted.
+
+Only a frozen member is refused: see stalled_logins.py. The flag could not even be set back.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
+
+import collections
 
 from ..._errors import FleetError, name_list, problem_of
 from .flag import VALUES
@@ -28,14 +32,21 @@ TIMEOUT = 5
 RING_SIZE = 2**32
 ONE_AT_A_TIME = "Return the other members to service, and change one at a time (serial: 1)"
 
+Others = collections.namedtuple("Others", ["names", "flags", "frozen"])
+"""The other members, the flags of those that respond, and those that are connected but do not respond."""
+
 
 class Availability(object):
-    """The cluster without the member of this Erlang name. client can be that of any member."""
+    """The cluster without the member of this Erlang name. client can be that of any member.
 
-    def __init__(self, client, name, clock):
-        # type: (Any, str, Callable[[], float]) -> None
+    Warnings use quick_client, which has TIMEOUT. A refusal gives a slow member the user's whole timeout.
+    """
+
+    def __init__(self, client, quick_client, name, clock):
+        # type: (Any, Any, str, Callable[[], float]) -> None
         self._clock = clock
         self._client = client
+        self._quick_client = quick_client
         self._name = name
         self._shard_maps = None  # type: Optional[Dict[str, Dict[str, List[str]]]]
         self._gaps = []  # type: List[str]
@@ -46,11 +57,39 @@ class Availability(object):
         if self._shard_maps is None:
             deadline = self._clock() + TIMEOUT
             try:
-                self._shard_maps = self._client.bulk_shards(lambda: self._clock() > deadline)
+                self._shard_maps = self._quick_client.bulk_shards(lambda: self._clock() > deadline)
             except FleetError as error:
                 self._shard_maps = {}
                 self._gaps = [_unchecked(error)]
         return self._shard_maps
+
+    def require_no_frozen_member(self):
+        # type: () -> None
+        """Fail if another member is still connected, but does not respond."""
+        frozen = self._read_others(self._client, SECTIONS[0]).frozen
+        if frozen:
+            template = "No response from {0}. With {1} in maintenance mode, requests to the cluster would hang"
+            raise FleetError(
+                template.format(name_list(frozen), self._name),
+                remedy="resume or stop {0}, and run again".format(name_list(frozen)),
+                reason="node-down",
+            )
+
+    def _read_others(self, client, section):
+        # type: (Any, str) -> Others
+        membership = client.membership()
+        others = Others(set(membership["cluster_nodes"]) - {self._name}, {}, [])
+        for name in sorted(others.names.intersection(membership["all_nodes"])):
+            try:
+                others.flags[name] = client.config(name, section, KEY)
+            except FleetError as error:
+                reason = error.facts.get("reason")
+                if reason not in ("unreachable", "node-down"):
+                    raise
+                # This request fails too if the fault is not that member's.
+                if reason == "unreachable" and name in client.membership()["all_nodes"]:
+                    others.frozen.append(name)
+        return others
 
     def warnings(self, state, section):
         # type: (str, Optional[str]) -> List[str]
@@ -58,10 +97,7 @@ class Availability(object):
         if state == "disabled":
             return []
         try:
-            membership = self._client.membership()
-            others = set(membership["cluster_nodes"]) - {self._name}
-            connected = sorted(others.intersection(membership["all_nodes"]))
-            flags = {name: self._client.config(name, section or SECTIONS[0], KEY) for name in connected}
+            others, flags, frozen = self._read_others(self._quick_client, section or SECTIONS[0])
         except FleetError as error:
             return [_unchecked(error)]
 
@@ -70,8 +106,10 @@ class Availability(object):
             serving = {name for name in flags if flags[name] != VALUES["enabled"]}
             warnings = self._replica_warnings(serving, others - serving)
         if others and not warnings and all(flag in FLAGGED_VALUES for flag in flags.values()):
-            return ["Without {0}, no member is left in the load balancers. {1}".format(self._name, ONE_AT_A_TIME)]
-        return warnings
+            warnings = ["Without {0}, no member is left in the load balancers. {1}".format(self._name, ONE_AT_A_TIME)]
+        if frozen:
+            warnings.append("No response from " + name_list(frozen))
+        return warnings + self._gaps
 
     def _replica_warnings(self, serving, absent):
         # type: (Set[str], Set[str]) -> List[str]
@@ -85,7 +123,7 @@ class Availability(object):
             elif absent:
                 effect = "more than one member is out of service"
             else:
-                return self._gaps
+                return []
         warning = "With {0} in maintenance mode, {1}".format(self._name, effect)
         if absent:
             warning += ". Also down or in maintenance mode: {0}. {1}".format(name_list(sorted(absent)), ONE_AT_A_TIME)

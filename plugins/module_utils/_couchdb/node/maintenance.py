@@ -8,8 +8,8 @@ Which section holds the flag depends on the product, so /_up decides: a change t
 the next section is tried. Outside check mode, success means that every observer has seen the wanted state.
 
 A flag that takes a node out of service is set only if every observer responds first. A serving node is drained in the
-mode nolb before it enters maintenance mode (CAST cannot do that), and gets its former flag back if a load balancer
-keeps it in rotation. If the observers miss the final state, the call fails and the flag stays set.
+mode nolb before it enters maintenance mode (CAST cannot do that). If the call fails, a node that served gets
+its former flag back. A return to service is never undone.
 
 Only the peers and load balancers in the options are awaited. availability.py warns of the state of all members.
 """
@@ -31,6 +31,7 @@ from .availability import TIMEOUT, Availability
 from .flag import VALUES, CastFlag, HttpFlag
 from .node import SECTIONS, erlang_host, own_name
 from .observer import STATUS, Balancer, Node, Observation, Peer, is_effective
+from .stalled_logins import PatientClient
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Union  # noqa: F401 (read by type comments)
@@ -92,6 +93,7 @@ class Maintenance(object):
         self._wait = wait
         self._interval = interval
         self._availability = availability
+        self._applied = []  # type: List[Method]
 
     def ensure(self, state, check_mode):
         # type: (str, bool) -> Json
@@ -102,6 +104,7 @@ class Maintenance(object):
         leaves_service = state != "disabled" and bool(methods)
         observations = self._observe_all(state, section=None, tolerates_errors=not leaves_service)
         if check_mode:
+            self._require_no_frozen_member(state, methods)
             return self._with_warnings(state, _predicted_result(state, before, methods, _seen(observations)))
 
         if self._availability and state == "enabled" and before["status"] == "ok":
@@ -109,10 +112,34 @@ class Maintenance(object):
         try:
             result = self._change(state, before, methods)
         except FleetError as error:
-            if methods and "changed" not in error.facts:
-                error.facts.update(changed=self._may_have_changed(before, error), before=before)
+            error.facts["before"] = before
+            if not self._applied:
+                error.facts["changed"] = False
+            elif _is_undone(state, before):
+                raise self._undo(error)
+            elif "changed" not in error.facts:
+                error.facts["changed"] = self._may_have_changed(before, error)
             raise
         return self._with_warnings(state, result)
+
+    def _require_no_frozen_member(self, state, methods):
+        # type: (str, List[Method]) -> None
+        if self._availability and state == "enabled" and methods:
+            self._availability.require_no_frozen_member()
+
+    def _undo(self, error):
+        # type: (FleetError) -> FleetError
+        """Restore the former flag, and return the error with the outcome."""
+        outcome = "The flag was restored"
+        changed = error.facts.get("reason") == "unreachable"  # a request without a response can still take effect
+        try:
+            for method in reversed(self._applied):
+                method.restore()
+        except FleetError:
+            outcome = "Restoring the flag failed too: check /_up, and set state to disabled"
+            changed = True
+        facts = dict(error.facts, changed=changed)
+        return FleetError("{0}. {1}".format(error.problem, outcome), error.expected, error.remedy, **facts)
 
     def _with_warnings(self, state, result):
         # type: (str, Json) -> Json
@@ -136,6 +163,7 @@ class Maintenance(object):
         deadline = start + self._wait
         if state == "enabled" and before["status"] == "ok":
             self._drain(before, deadline)
+        self._require_no_frozen_member(state, methods)  # after the drain, which can take long
         changed = bool(methods)
         if changed:
             section = self._apply_first_effective(state, before, methods).section
@@ -152,7 +180,7 @@ class Maintenance(object):
 
     def _drain(self, before, deadline):
         # type: (Json, float) -> None
-        """Take the node out of the load balancers while it still serves. Undo that and fail if it is not seen."""
+        """Take the node out of the load balancers while it still serves. Fail if that is not seen."""
         if not any(observer.kind == "balancers" for observer in self._observers):
             return
         methods = self._flag.methods("nolb", before["flag"])
@@ -161,8 +189,7 @@ class Maintenance(object):
         method = self._apply_first_effective("nolb", before, methods)
         observations = self._wait_for_all("nolb", method.section, deadline)
         if not _all_agree(observations):
-            method.restore()
-            raise _not_drained(self._wait, observations, before)
+            raise _not_drained(self._wait, observations)
 
     def _read_node(self):
         # type: () -> Json
@@ -193,12 +220,14 @@ class Maintenance(object):
         # type: (str, Json, List[Method]) -> Method
         """Try each method, undoing those without effect, and return the one that stays. Fail if none does."""
         for method in methods:
+            self._applied.append(method)
             method.apply()
             status = self._wait_for_effect(state)
             # Without a response from /_up, the method may have worked.
             if status is None or is_effective(state, status):
                 return method
             method.restore()
+            self._applied.pop()
         raise _no_effect(state, before, tried=methods)
 
     def _wait_for_effect(self, state):
@@ -233,6 +262,12 @@ class Maintenance(object):
                 observation = Observation(observer.kind, False, observer.record_of_failure(error), problem_of(error))
             observations.append(observation)
         return observations
+
+
+def _is_undone(state, before):
+    # type: (str, Json) -> bool
+    """Return whether a failure undoes the change: it takes a node that served out of service."""
+    return state != "disabled" and before["status"] in ("ok", "nolb")
 
 
 def _all_agree(observations):
@@ -323,16 +358,14 @@ def _disagreements(observations):
     return "; ".join(observation.description for observation in observations if not observation.agrees)
 
 
-def _not_drained(wait, observations, before):
-    # type: (float, List[Observation], Json) -> FleetError
+def _not_drained(wait, observations):
+    # type: (float, List[Observation]) -> FleetError
     return FleetError(
         "The node was not drained within {0} seconds: {1}".format(wait, _disagreements(observations)),
         "balancers that check /_up",
         "set 'option httpchk GET /_up' and 'http-check disable-on-404' in the backend of HAProxy. "
-        "The node is unchanged and served all the time",
+        "The node served all the time",
         reason="not-seen",
-        changed=False,
-        before=before,
         seen=_seen(observations),
     )
 
@@ -341,12 +374,16 @@ def _not_seen(state, wait, observations, facts):
     # type: (str, float, List[Observation], Json) -> FleetError
     disagreements = _disagreements(observations)
     in_balancers = "UP" if state == "disabled" else "out"
-    flag_outcome = "stays set" if facts["changed"] else "was not touched"
+    remedy = "find out why"
+    if not facts["changed"]:
+        remedy += "; the flag was not touched"
+    elif not _is_undone(state, facts["before"]):
+        remedy += "; the flag stays set"
     expected = "/_up reports {0}, peers see the same flag, and balancers show the server {1}"
     return FleetError(
         "Maintenance mode is not {0} everywhere after {1} seconds: {2}".format(state, wait, disagreements),
         expected.format(STATUS[state], in_balancers),
-        "find out why; the flag {0}. wait is in seconds".format(flag_outcome),
+        remedy + ". wait is in seconds",
         reason="not-seen",
         **facts
     )
@@ -364,9 +401,10 @@ def prepare(params, connect, run, clock, sleep):
         target = _target_by_cast(params, node_params, run)
         availability = None  # CAST has no login, and peers cannot read the flag of every version
     else:
-        target = _target_by_http(params, node_params, connect)
+        client = connect(params)
+        target = _target_by_http(params, node_params, connect, PatientClient(client, clock, sleep))
         impatient = dict(params, timeout=min(params["timeout"], TIMEOUT))
-        availability = Availability(connect(impatient), target.name, clock)
+        availability = Availability(client, connect(impatient), target.name, clock)
     observers = [Node(target.client)]  # type: List[Any]
     observers += _peers(params, target.name, connect)
     observers += _balancers(params, node_params, target.name)
@@ -381,9 +419,8 @@ def _with_address(params, address):
     return dict(params, host=address["host"], port=address["port"] or params["port"])
 
 
-def _target_by_http(params, node_params, connect):
-    # type: (Json, Json, Callable[[Json], Any]) -> Target
-    flag_client = connect(params)
+def _target_by_http(params, node_params, connect, flag_client):
+    # type: (Json, Json, Callable[[Json], Any], Any) -> Target
     name = params["node"] or own_name(flag_client, params["host"])
     if name is None:
         raise FleetError(

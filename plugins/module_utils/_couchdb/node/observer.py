@@ -18,6 +18,7 @@ from ..._errors import FleetError
 from ..._haproxy import statistics as haproxy
 from .flag import VALUES
 from .node import SECTIONS, read_flags
+from .stalled_logins import stalled
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -85,7 +86,12 @@ class Peer(object):
 
     def observe(self, state, section):
         # type: (str, Optional[str]) -> Observation
-        flag = read_flags(self._client, self._name)
+        try:
+            flag = read_flags(self._client, self._name)
+        except FleetError as error:
+            if error.facts.get("reason") == "unreachable" and self._client.responds():
+                raise stalled(self._client.url)
+            raise
         sections = SECTIONS if section is None else (section,)
         values = [flag[name] for name in sections]
         agrees = any(_stands_for(value, state) for value in values)

@@ -270,7 +270,13 @@ def enter_nolb(db: CloudantDb) -> None:
 
 
 def _return_to_maintenance(db: CloudantDb) -> None:
-    set_mode(db, "enabled")
+    try:
+        set_mode(db, "enabled")
+    except ModuleError as error:
+        if error.facts.get("reason") != "node-down":
+            raise
+        stop_server(db)  # a frozen peer rules out maintenance mode, and a rejected node must not answer clients
+        return
     db.admitted = False
     db.is_nolb = False
     if db.fleet.safe_state:

@@ -643,3 +643,49 @@ def test_a_request_that_is_cut_off_counts_as_a_change(monkeypatch):
     with pytest.raises(FleetError) as caught:
         ensure(fake_cluster()[1])
     assert caught.value.facts["changed"]
+    assert "is up, but" in str(caught.value) and "Restoring the flag failed too" in str(caught.value)
+
+
+@pytest.mark.parametrize(("state", "former"), [("enabled", None), ("enabled", "nolb"), ("nolb", "false")])
+def test_a_node_that_served_gets_its_flag_back_after_a_failure(state, former):
+    nodes, connect = fake_cluster()
+    nodes[0].flag["couchdb"] = former
+    configuration = nodes[0].configuration
+
+    def lose_the_peer(method, *arguments):
+        if method == "PUT":
+            nodes[1].down = True
+        return configuration(method, *arguments)
+
+    nodes[0].configuration = lose_the_peer
+    with pytest.raises(FleetError, match=r"10\.0\.0\.2.*was restored") as caught:
+        ensure(connect, state=state, observers=[PEER])
+    assert (nodes[0].flag["couchdb"], caught.value.facts["changed"]) == (former, False)
+
+
+def hang(*_arguments):
+    raise FleetError("timed out", reason="unreachable")
+
+
+def test_an_observer_that_waits_for_another_member_is_not_called_down():
+    nodes, connect = fake_cluster()
+    nodes[1]._of_node = hang
+    with pytest.raises(FleetError, match="2:5984 is up, but"):
+        ensure(connect, observers=[PEER])
+
+
+def test_a_frozen_member_only_warns_for_nolb():
+    nodes, connect = fake_cluster()
+    nodes[2].configuration = hang
+    assert ensure(connect, state="nolb")["warnings"] == ["No response from " + THREE]
+
+
+def test_unread_shard_maps_hide_no_other_warning(monkeypatch):
+    def too_slow(*_arguments):
+        raise FleetError("too slow", reason="timeout")
+
+    monkeypatch.setattr(Client, "bulk_shards", too_slow)
+    nodes, connect = fake_cluster(2)
+    nodes[1].flag["couchdb"] = "nolb"
+    balancers, gap = ensure(connect)["warnings"]
+    assert "no member is left" in balancers and "too slow" in gap

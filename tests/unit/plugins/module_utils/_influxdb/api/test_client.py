@@ -82,7 +82,7 @@ def test_names_are_quoted(name, expected):
             "unreachable",
             "Connection refused",
         ),
-        (requests.exceptions.ReadTimeout("HTTP: Read timed out. (read timeout=7)"), "unreachable", "timed out"),
+        (requests.exceptions.ReadTimeout("HTTP: Read timed out. (read timeout=7)"), "unreachable", "out after 7 s."),
     ],
 )
 def test_a_failure_says_why(error, reason, words):

@@ -89,6 +89,13 @@ def test_a_withdrawal_counts_only_if_maintenance_mode_was_set(result, is_admitte
     assert bool(db.fleet.outage) is not is_admitted
 
 
+def test_a_rejected_node_is_stopped_if_a_frozen_peer_rules_out_maintenance_mode():
+    db, modules = node({"cloudant_maintenance": {**NO_RESPONSE, "reason": "node-down"}, "node_hold": {}})
+    db.admitted = True
+    maintenance.withdraw(db)
+    assert (modules.names[-1], db.admitted) == ("node_hold", False)
+
+
 @pytest.mark.parametrize(("source", "ids"), [("3.2.2", ["configuration-repeated"]), ("3.3.0", [])])
 def test_a_repeated_key_blocks_only_where_its_value_changes(source, ids):
     files = [{"path": "/etc/local.ini", "content": "[log]\nlevel = info\nlevel = debug\n"}]
