@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import signal
+import socket
 
 import pytest
 import test_cluster_changes
@@ -91,6 +92,25 @@ def test_a_node_without_the_clusters_authentication_is_warned_of(cluster, auth):
         node.restart()
     warnings = call(cluster, "member", True, address=address(joining))["warnings"]
     assert ["without a login" in warning for warning in warnings] == ([] if auth else [True])
+
+
+def test_an_open_node_is_warned_of_if_no_member_responds(cluster):
+    [member] = cluster.add_nodes(1)
+    joining = cluster.start_node()
+    member.stop()
+    [warning] = call(cluster, "member", True, address=address(joining))["warnings"]
+    assert "without a login. Cannot check" in warning
+
+
+def test_any_http_port_is_refused_as_an_address(cluster):
+    node = cluster.start_node()
+    mistaken = f"{node.host}:{node.port}"
+    with socket.socket() as closed_port:  # in place of 8086, which this machine may use
+        closed_port.bind((node.host, 0))
+        endpoint = {"address": mistaken, "host": node.host, "port": closed_port.getsockname()[1]}
+        for options in ({"check_mode": True}, {}, {"force": True}):
+            result = call(cluster, "member", address=mistaken, data_nodes=[endpoint], **options)
+            assert result.get("reason") == "address"
 
 
 def test_the_example_playbook_adds_a_node_once(cluster, tmp_path):

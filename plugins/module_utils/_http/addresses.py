@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import contextlib
 import re
 import socket
 
@@ -68,3 +69,15 @@ def resolve(host):
     except socket.error:
         return []
     return [str(socket_address[0]) for _family, _type, _protocol, _name, socket_address in endpoints]
+
+
+def is_local(address):
+    # type: (str) -> bool
+    """Return whether an address belongs to this host. Only then can it be bound. Nothing is sent."""
+    family = socket.AF_INET6 if ":" in address else socket.AF_INET
+    try:
+        with contextlib.closing(socket.socket(family, socket.SOCK_DGRAM)) as probe:
+            probe.bind((address, 0))
+    except socket.error:
+        return False
+    return True

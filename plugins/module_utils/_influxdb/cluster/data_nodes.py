@@ -80,6 +80,19 @@ class DataNodes(object):
             return {"address": own_address, "meta_addresses": meta_addresses}
         return None
 
+    def is_http_api(self, address):
+        # type: (str) -> bool
+        """Return whether InfluxDB's HTTP API responds at what should be a cluster address."""
+        target = _anonymous_probe(self._cluster_port(address))
+        for ssl in (False, True):
+            try:
+                response = _get(dict(target, ssl=ssl), "/ping")
+            except FleetError:
+                continue
+            if response.status_code == 204 and response.headers.get("X-Influxdb-Version"):
+                return True
+        return False
+
     def add_alias(self, address, alias):
         # type: (str, str) -> None
         """Reach a member as its alias is reached, unless data_nodes lists the member."""

@@ -13,12 +13,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import contextlib
 import re
-import socket
 
 from ..._errors import FleetError
-from ..._http.addresses import split_address
+from ..._http.addresses import is_local, split_address
 
 try:
     from typing import Any, Callable, List, Optional, Set  # noqa: F401 (read by type comments)
@@ -70,15 +68,4 @@ def _machine(address, leader_host, resolve):
     # type: (str, str, Callable[[str], List[str]]) -> Set[str]
     """Return what identifies the machine that the leader reaches at an address. It is empty if that is unknown."""
     host, _port = split_address(leader_host if is_loopback(address) else address)
-    return {THIS_MACHINE if _is_own(ip_address) else ip_address for ip_address in resolve(host)}
-
-
-def _is_own(ip_address):
-    # type: (str) -> bool
-    family = socket.AF_INET6 if ":" in ip_address else socket.AF_INET
-    try:
-        with contextlib.closing(socket.socket(family)) as unconnected:
-            unconnected.bind((ip_address, 0))
-    except EnvironmentError:
-        return False
-    return True
+    return {THIS_MACHINE if is_local(ip_address) else ip_address for ip_address in resolve(host)}

@@ -214,7 +214,7 @@ def _prepare_addition(params, connect, leader, members, own_address, check_mode)
     # type: (Params, Connect, Leader, Members, Optional[str], bool) -> _Change
     """Fail unless the node can join. own_address: what it calls itself, if that is known."""
     nodes = members.data_nodes
-    _require_cluster_address(params, nodes)
+    _require_cluster_address(params, members, own_address)
     warnings = require_reachable_names(members, leader.status["host"], params["address"], own_address)
     warnings += members.name_warnings(params["address"], own_address)
     if params["kind"] == "meta":
@@ -251,18 +251,23 @@ def _login_warnings(members, address):
     nodes = members.data_nodes
     if nodes.requires_login(address) is not False:
         return []
-    if not any(nodes.requires_login(other) for other in members.addresses("data")):
-        return []
-    template = "As a member, {0} serves all of the cluster's data without a login. Set auth-enabled in its [http]"
-    return [template.format(address)]
+    exposure = "As a member, {0} serves all of the cluster's data without a login".format(address)
+    answers = set()
+    for other in members.addresses("data"):
+        answers.add(nodes.requires_login(other))
+        if True in answers:
+            return [exposure + ". Set auth-enabled in its [http]"]
+    if answers == {None}:
+        return [exposure + ". Cannot check whether the members require one, because none responds to this host"]
+    return []
 
 
-def _require_cluster_address(params, nodes):
-    # type: (Params, DataNodes) -> None
+def _require_cluster_address(params, members, own_address):
+    # type: (Params, Members, Optional[str]) -> None
     """Refuse an address without a port, or with a data node's HTTP port."""
     host, _colon, port = params["address"].rpartition(":")
     if host and port.isdigit():
-        is_data_http_port = params["kind"] == "data" and nodes.url(params["address"]).endswith(":" + port)
+        is_data_http_port = params["kind"] == "data" and _is_http_port(members, params["address"], own_address)
         if not is_data_http_port:
             return
     # The meta nodes report these mistakes as "max message size exceeded", if at all.
@@ -272,6 +277,18 @@ def _require_cluster_address(params, nodes):
         "correct address",
         reason="address",
     )
+
+
+def _is_http_port(members, address, own_address):
+    # type: (Members, str, Optional[str]) -> bool
+    nodes = members.data_nodes
+    _host, _colon, port = address.rpartition(":")
+    if nodes.url(address).endswith(":" + port):
+        return True
+    # InfluxDB Enterprise documents no HTTP request to a cluster port, so only a doubtful address gets one.
+    if own_address or nodes.version(address):
+        return False
+    return bool(nodes.is_http_api(address))
 
 
 def _responds_to_this_host(params, connect, nodes):

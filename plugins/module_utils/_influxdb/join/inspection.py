@@ -8,13 +8,13 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import contextlib
 import os
 import socket
 
 from ..._errors import FleetError
 from ..._host.command import run_command
 from ..._host.run_state import disk
+from ..._http.addresses import is_local
 from ..._packages import installed
 from ..formats import meta_file
 from ..metastore import stored_metadata
@@ -82,7 +82,7 @@ def _check(params, state_dir):
     needed = _needed_bytes(described)
     missing_files = [path for path in params["files"] if not os.path.isfile(path)]
     unresolved = [name for name in params["names"] if not _resolves(name)]
-    foreign_addresses = [address for address in params["addresses"] if not _is_local(address)]
+    foreign_addresses = [address for address in params["addresses"] if not is_local(address)]
     return {
         "obstacles": directories.obstacles(described, [state_dir] + params["files"]),
         "package_obstacle": _package_obstacle(params["packages"], params["binary"], run_command),
@@ -168,15 +168,3 @@ def _unreachable(endpoints, unresolved):
         except EnvironmentError as error:
             unreachable.append("{0} ({1})".format(endpoint, error))
     return unreachable
-
-
-def _is_local(address):
-    # type: (str) -> bool
-    """Return whether an address belongs to this host. Only then can it be bound. Nothing is sent."""
-    family = socket.AF_INET6 if ":" in address else socket.AF_INET
-    try:
-        with contextlib.closing(socket.socket(family, socket.SOCK_DGRAM)) as probe:
-            probe.bind((address, 0))
-    except socket.error:
-        return False
-    return True

@@ -27,6 +27,9 @@ class Nodes(object):
     def identify(self, _address):
         return None
 
+    def is_http_api(self, _address):
+        return False
+
     def add_alias(self, address, alias):
         pass
 
