@@ -145,8 +145,11 @@ def _run_steps(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeRep
     if not nodes:
         return ["Check the inventory, --limit and fleet_hosts: no host was selected."]
     if status.is_dry(run) and any(node["status"] == "planned" for node in nodes):
+        how = "without fleet_plan_only, and set fleet_plan to the plan.json in the report's directory"
+        if run["check"]:  # it saves no plan
+            how = "without --check and without fleet_plan_only"
         return [
-            "Review the plan. To apply it, run the playbook without --check and without fleet_plan_only."
+            f"Review the plan. To apply it, run the playbook {how}."
             " That run makes further checks before it changes a node."
         ]
     if not all(node["status"] in status.GOOD for node in nodes):

@@ -65,6 +65,12 @@ def test_a_dry_run_ends_with_how_to_apply_it_and_no_second_table():
     assert "without --check" in ending(report)
 
 
+@pytest.mark.parametrize("check", [False, True])
+def test_the_plan_file_is_named_if_it_was_saved(check):
+    report = build({"check": check, "plan_only": True}, plan(node("a")).to_dict(), [{"name": "a"}])
+    assert ("plan.json" in ending(report)) is not check
+
+
 def test_a_missing_backfill_is_left_to_the_operator():
     result = {**model.done("a"), "scheduled_work": {"missed": ["task sums"], "made_up": []}}
     assert '"Not backfilled"' in ending(build(model.RUN, model.plan(model.row("a")), [result]))
