@@ -53,7 +53,7 @@ options:
     description:
       - Seconds to wait in total, instead of O(stall_timeout), before failing with the reason V(limit).
       - After a timeout the migration continues; run again to join it.
-      - V(0) starts or joins the migration and polls once.
+      - V(0) starts or joins the migration and polls once. The checks of the old shards always finish.
     type: float
   stall_timeout:
     description: Seconds without another migrated shard before failing with the reason V(limit). Ignored if O(limit) is set.

@@ -31,8 +31,10 @@ TIME = struct.Struct(">Q")
 EPOCH = 1 << 63
 """What 0.7 adds to a time in microseconds, so that negative ones sort first."""
 END_OF_TIME = b"\xff" * TIME.size
-LONGEST_SHARD = 366 * 86400
-"""The seconds that a shard is taken to span at most. Its files do not say, and 0.7's defaults are 7 and 30 days."""
+USUAL_SPAN = 366 * 86400
+"""The seconds that a shard is taken to span, unless a sample shows more. Neither its files nor 0.8 know its range."""
+SAMPLE = 100
+"""How many columns are sampled at least. Reading each column of each past shard can take hours."""
 
 OldPoints = collections.namedtuple("OldPoints", ["first_times", "future"])
 """first_times: the Unix time of the first point, by Series. future: the Series that have future points."""
@@ -71,13 +73,18 @@ def read_points(shard, databases, select, future_from):
 
 def _ends_before(reader, columns, moment):
     # type: (leveldb.Reader, List[Tuple[bytes, Series]], float) -> bool
-    """Return whether one point rules out points from a time on, unless its own column shows a longer shard."""
-    for column_id, _series in columns:
-        first = _first_time(reader, column_id)
-        if first is not None:
-            end = first + LONGEST_SHARD
-            return end < moment and _first_time(reader, column_id, end) is None
-    return True
+    """Return whether a sample of the columns shows a shard of a usual span that ends before a time."""
+    step = max(1, len(columns) // SAMPLE)
+    end = None
+    for column_id, _series in columns[::step]:
+        if end is None:
+            first = _first_time(reader, column_id)
+            if first is None:
+                continue
+            end = first + USUAL_SPAN
+        if end >= moment or _first_time(reader, column_id, end) is not None:
+            return False
+    return end is not None
 
 
 def _first_time(reader, column_id, since=None):

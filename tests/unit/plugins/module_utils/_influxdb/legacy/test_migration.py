@@ -14,7 +14,7 @@ import time
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy import leveldb
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy import leveldb, old_points
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.client import Client
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.connection import connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.migration import Migration, go_duration
@@ -703,7 +703,7 @@ def test_a_slow_scan_reads_each_shard_once_and_uses_up_no_limit(recorded, monkey
     assert len(parsed) == 3
 
 
-def test_one_old_point_rules_out_future_ones(recorded, monkeypatch):
+def test_a_sample_of_old_points_rules_out_future_ones(recorded, monkeypatch):
     between = leveldb.Reader.between
     lookups = []
 
@@ -712,11 +712,24 @@ def test_one_old_point_rules_out_future_ones(recorded, monkeypatch):
         return between(reader, *keys)
 
     monkeypatch.setattr(leveldb.Reader, "between", counted)
+    monkeypatch.setattr(old_points, "SAMPLE", 2)
     monkeypatch.setattr(Migration, "_unmigratable", lambda _self, _shards: [])
     recorded.node.databases = ["metrics"]
     recorded.now = WRITTEN + 400 * DAY
     recorded.ensure(check_mode=True)
-    assert len(lookups) < 10
+    assert len(lookups) < 20
+
+
+def test_a_shard_of_many_years_is_searched_although_its_first_series_has_ended(tmpdir, monkeypatch):
+    entries = []
+    for name, moment in ((b"ended", WRITTEN), (b"later", WRITTEN + 900 * DAY)):
+        stored = old_points.TIME.pack(old_points.EPOCH + moment * old_points.SECOND)
+        entries.append(leveldb.Entry(old_points.COLUMN_PREFIX + b"app~" + name + b"~value", 0, name))
+        entries.append(leveldb.Entry(name + stored, 0, b"1"))
+    tmpdir.ensure("000001.log")
+    monkeypatch.setattr(leveldb, "_log_entries", lambda _stream, _logged: entries)
+    points = old_points.read_points({"path": str(tmpdir)}, ["app"], None, WRITTEN + 800 * DAY)
+    assert points.future == {("app", "later")}
 
 
 def test_future_points_are_refused_or_skipped(recorded):
