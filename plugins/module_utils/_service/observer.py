@@ -111,14 +111,14 @@ class Observer(object):
         self.service = runtime().service(params["service"])
 
     def parts(self):
-        # type: () -> List[Callable[[], Dict[str, Any]]]
-        """Return functions that each observe some kinds. One that raises FleetError leaves its kinds unobserved.
+        # type: () -> List[Tuple[str, Callable[[], Dict[str, Any]]]]
+        """Return named functions that each observe some kinds. One that raises FleetError leaves those unobserved.
 
-        Saved plans know such a part by the name of its function.
+        Saved plans approve a failed part by its name, so keep the names.
         """
         if not self.probe:
             return []
-        return [self._anonymous]
+        return [("anonymous", self._anonymous)]
 
     def predict(self, now):
         # type: (Dict[str, Any]) -> Dict[str, Any]
@@ -225,15 +225,15 @@ class Observer(object):
             return self._listeners(sockets, observation)
 
         # The listeners come last, because they depend on the settings that the other parts observe.
-        parts = self.parts() + [_listeners]
-        for part in parts:
+        parts = self.parts() + [("listeners", _listeners)]
+        for name, part in parts:
             try:
                 observed = part()
             except FleetError as error:
                 if error.facts.get("reason") in ("credentials", "unreachable"):
                     raise
                 observation["errors"].append(problem_of(error))
-                observation.setdefault("failed_parts", []).append(part.__name__.lstrip("_"))
+                observation.setdefault("failed_parts", []).append(name)
                 continue
             unchecked = observation["unchecked"] + observed.get("unchecked", [])
             observation.update(observed, unchecked=unchecked)
@@ -246,7 +246,8 @@ class Observer(object):
         parts = self.parts()
         if not parts:
             return {}
-        return concealed(parts[0]())
+        _name, first_part = parts[0]
+        return concealed(first_part())
 
     def _digest(self, path):
         # type: (str) -> str

@@ -98,8 +98,8 @@ class CloudantObserver(Observer):
         return []
 
     def parts(self):
-        # type: () -> List[Callable[[], Json]]
-        return [self._configuration, self._anonymous, self._jobs]
+        # type: () -> List[Tuple[str, Callable[[], Json]]]
+        return [("configuration", self._configuration), ("anonymous", self._anonymous), ("jobs", self._jobs)]
 
     def tls_ports(self, observation):
         # type: (Json) -> List[int]
@@ -201,8 +201,8 @@ class CouchdbObserver(CloudantObserver):
     # Observing
 
     def parts(self):
-        # type: () -> List[Callable[[], Json]]
-        return super(CouchdbObserver, self).parts() + [self._logins, self._features]
+        # type: () -> List[Tuple[str, Callable[[], Json]]]
+        return super(CouchdbObserver, self).parts() + [("logins", self._logins), ("features", self._features)]
 
     def config_files(self):
         # type: () -> List[str]

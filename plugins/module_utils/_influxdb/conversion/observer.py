@@ -51,8 +51,8 @@ class Influxdb2Observer(Observer):
     """Set by _settings(), which runs before _jobs()."""
 
     def parts(self):
-        # type: () -> List[Callable[[], Dict[str, Any]]]
-        return [self._settings, self._anonymous, self._jobs]
+        # type: () -> List[Tuple[str, Callable[[], Dict[str, Any]]]]
+        return [("settings", self._settings), ("anonymous", self._anonymous), ("jobs", self._jobs)]
 
     def _jobs(self):
         # type: () -> Dict[str, Any]

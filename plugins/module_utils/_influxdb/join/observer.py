@@ -11,7 +11,7 @@ __metaclass__ = type
 from ..observe.observer import InfluxdbObserver
 
 try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -22,8 +22,8 @@ class JoinObserver(InfluxdbObserver):
     variables = "INFLUXDB_"
 
     def parts(self):
-        # type: () -> List[Callable[[], Dict[str, Any]]]
-        return [self._anonymous, self._metadata]
+        # type: () -> List[Tuple[str, Callable[[], Dict[str, Any]]]]
+        return [("anonymous", self._anonymous), ("metadata", self._metadata)]
 
     def answer_source(self, observation):
         # type: (Dict[str, Any]) -> Any

@@ -21,7 +21,7 @@ from ..api.query import repeated
 from .observer import InfluxdbObserver
 
 try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -73,8 +73,8 @@ class DataNodeObserver(MemberObserver):
     has_traffic = False
 
     def parts(self):
-        # type: () -> List[Callable[[], Dict[str, Any]]]
-        return super(DataNodeObserver, self).parts() + [self._fips]
+        # type: () -> List[Tuple[str, Callable[[], Dict[str, Any]]]]
+        return super(DataNodeObserver, self).parts() + [("fips", self._fips)]
 
     def _fips(self):
         # type: () -> Dict[str, Any]
@@ -130,8 +130,8 @@ class MetaNodeObserver(MemberObserver):
     api_class = None  # type: Any
 
     def parts(self):
-        # type: () -> List[Callable[[], Dict[str, Any]]]
-        return [self._configured]
+        # type: () -> List[Tuple[str, Callable[[], Dict[str, Any]]]]
+        return [("configured", self._configured)]
 
     def answer_source(self, observation):
         # type: (Dict[str, Any]) -> Any

@@ -37,7 +37,7 @@ from . import policies, scheduled
 from .reads import InfluxdbReads
 
 try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -81,8 +81,8 @@ class InfluxdbObserver(Observer):
         """Set by _settings(), which runs before _metadata()."""
 
     def parts(self):
-        # type: () -> List[Callable[[], Dict[str, Any]]]
-        return [self._settings, self._anonymous, self._metadata]
+        # type: () -> List[Tuple[str, Callable[[], Dict[str, Any]]]]
+        return [("settings", self._settings), ("anonymous", self._anonymous), ("metadata", self._metadata)]
 
     def client_reader(self, observation):
         # type: (Dict[str, Any]) -> Any

@@ -35,7 +35,7 @@ from .cluster_observer import MixedClusterApi
 from .observer import InfluxdbObserver
 
 try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -61,10 +61,10 @@ class _Observer(InfluxdbObserver):
     api_class = None  # type: Any
 
     def parts(self):
-        # type: () -> List[Callable[[], Dict[str, Any]]]
+        # type: () -> List[Tuple[str, Callable[[], Dict[str, Any]]]]
         if self.params["product"] == "influxdb_meta":
-            return [self._configured]
-        return [self._configured, self._anonymous, self._reported]
+            return [("configured", self._configured)]
+        return [("configured", self._configured), ("anonymous", self._anonymous), ("reported", self._reported)]
 
     def _reported(self):
         # type: () -> Dict[str, Any]

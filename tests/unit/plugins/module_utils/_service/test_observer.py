@@ -13,7 +13,11 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.rule impo
 
 class TwoGaps(Observer):
     def parts(self):
-        return [lambda: {"unchecked": ["first"]}, lambda: {"jobs": {}}, lambda: {"unchecked": ["second"]}]
+        return [
+            ("settings", lambda: {"unchecked": ["first"]}),
+            ("jobs", lambda: {"jobs": {}}),
+            ("logins", lambda: {"unchecked": ["second"]}),
+        ]
 
 
 def test_the_gaps_of_all_parts_are_kept():
@@ -23,9 +27,9 @@ def test_the_gaps_of_all_parts_are_kept():
 
 class SlowJobs(Observer):
     def parts(self):
-        return [self._jobs]
+        return [("jobs", self._renamed)]
 
-    def _jobs(self):
+    def _renamed(self):
         raise FleetError("No response in 31 seconds")
 
 

@@ -26,7 +26,8 @@ def observe(diagnostics, baseline):
     observer = DataNodeObserver.__new__(DataNodeObserver)
     observer.baseline = baseline
     observer._api = Server(diagnostics)
-    return dict(observer.parts()[-1](), errors=[])
+    parts = dict(observer.parts())
+    return dict(parts["fips"](), errors=[])
 
 
 @pytest.mark.parametrize(
