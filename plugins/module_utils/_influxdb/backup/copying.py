@@ -40,7 +40,11 @@ def copy_data(data, writer, state_dir):
     """Add the server's parts to a backup. data: their real paths."""
     parts = {part: os_path(path) for part, path in data.items()}
     if not os.path.isdir(parts["data"]):
-        raise FleetError("The data directory {0} does not exist".format(path_text(parts["data"])), remedy="check the configuration and the mounts", reason="source")
+        raise FleetError(
+            "The data directory {0} does not exist".format(path_text(parts["data"])),
+            remedy="check the configuration and the mounts",
+            reason="source",
+        )
     _soft_limit, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard_limit, hard_limit))  # for the files that cannot be linked
 
