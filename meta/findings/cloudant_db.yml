@@ -88,7 +88,7 @@ data-format:
 data-format-unchecked:
   severity: blocker
   meaning: The node does not report the disk format of its shards, and the running version converts them.
-  action: Restore your own backup, or accept if the node holds no data.
+  action: Return to a full backup with the `restore` playbook, or accept if the node holds no data.
 data-missing:
   severity: blocker
   meaning: An unreplicated shard lost data during the change.
@@ -120,7 +120,7 @@ format-marked:
 format-one-way:
   severity: warning
   meaning: The new version converts database files, after which rollback is refused.
-  action: Back up the data directory, or migrate to a new cluster.
+  action: Set `fleet_backup_dir` unless the plan lists a full backup, or migrate to a new cluster.
 format-overridden:
   severity: blocker
   meaning: Your own setting, or `-couch_ini` without `default.d`, makes the new version write checksums or password hashes that 3.3 cannot read.

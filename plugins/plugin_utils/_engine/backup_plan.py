@@ -112,10 +112,11 @@ class BackupPlan:
             self._omit({name: errors.get(name, error_finding(error)) for name in surveyed}, is_optional=True)
         elif errors or any(blocking_findings(node["findings"], node["accept"]) for node in present):
             self._omit(errors)  # a member that is refused has no survey
-        else:
+        elif not all(self._surveys[name]["is_default"] for name in surveyed):  # the one-way warning says enough
             error = FleetError(
                 f"A cluster is backed up as a whole, but this run does not back up {some(others)}",
-                remedy="set fleet_backup_dir for all members, and first run dbfleet.upgrade.backup on all of them",
+                remedy="first run dbfleet.upgrade.backup on all members, with this fleet_backup_dir."
+                " To go without a full backup, unset that variable",
             )
             self._omit(dict.fromkeys(surveyed, error_finding(error)))
 

@@ -92,7 +92,7 @@ def write(fleet: Fleet) -> None:
     for member in survey["members"]:
         fail_on(fleet.variables["__backup_space"]["shortages"].get(member))
     if utility.is_dry_run(fleet):
-        fleet.outcome = {"status": "planned", "reason": f"about {size(survey['bytes'])} to {survey['directory']}."}
+        fleet.outcome = {"status": "planned", "reason": f"at least {size(survey['bytes'])} to {survey['directory']}."}
         return
     fleet.entered = True
     full_backup.write(fleet, BY_ROLE[fleet.role])

@@ -634,12 +634,12 @@ GAPS: tuple[Gap, ...] = (
 # Advice for a target older than the installed version, by product.
 DOWNGRADE_ADVICE: Mapping[str, str] = {
     "influxdb": "If this collection upgraded the node, run dbfleet.upgrade.rollback, which uses the backup in "
-    "fleet_state_dir; otherwise restore a backup of your own into an installation of the older version",
+    "fleet_state_dir; otherwise return to a full backup, with dbfleet.upgrade.restore if it is in fleet_backup_dir",
     "influxdb_enterprise": "If this collection upgraded the cluster, run dbfleet.upgrade.rollback; otherwise build a cluster of the older "
     "version and restore a backup taken with that version",
     "influxdb_cluster": "If this collection upgraded the cluster, run dbfleet.upgrade.rollback; otherwise install the older packages",
     "cloudant": "Cloudant Local does not support it: build a new cluster of the older version and replicate the data into it",
     "couchdb": "If this collection upgraded the node, run dbfleet.upgrade.rollback; otherwise build a new cluster of the older "
-    "version and replicate the data into it, or restore a backup of data and etc",
+    "version and replicate the data into it, or return to a full backup, with dbfleet.upgrade.restore if this collection took it",
     "haproxy": "If this collection upgraded the node, run dbfleet.upgrade.rollback; otherwise install the older package by hand",
 }

@@ -156,7 +156,7 @@ def _backup_removed(node: Node) -> Finding:
         "rollback-removed",
         "error",
         f"Rollback is unavailable: dbfleet.upgrade.cleanup removed the backup of the upgrade to {node.version}",
-        "Stay on this version, or restore the node from your own backup",
+        "Stay on this version, or return to a full backup, with dbfleet.upgrade.restore if it is in fleet_backup_dir",
     )
 
 

@@ -28,6 +28,7 @@ from .configuration import setting
 from .detection import SWAP_ID
 from .health import of_cluster
 
+RESTORE = "return to a full backup, with dbfleet.upgrade.restore if this collection took it"
 REPLICATE_BACK = "replicate the data into a new cluster of the old version"
 
 
@@ -41,7 +42,7 @@ def conversion_findings(former: str, target: str) -> list[Finding]:
     if not converts_data(former, target):
         return []
     message = f"CouchDB {target} converts the data to a format that {former} cannot read. Once it has started, rollback is refused"
-    remedy = "back up the data directory first, or use cloudant_to_new_cluster"
+    remedy = "set fleet_backup_dir for a full backup first, or use cloudant_to_new_cluster"
     return [finding("format-one-way", "warning", message, remedy)]
 
 
@@ -86,7 +87,7 @@ def rollback_findings(files: Sequence[Facts], former: str, running: str) -> list
     """Return an error if the versions or the ini files rule out a rollback. This needs no running server."""
     if converts_data(former, running):
         message = f"CouchDB {running} has converted the data to a format that {former} cannot read"
-        return [finding("data-format", "error", message, f"stay on {running}, or restore your own backup")]
+        return [finding("data-format", "error", message, f"stay on {running}, or {RESTORE}")]
     return written_format_findings(files, former, running)
 
 
@@ -147,5 +148,5 @@ def format_gaps(shards: Facts, former: str, running: str) -> list[Finding]:
     cause = "the node does not report the disk format of each shard"
     if not converts_data(former, running):
         return [not_checked(question, cause)]
-    remedy = "restore your own backup; or add data-format-unchecked to fleet_accept if the node holds no data"
+    remedy = f"{RESTORE}; or add data-format-unchecked to fleet_accept if the node holds no data"
     return [unknown("data-format-unchecked", question, cause, remedy, subjects=[])]

@@ -198,7 +198,7 @@ def option_findings(backup: str, verify_method: str) -> list[Finding]:
     findings = []
     if backup not in ("metadata", "none-acknowledged"):
         message = f"influxdb_backup is {backup}, but a change to 2.x backs up only the metadata, and keeps a snapshot of the data"
-        remedy = "set it to metadata, and take a full backup in the hook before_node"
+        remedy = "set it to metadata, and set fleet_backup_dir for a full backup"
         findings.append(finding("backup-kind", "error", message, remedy))
     if verify_method != "auto":
         findings.append(snapshot_required(f"influxdb_verify_method is {verify_method}", "set it to auto"))

@@ -19,6 +19,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import (
     extract,
+    listing,
     location,
     manifest,
     streams,
@@ -269,3 +270,30 @@ def test_a_killed_backup_is_whole_or_does_not_count_and_is_removed_by_the_next(s
             assert manifest.read(site.path)["files"] == 5
         site.backup.dirpath().remove()
     assert step > 30
+
+
+@pytest.mark.parametrize("name", ["state/stage", "data.dbfleet-snapshots/mine", "etc/backups"])
+def test_a_directory_that_a_cleanup_or_a_restore_would_touch_is_refused(site, name):
+    site.top.join("link").mksymlinkto(site.top.ensure(name, dir=True))
+    assert reason_of(site.write, directory=str(site.top / "link")) == "directory"
+
+
+def test_the_directory_of_a_host_must_not_be_its_data(site):
+    assert reason_of(site.write, directory=str(site.top), host="data") == "directory"
+
+
+def test_only_finished_backups_are_listed(site):
+    site.write()
+    site.write(name="a-later-one")
+    site.top.ensure("backups/db1/unfinished", dir=True)
+    found = listing.inspect(site.options["directory"], "db1", site.options["state_dir"])
+    assert [backup["name"] for backup in found["backups"]] == ["first", "a-later-one"]
+
+
+@pytest.mark.parametrize(
+    ("mount", "name"), [("nfs4 nas:/b", "nas:/b"), ("nfs4 127.0.0.1:/", "boot 0:50"), ("ext4 /dev/sdb", "boot 0:50")]
+)
+def test_only_a_remote_file_system_has_the_same_name_on_other_machines(tmpdir, mount, name):
+    tmpdir.ensure("self/mountinfo").write("36 35 0:50 / /mnt rw shared:1 - " + mount + " rw\n")
+    tmpdir.ensure("sys/kernel/random/boot_id").write("boot\n")
+    assert listing.file_system(os.makedev(0, 50), str(tmpdir)) == name

@@ -1,0 +1,110 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Which nodes of an upgrade get a full backup."""
+
+from dataclasses import replace
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.backup_plan import RESTORE, BackupPlan
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.detection import plan_nodes
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.rollout import Rollout, State
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.planner import make_plan
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.saved import plan_differences
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.formats import conversion_findings
+
+OLD, NEW = "2.3.1", "3.3.1"
+NO_SPACE = finding("full-backup", "error", "No space", "free some")
+UNFINISHED = {"unfinished": {"id": f"couchdb-{OLD}-{NEW}", "source": OLD, "target": NEW}}
+
+
+def backup(name, version=OLD, members="abc"):
+    return {"name": name, "version": version, "members": list(members), "began": 1.0}
+
+
+def host(version, cluster="abc"):
+    package = {"name": "couchdb", "version": NEW, "arch": "all", "sha256": "0" * 64, "size": 1}
+    return {
+        "fleet_wish": {"target_version": NEW, "accept": [], "hooks": {}},
+        "fleet_node": {
+            "product": "couchdb",
+            "version": version,
+            "cluster": cluster,
+            "package": package,
+            "package_manager": "dpkg",
+        },
+    }
+
+
+def surveyed(members="abc", **changes):
+    survey = {"directory": "/mnt", "is_default": False, "version": OLD, "members": list(members), "backups": []}
+    survey.update(bytes=10, other_bytes=0, free_bytes=30, file_system="nas:/backups")
+    survey.update(changes)
+    return {
+        **host(OLD, members),
+        "fleet_backup_survey": survey,
+        "fleet_one_way_findings": conversion_findings(OLD, NEW),
+    }
+
+
+class Decided:
+    def __init__(self, pause_after=0, **hostvars):
+        nodes = plan_nodes(list(hostvars), hostvars)
+        backups = BackupPlan(nodes, hostvars)
+        backups.decide()
+        self.plan = make_plan(nodes, {"pause_after": pause_after})
+        self.written = backups.written_in(self.plan.to_dict())
+        self.reused = {name: reused["name"] for name, reused in backups.reused.items()}
+        self.severities = {found.node: found.severity for found in self.plan.findings if found.id == "full-backup"}
+        self.remedies = {found.remedy for found in self.plan.findings if found.id == "format-one-way"}
+
+
+def test_a_postponed_member_is_backed_up_only_with_a_cluster_that_changes():
+    run = Decided(pause_after=1, a=surveyed("ab"), b=surveyed("ab"), c=surveyed("cd", bytes=0), d=surveyed("cd"))
+    assert (run.written, run.severities, run.remedies) == (["a", "b"], {}, {RESTORE})
+    assert "/mnt" in run.plan.nodes[0].footprint[0]
+    rollout = Rollout.of(run.plan.to_dict())
+    assert rollout.staging_waves() == {"a": 1, "b": 1}
+    assert "b could not be staged" in rollout.stop_reason({"a": State.PENDING, "b": State.NOT_READY})
+
+
+@pytest.mark.parametrize("first", [{}, {"a": host(NEW)}], ids=["limited", "half-upgraded"])
+def test_a_part_of_a_cluster_relies_on_the_newest_whole_backup_of_its_version(first):
+    useless = [backup("other-version", version="2.1.0"), backup("fewer-members", members="bc")]
+    both = [backup("old"), backup("new"), *useless]
+    run = Decided(**first, b=surveyed(backups=[*both, backup("partial")]), c=surveyed(backups=both, error=NO_SPACE))
+    assert (run.plan.verdict, run.written, run.reused) == ("go", [], {"b": "new", "c": "new"})
+
+    without = Decided(**first, b=surveyed(backups=useless), c=surveyed(backups=useless))
+    assert without.severities == {"b": "error", "c": "error"}
+
+
+@pytest.mark.parametrize("sign", [{"fleet_kept": UNFINISHED}, {"fleet_hooks_pending": True}, {"fleet_found_out": True}])
+def test_an_interrupted_member_neither_waits_for_a_backup_nor_is_refused(sign):
+    run = Decided(a={**surveyed(), **sign}, b=surveyed(error=NO_SPACE), c=surveyed())
+    assert (run.plan.verdict, run.written, set(run.severities.values())) == ("go", [], {"warning"})
+
+
+def test_a_repeated_run_that_has_changed_nothing_writes_a_new_backup():
+    assert Decided(a=surveyed("a", backups=[backup("old", members="a")])).written == ["a"]
+
+
+def test_backups_that_share_a_file_system_must_fit_together():
+    run = Decided(a=surveyed("a", other_bytes=11), b=surveyed("b"), c=surveyed("c", file_system="local"))
+    assert run.severities == {"a": "error", "b": "error"}
+
+
+def test_a_default_backup_without_room_on_one_member_is_only_a_warning():
+    run = Decided(a=surveyed("ab", is_default=True), b=surveyed("ab", is_default=True, error=NO_SPACE))
+    assert (run.plan.verdict, run.written, run.severities) == ("go", [], {"b": "warning"})
+    assert run.remedies == {conversion_findings(OLD, NEW)[0]["remedy"]}
+
+
+def test_a_saved_plan_may_gain_a_backup_but_not_lose_it():
+    plan = Decided(a=surveyed("a")).plan
+    without = replace(plan, nodes=(replace(plan.nodes[0], full_backup=""),))
+    assert plan_differences(without, plan) == []
+    assert plan_differences(plan, without) == ["The full backup of a changed from /mnt to none"]

@@ -1,0 +1,119 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The steps of a full backup, in an upgrade and in its own playbook."""
+
+from dataclasses import replace
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import backup_role
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.results import finished_backup
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import backup
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import FullBackup
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry import BY_ROLE
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import full_backup
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.normalize import read_nodes
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
+
+CONTENTS = {"product": "couchdb", "version": "3.2.2", "data": {}, "configuration": [], "supporting": [], "server": {}}
+COPIED = {"path": "/mnt/a/r1", "bytes": 2000, "files": 1}
+
+
+def prove(db, _copied):
+    if db.variables.get("is_broken"):
+        raise FleetError("It does not start")
+    return {"method": "started", "detail": "2 databases"}
+
+
+@pytest.fixture(autouse=True)
+def product(monkeypatch):
+    support = FullBackup(lambda _db: CONTENTS, prove)
+    monkeypatch.setitem(BY_ROLE, "cloudant_db", replace(BY_ROLE["cloudant_db"], full_backup=support))
+
+
+def member(other="copied", results=None, **changes):
+    variables = {
+        "fleet_role": "cloudant_db",
+        "fleet_backup_dir": "/mnt",
+        "fleet_target_version": "3.3.1",
+        "fleet_node": {"product": "couchdb", "version": "3.2.2"},
+        "fleet_backup_progress": "due",
+        "fleet_backup_survey": {"directory": "/mnt", "is_default": False, "members": ["a", "b"]},
+        "cloudant_db_node": {"service": {"unit_files": ["/unit"], "environment_files": [], "scripts": []}},
+        **changes,
+    }
+    results = results or {"node_backup": COPIED, "node_journal": {}}
+    fleet, modules = scripted(Fleet, results, others={"b": {"fleet_backup_progress": other}}, **variables)
+    fleet.old_package = {"name": "couchdb", "version": "3.2.2", "path": "/old.deb"}
+    return fleet, modules
+
+
+def states(modules):
+    return [call["state"] for call in modules.arguments("node_backup")]
+
+
+def test_a_node_is_ready_and_reports_its_backup_only_with_the_manifest():
+    fleet, _modules = member()
+    backup.write_backup(fleet)
+    assert (fleet.ready, finished_backup(fleet.variables)) == (False, {})
+    backup.finish_backup(fleet)
+    assert fleet.ready
+    nodes = read_nodes([{"name": "a", "full_backup": finished_backup(fleet.variables)}])
+    assert full_backup.lines(nodes)[0]["text"] == "/mnt/a/r1, 2.0 kB. Read back, and started: 2 databases."
+    assert '"fleet_backup_dir": "/mnt", "fleet_backup_name": "r1"' in full_backup.restore_command(
+        nodes[0]["full_backup"]
+    )
+
+
+@pytest.mark.parametrize(
+    ("changes", "calls"),
+    [
+        ({"other": ""}, []),
+        ({"run": {"fleet_backup_obstacle": "c failed"}}, []),
+        ({"other": "due"}, ["copied", "absent"]),
+    ],
+    ids=["member-refused", "run-stopped", "member-failed"],
+)
+def test_a_node_that_will_not_change_is_left_without_a_backup(changes, calls):
+    fleet, modules = member(**changes)
+    backup.write_backup(fleet)
+    backup.finish_backup(fleet)
+    assert (states(modules), fleet.ready, fleet.outcome["phase"]) == (calls, False, "gate")
+
+
+def test_a_default_backup_that_fails_its_trial_is_removed_and_can_be_waived():
+    survey = {"directory": "/state/full-backup", "is_default": True, "members": ["a"]}
+    fleet, modules = member(is_broken=True, fleet_backup_survey=survey)
+    with pytest.raises(FleetError, match="add full-backup to fleet_accept"):
+        backup.write_backup(fleet)
+    assert states(modules) == ["copied", "absent"]
+
+    fleet, modules = member(fleet_backup_dir="", fleet_accept=["full-backup"])
+    backup.survey_backup(fleet)
+    assert modules.calls == []
+
+
+@pytest.mark.parametrize(("target", "is_refused"), [("3.3.1", True), ("3.2.2", False)])
+def test_a_product_without_a_backup_is_refused_only_if_it_would_change(target, is_refused):
+    fleet, _modules = member(fleet_role="cloudant_lb", fleet_target_version=target)
+    backup.survey_backup(fleet)
+    assert ("error" in fleet.backup_survey) == is_refused
+
+
+@pytest.mark.parametrize("directory", ["relative", "/var/lib/dbfleet/full-backup/"])
+def test_a_bad_directory_is_a_finding(directory):
+    fleet, _modules = member(fleet_backup_dir=directory)
+    backup.survey_backup(fleet)
+    assert fleet.has_finding("full-backup")
+
+
+def test_the_playbook_leaves_the_lock_of_an_interrupted_change():
+    results = {"shell": {"stdout": "machine=1 locked"}, "node_lock": {"lock": {"resumes": True}}}
+    fleet, modules = member(results=results, direction="backup", run={"fleet_packages_read": {"results": []}})
+    with pytest.raises(FleetError, match="unfinished"):
+        backup_role.connect(fleet)
+    assert [call["dry_run"] for call in modules.arguments("node_lock")] == [True]
