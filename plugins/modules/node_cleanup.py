@@ -16,7 +16,7 @@ author:
 description:
   - Frees the disk space that upgrades and rollbacks of any product have pinned. Those changes cannot be rolled back afterwards.
   - Fails without removing anything if the node is locked, or a change is unfinished or unverified.
-  - Never removes live data, migration state, mount points or files that a process uses.
+  - Never removes live data, migration state, full backups outside the state directory, mount points or files that a process uses.
 extends_documentation_fragment:
   - dbfleet.upgrade.node
   - dbfleet.upgrade.node.state_dir

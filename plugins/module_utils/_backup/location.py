@@ -27,6 +27,9 @@ IN_STATE_DIR = "full-backup"
 """The directory for a backup that an irreversible upgrade takes by default."""
 PACKAGE_STAGE = "full-backup-package"
 """In the state directory: the running version's package, while a backup without an upgrade needs it."""
+TRIAL_CLONE = "full-backup-clone"
+"""In the state directory: the files on which CouchDB tries a backup."""
+JOB = "full-backup-job"
 NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*\Z")
 BESIDE_DATA = re.compile(r"[^/]\.dbfleet-")
 SQUASHED_ROOT = (99, 65534, 4294967294)

@@ -14,6 +14,7 @@ __metaclass__ = type
 import glob
 import os
 
+from .._backup.location import JOB
 from .._host import execution
 from .._host.job import Lock
 from .._host.paths import matches, path_text
@@ -38,6 +39,7 @@ FILES = (
 LOCKS = (
     ("swap", "swap.lock"),
     ("trial", "trial/lock"),
+    ("full backup", JOB + ".lock"),
     ("transfer", "transfer/lock"),
     ("backfill", "catch_up.lock"),
     ("snapshot", "backup/*/snapshots/*/activity/lock"),

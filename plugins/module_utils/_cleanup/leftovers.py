@@ -6,7 +6,8 @@
 
 Leftovers are recognized by place and name: the directories in backup/ that are named like a change, all content of
 stage/ and of the trial's directory, the directories DIR.dbfleet-* with a known suffix, and the data of InfluxDB 1.x
-that a conversion's record names. Nothing else is listed, and no symbolic link inside an item is followed.
+that a conversion's record names. So are the full backups in the state directory, and the work files of a killed one.
+Nothing else is listed, and no symbolic link inside an item is followed.
 
 Data that a rollback moved aside may exist nowhere else, so it has a kind of its own, NEWER_DATA. Originals whose
 conversion is in doubt are listed with a reason to keep them. This file does not know whether an item is in use, or
@@ -22,6 +23,7 @@ __metaclass__ = type
 import os
 import re
 
+from .._backup import location, manifest
 from .._host import procfs
 from .._host.change_record import has_new_copy, old_copy_was_written
 from .._host.copies import CLEANED
@@ -92,9 +94,36 @@ def find(state_dir, directories):
     items.append(Item(STAGED, stage, children(stage)))
     trial = Workspace(state_dir).path
     items.append(Item(SNAPSHOT, trial, children(trial)))
+    items += _full_backups(state_dir)
     for directory in directories:
         items.extend(_items_beside(directory))
     return [item for item in items if item.parts]
+
+
+def _full_backups(state_dir):
+    # type: (str) -> List[Item]
+    """Return the backups that one-way upgrades took by default, and what a killed backup has left."""
+    top = os.path.join(state_dir, location.IN_STATE_DIR)
+    parts = []  # type: List[str]
+    for host in _subdirectories(top):
+        for backup in _subdirectories(host):
+            parts += children(backup)
+    # Without its manifest, the rest of a backup does not count as one.
+    parts.sort(key=lambda path: os.path.basename(path) != manifest.FINISHED)
+    items = [Item(BACKUP, top, parts)]
+    for name in (location.PACKAGE_STAGE, location.TRIAL_CLONE):
+        path = os.path.join(state_dir, name)
+        if _is_directory(path):
+            items.append(Item(DERIVED, path))
+    return items
+
+
+def _subdirectories(directory):
+    # type: (str) -> List[str]
+    """Follow no link, which may lead to the backups of other nodes."""
+    if not _is_directory(directory):
+        return []
+    return [path for path in children(directory) if _is_directory(path)]
 
 
 def backups(state_dir):

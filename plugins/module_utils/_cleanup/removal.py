@@ -23,6 +23,7 @@ import os
 import stat
 from collections import Counter
 
+from .._backup.location import JOB
 from .._errors import FleetError
 from .._host import change_record, journal, run_state
 from .._host.command import run_command
@@ -41,7 +42,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-CHANGE_RECORDS = (journal.NAME, "swap.json", "influxdb_to_enterprise.json", RECORD)
+CHANGE_RECORDS = (journal.NAME, "swap.json", JOB + ".json", "influxdb_to_enterprise.json", RECORD)
 """Any of these files shows that a directory is a state directory, and not one that was named by mistake."""
 BLOCK_BYTES = 512
 """The unit of st_blocks."""

@@ -22,6 +22,7 @@ from ...module_utils._verdict import ACCEPT_PARTIAL
 from .._records.change import CLUSTER_REFUSED
 from . import fold, interruptions, out_of_service, status
 from . import formatting as fmt
+from .full_backup import restore_command
 from .handback import TITLE, handback
 from .records import Advice, NodeFinding, NodeReport, PlanFindingReport, PlanReport, RunDetails
 
@@ -236,6 +237,17 @@ def _command(playbook: str, nodes: Sequence[NodeReport]) -> str:
 
 
 def _backup_location(node: NodeReport, context: _Context) -> str:
+    """Describe what a node can return to."""
+    kept = _kept_on_node(node, context)
+    backup = node["full_backup"]
+    if not backup:
+        return kept
+    if not node["backup"] and not node["rollback_package"]:
+        kept = f"The full backup is in {backup['path']}."
+    return f"{kept} As a last resort, return to the full backup, without the writes since: {restore_command(backup)}"
+
+
+def _kept_on_node(node: NodeReport, context: _Context) -> str:
     """Describe where a node's backup and old package are."""
     kept = []
     backup = node["backup"]

@@ -29,6 +29,10 @@ DISPOSABLE = [
     BACKUP + "/snapshots/1/meta/meta.db",
     "state/backup/influxdb_enterprise_1_2-1.2.2-1.2.5~run-1/files/x",
     "state/stage/influxdb.deb",
+    "state/full-backup/db1/run-1/manifest.json",
+    "state/full-backup/db1/run-1/files/data/_dbs.couch",
+    "state/full-backup-package/couchdb.deb",
+    "state/full-backup-clone/data/_dbs.couch",
     "state/trial/storage/server/DATA/db/rp/1/1.tsm",
     "data.dbfleet-snapshots/x/db/rp/1/1.tsm",
     "data.dbfleet-aside/db/_series-2/00/0000",
@@ -249,3 +253,12 @@ def test_a_dry_run_blocks_a_cleanup_but_not_another_dry_run(node):
         assert node.clean(check_mode=True)["removed"]
         with pytest.raises(FleetError, match="Another run is using"):
             node.clean()
+
+
+@pytest.mark.parametrize("link", ["full-backup", "full-backup/db1", "full-backup/db1/run-1"])
+def test_a_full_backup_behind_a_link_stays(node, link):
+    node.write("mount/full-backup/db1/run-1/manifest.json")
+    node.root.join("state", link).dirpath().ensure(dir=True)
+    node.root.join("state", link).mksymlinkto(node.root.join("mount", link))
+    node.clean()
+    assert "mount/full-backup/db1/run-1/manifest.json" in node.files()
