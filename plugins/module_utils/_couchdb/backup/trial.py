@@ -17,7 +17,7 @@ import os
 import re
 import signal
 
-from ..._backup import manifest
+from ..._backup import location, manifest
 from ..._backup.extract import extract
 from ..._backup.job import is_full
 from ..._errors import FleetError, name_list
@@ -37,7 +37,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-DIRECTORY = "full-backup-clone"
+DIRECTORY = location.TRIAL_CLONE
 """In the state directory."""
 MEMORY_BYTES = 256 << 20
 STALL_SECONDS = 300
