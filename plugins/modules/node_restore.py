@@ -176,6 +176,7 @@ import uuid
 
 from ..module_utils._errors import run_module
 from ..module_utils._restore.call import Call
+from ..module_utils._restore.container import ContainerHost
 from ..module_utils._restore.host import host_for
 
 try:
@@ -200,10 +201,17 @@ ARGUMENTS = {
 }
 
 
+def _host_of(manifest, state_dir):
+    # type: (Dict[str, Any], str) -> Any
+    if manifest["server"].get("container"):
+        return ContainerHost(manifest, state_dir)
+    return host_for(manifest, state_dir)
+
+
 def restore(options, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     """Inspect the node, or start or follow the work. The action plugin handles the timeouts."""
-    call = Call(dict(options, run=options["run"] or uuid.uuid4().hex), host_for)
+    call = Call(dict(options, run=options["run"] or uuid.uuid4().hex), _host_of)
     if check_mode or options["state"] == "inspected":
         return call.inspect()
     return call.follow()

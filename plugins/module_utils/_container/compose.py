@@ -17,6 +17,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import copy
+import json
 import os
 
 from .._errors import FleetError, name_list
@@ -40,6 +41,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 SET_UP_AT_START = ("configs", "secrets", "post_start")
 """With one of these keys, Compose must start the service, and not the engine."""
+ESSENTIAL_KEYS = ("command", "container_name", "entrypoint", "hostname", "user", "volumes_from")
 NOT_ATTACHED = ("-d", "--detach", "--wait", "--no-start", "--help")
 """With one of these options, up does not stay attached to the containers."""
 
@@ -113,6 +115,31 @@ class Compose(Definition):
     def follows_image(self):
         # type: () -> List[str]
         return [description.VARIABLE + name for name in sorted(self._tag_variables())]
+
+    def essentials(self):
+        # type: () -> Dict[str, str]
+        service = self._service()
+        named = {description.FIELD + key: service.get(key) for key in ESSENTIAL_KEYS}
+        for name, value in (service.get("environment") or {}).items():
+            named[description.VARIABLE + name] = value
+        declared = self._project.model().get("volumes") or {}
+        if self._project.is_version_1:  # its lists are text
+            named["the mounts"] = service.get("volumes")
+        else:
+            for mount in service.get("volumes") or ():
+                source = declared.get(mount.get("source"), {}).get("name") or mount.get("source")
+                subpath = mount.get("volume", {}).get("subpath")
+                named[description.MOUNT + mount["target"]] = [source, subpath, bool(mount.get("read_only"))]
+        following = self.follows_image()
+        return {name: json.dumps(value) for name, value in named.items() if name not in following}
+
+    def needed_networks(self, connected):
+        # type: (List[str]) -> List[str]
+        if self._project.is_version_1:  # its container is copied
+            return connected
+        declared = self._project.model().get("networks") or {}
+        used = [declared.get(key, {}) for key in self._service().get("networks") or ()]
+        return [network["name"] for network in used if network.get("external")]
 
     def edits(self, reference):
         # type: (str) -> Dict[str, str]

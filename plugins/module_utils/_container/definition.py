@@ -137,6 +137,16 @@ class Definition(object):
         """Return for each of some settings the variables through which a start script could change it."""
         return {}
 
+    def essentials(self):
+        # type: () -> Dict[str, str]
+        """Return the settings that decide what the server runs on, by name, if they are known without a container."""
+        return {}
+
+    def needed_networks(self, connected):
+        # type: (List[str]) -> List[str]
+        """Return the networks that must exist before a start. connected: those of an earlier container."""
+        return connected
+
     def stop_command(self, seconds):
         # type: (int) -> List[str]
         return list(self.engine.command(["stop", "-t", str(seconds), self.container.name]))

@@ -262,6 +262,7 @@ def save_container(container):
     saved_path = os.path.join(state_dir, SAVED)
     binding_path = os.path.join(state_dir, BINDING)
     described, image = container.described()
+    make_dir(os.path.dirname(saved_path))
     with view.locked(os.path.dirname(saved_path)):
         # Another inventory host of this run may have bound the directory since detection.
         bound = read_json(binding_path)

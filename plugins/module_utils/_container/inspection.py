@@ -14,7 +14,7 @@ import time
 
 from .._errors import FleetError
 from .._host import files
-from .._host.run_state import wait_for_swap
+from .._host.run_state import refuse_during_restore, wait_for_swap
 from .._host.store import make_dir, read_json
 from .._runtime import view
 from .._runtime.container import Container
@@ -42,6 +42,7 @@ def inspect(params, check_mode):
     """Find and describe a server's container. The result's selection directs the other modules to it."""
     if os.geteuid() != 0:
         raise FleetError("The module does not run as root, and cannot inspect containers", remedy="set become: true")
+    refuse_during_restore(params["state_dir"])
     wait_for_swap(params["state_dir"], params["wait"], time.sleep)
     engine, described, program, others = discovery.find(params["name"] or None, params["programs"], params["state_dir"])
     result = surroundings.network(described, others, PRODUCTS[program].port)

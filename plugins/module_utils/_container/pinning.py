@@ -69,6 +69,22 @@ def for_rollback(definition, record):
     return _give_tag(engine, versioned, record)
 
 
+def offline_reference(engine, record):
+    # type: (Engine, Dict[str, Any]) -> str
+    """Return the reference for a restore, which asks no registry. A loaded image has lost its digest."""
+    former = parse(record["reference"])
+    if former.digest and _names_image(engine, former, record, may_pull=False):
+        return str(former)
+    return str(former._replace(digest="") if former.version else _with_version(former, record))
+
+
+def for_restore(engine, record):
+    # type: (Engine, Dict[str, Any]) -> str
+    """Return offline_reference(), and make it name the image."""
+    reference = parse(offline_reference(engine, record))
+    return str(reference) if reference.digest else _give_tag(engine, reference, record)
+
+
 def _needs_digest(former, record, pulls):
     # type: (Reference, Dict[str, Any], bool) -> bool
     """Return whether a rollback should write a digest. pulls: whether the definition pulls at each start."""

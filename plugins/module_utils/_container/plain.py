@@ -145,7 +145,7 @@ class Plain(Definition):
         """Describe a copy of the container. A difference is no edit that the operator could apply, so it raises."""
         self.edits(image_of(running))
         image = self.container.described().image
-        copy = self._probe(running, image, image)
+        copy = self.probe(running, image, image)
         self._require_alike(running, image, copy, image)
         return Forecast(copy, [])
 
@@ -154,10 +154,10 @@ class Plain(Definition):
         self.edits(reference)
         old, old_image = self.container.described()
         new_image = self.engine.inspect("image", reference)
-        copy = self._probe(old, old_image, new_image)
+        copy = self.probe(old, old_image, new_image)
         self._require_alike(old, old_image, copy, new_image)
 
-    def _probe(self, model, model_image, image):
+    def probe(self, model, model_image, image):
         # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
         """Describe the copy of a container with an image, through a probe container."""
         config = own_config(model, model_image, self._kept)

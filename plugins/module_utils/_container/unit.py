@@ -24,7 +24,7 @@ import re
 from .._host import procfs, restart, unit_files
 from .._host.command import run_command
 from .._host.files import digest_of
-from .._host.store import read_json, write_json
+from .._host.store import make_dir, read_json, write_json
 from .._runtime.engine import image_of, labels, name_of, pid_of
 from . import probe_container, run_options, unit_command
 from .comparison import Forecast
@@ -263,4 +263,5 @@ class Unit(Definition):
         only_ours = set(edits).difference(edited_by_others)
         super(Unit, self).set_image(reference)
         if only_ours:
+            make_dir(os.path.dirname(self._own_edits_path()))
             write_json(self._own_edits_path(), {path: digest_of(path) for path in only_ours})

@@ -25,6 +25,22 @@ ConditionPathExists=!{0}
 EXECUTABLE = 0o111
 
 
+class NoBar(object):
+    """For a container without a unit, which only its placeholder holds."""
+
+    def files(self):
+        # type: () -> List[str]
+        return []
+
+    def close(self):
+        # type: () -> None
+        """Do nothing."""
+
+    def open(self):
+        # type: () -> None
+        """Do nothing."""
+
+
 class UnitBar(object):
     """A drop-in that makes every start a successful no-op, from the next reload on."""
 

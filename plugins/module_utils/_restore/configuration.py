@@ -41,7 +41,7 @@ class Configuration(object):
         self._links = sorted((os_path(link), os_path(target)) for link, target in manifest["links"].items())
         self._from_backup = os.path.join(record.workspace, FILES)
         self._saved = record.base + record["suffix"]
-        self._spared = [place.live for place in record.places()] + record.bases() + host.bar.files()
+        self._spared = [place.live for place in record.places()] + record.bases() + host.untouched_files()
         self._spared += [links.resolve(record.state_dir), os.path.normpath(os_path(record["directory"]))]
 
     def save(self):

@@ -31,7 +31,7 @@ from .bar import ScriptBar, UnitBar
 from .products import PRODUCTS, Product
 
 try:
-    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, List, Tuple  # noqa: F401 (read by type comments)
 
     from .._swap.request import Node  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
@@ -125,6 +125,21 @@ class Host(object):
         """Return the files that define the service now."""
         return [os.path.realpath(path) for path in self.node.service.files() if is_persistent(path)]
 
+    def untouched_files(self):
+        # type: () -> List[str]
+        """Return the paths that the restore of the configuration must leave alone."""
+        return list(self.bar.files())
+
+    def base_of(self, place, works_inside):
+        # type: (Any, bool) -> str
+        """Return a place's BASE (see places.py). works_inside: space is short."""
+        return str(place.base)
+
+    def notes(self, aside):
+        # type: (List[str]) -> Iterable[str]
+        """Return further messages for the user, once these paths have the former files."""
+        return []
+
     def added_files(self):
         # type: () -> List[str]
         """Return the files that go unless the backup has them. A later drop-in could lead the server to other data."""
@@ -171,6 +186,11 @@ class Host(object):
         """Raise FleetError unless the package in the backup, or in a copy of it, can be installed."""
         rivals = self._rivals(self._package["name"])
         obstacles.refuse(self._package_in(directory), self._binary, rivals, self.node.run_command)
+
+    def prepare(self, workspace):
+        # type: (str) -> None
+        """Check the copied package and configuration, before the data is copied."""
+        self.require_installable(workspace)
 
     def keep_package(self, former, workspace, note):
         # type: (Dict[str, Any], str, Callable[[str], None]) -> str

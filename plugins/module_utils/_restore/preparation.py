@@ -81,7 +81,10 @@ class Preparation(object):
         untouched = [links.resolve(self.record.state_dir), os.path.normpath(os_path(self.backup["directory"]))]
         untouched += [os_path(link) for link in sorted(self.manifest["links"])]
         survey = Survey(types, untouched, lambda source: works_inside and self.host.product.ignores_strangers(source))
-        return survey.places(self._data + self.host.product.superseded_data())
+        places = survey.places(self._data + self.host.product.superseded_data())
+        for place in places:
+            place.base = self.host.base_of(place, works_inside)
+        return places
 
     def _shortage(self, listed_in, places):
         # type: (str, List[Place]) -> Optional[FleetError]
@@ -158,7 +161,6 @@ class Preparation(object):
         manifest.require_entries(workspace, self.manifest)
         for name in self.manifest["package"]:
             extract_package(self.path, name, os.path.join(workspace, manifest.PACKAGE, os_path(name)), meter)
-        self.host.require_installable(workspace)
 
         for path in self.manifest["configuration"] + self.manifest["supporting"]:
             copy = os.path.join(workspace, manifest.FILES + os_path(path))
@@ -166,6 +168,7 @@ class Preparation(object):
             files.remove_entry(copy)
             extract(self.path, os_path(path), copy, meter, omit=self._is_data)
         files.sync_tree(workspace)
+        self.host.prepare(workspace)
         for place in self.record.places():
             self._stage(place, meter)
 

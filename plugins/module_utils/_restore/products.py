@@ -185,4 +185,13 @@ class InfluxDB(InfluxDB2):
         StorageHooks(storage, guard, "", self.node.run_command).configure_service(note)
 
 
+class ContainedInfluxDB(InfluxDB2):
+    """1.x in a container, which is never converted and has no compaction guard."""
+
+    def _parts_of_2x(self):
+        # type: () -> Dict[str, str]
+        return {}
+
+
+IN_CONTAINERS = {"influxdb": ContainedInfluxDB, "influxdb2": InfluxDB2, "couchdb": Product}
 PRODUCTS = {"influxdb": InfluxDB, "influxdb2": InfluxDB2, "couchdb": CouchDB}

@@ -267,6 +267,8 @@ class Restore(object):
         self.host.product.configure_service(record.note)
         self.host.restore_service(record["former"])
         record.save(aside=self._aside(record["suffix"]))
+        for note in self.host.notes(record["aside"]):
+            record.note(note)
         missing = self._missing_file()
         if missing:
             record.add(REPLACED)  # so that the next attempt copies the backup again

@@ -103,11 +103,12 @@ class Engine(object):
             raise FleetError("{0} cannot inspect the {1} {2}: {3}".format(self.name, kind, name, self.error_of(result)))
         described = native(json.loads(result.out))[0]
         if kind == "container" and described:
-            self._remember_secrets(variables(described))
+            self.remember_secrets(described)
         return described
 
-    def _remember_secrets(self, environ):
-        # type: (Dict[str, str]) -> None
+    def remember_secrets(self, container):
+        # type: (Dict[str, Any]) -> None
+        environ = variables(container)
         for name, value in environ.items():
             if value and SECRET_NAME.search(name):
                 self._secrets.add(value)

@@ -106,7 +106,7 @@ class Control(object):
     def relabel(self, paths):
         # type: (List[str]) -> None
         """Give files that came from elsewhere the SELinux labels of their new place."""
-        if any(os.path.exists(path) for path in SELINUX):
+        if paths and any(os.path.exists(path) for path in SELINUX):
             self.node.run_command(["restorecon", "-R"] + paths)
 
     def start(self):

@@ -25,7 +25,7 @@ from .._versions import same
 from . import utility
 from .backup_plan import shortages
 from .results import finished_backup
-from .steps import inspection
+from .steps import container, inspection
 from .steps.locks import lost_lock
 
 
@@ -60,6 +60,7 @@ def check(fleet: Fleet) -> None:
         raise FleetError(fleet.state["message"], remedy=fleet.state["remedy"])
     if not same(fleet.packages["old"].get("version", ""), fleet.node["version"]):  # left from an earlier upgrade
         fleet.packages = {"new": {}, "old": {}}
+    container.require_restorable(fleet)
     full_backup.survey(fleet, BY_ROLE[fleet.role])
     if error := fleet.backup_survey.get("error"):
         raise FleetError(error["message"], remedy=error["remedy"])

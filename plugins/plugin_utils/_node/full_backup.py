@@ -128,8 +128,8 @@ def _measure(fleet: Fleet, product: Product[Any], found: BackupSurvey) -> None:
     if "source" not in package:
         problem = f"A full backup needs the package of the running version. {error_in(package).problem}"
         raise FleetError(problem, remedy="give it as fleet_rollback_package")
-    # A package that is yet to be rebuilt has about the size of the new one.
-    estimate = fleet.runtime.get("unsaved_bytes") or fleet.packages["new"].get("size") or 0
+    # A package that is yet to be rebuilt has about the size of the new one. node_backup has counted an image.
+    estimate = fleet.packages["new"].get("size") or 0
     found["bytes"] = checked["bytes"] + (package.get("size") or estimate)
     found["free_bytes"] = checked["free_bytes"]
 

@@ -46,6 +46,17 @@ def check(fleet: Fleet) -> None:
         fleet.findings = findings + fleet.findings
 
 
+def require_restorable(fleet: Fleet) -> None:
+    """Refuse the backup of a container that a restore could not create again, with its data and its identity."""
+    if not fleet.runtime:
+        return
+    is_clustered = len(fleet.variables[f"{fleet.role}_node"].get("nodes", ())) > 1
+    for finding in checks.of_container(fleet.runtime, _kept_paths(fleet), is_clustered):
+        if finding["severity"] == "error":
+            problem = f"A backup of the container could not be restored. {finding['message']}"
+            raise FleetError(problem, remedy=finding["remedy"], reason=finding["id"])
+
+
 def _check_server_on_host(fleet: Fleet, node: Facts) -> None:
     """Check a node without a selected container: neither its server nor its state directory may belong to one."""
     image_required = checks.without_package(node)

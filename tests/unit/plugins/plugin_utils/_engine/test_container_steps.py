@@ -8,6 +8,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import container, handback
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._engine.test_container import FOUND, SELECTION
@@ -18,7 +19,7 @@ CHANGE = {"id": "influxdb-1.7.11-1.8.10"}
 DEPENDENTS = {"dependents": ["proxy"]}
 
 
-def checked(monkeypatch, runtime, written="/srv", **variables):
+def checked(monkeypatch, runtime, written="/srv", step=container.check, **variables):
     product = SimpleNamespace(scope=Fleet, kept_paths=lambda _scope: {"write": [written]})
     monkeypatch.setitem(container.BY_ROLE, "influxdb", product)
     facts = {
@@ -30,7 +31,7 @@ def checked(monkeypatch, runtime, written="/srv", **variables):
         "influxdb_node": {"version": "1.8.10"},
     }
     fleet, _modules = scripted(Fleet, **{**facts, **variables})
-    container.check(fleet)
+    step(fleet)
     return fleet.findings
 
 
@@ -58,6 +59,12 @@ def test_only_a_new_change_is_blocked(monkeypatch, variables, severities):
 def test_data_outside_a_mount_hides_its_symptoms_if_it_stops_the_run(monkeypatch, target, ids):
     findings = checked(monkeypatch, {}, "/run/v/wal", fleet_target_version=target)
     assert [finding["id"] for finding in findings] == ids
+
+
+def test_a_backup_needs_the_data_in_a_mount(monkeypatch):
+    checked(monkeypatch, DEPENDENTS, step=container.require_restorable)
+    with pytest.raises(FleetError, match="could not be restored"):
+        checked(monkeypatch, {}, "/run/v/wal", step=container.require_restorable)
 
 
 def test_an_upgrade_warns_of_another_variant(monkeypatch):

@@ -1,0 +1,368 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The Host of a server in a container.
+
+From the stop to the start, a placeholder stands for the container. The start creates a new one from a model: the
+backup's description (_container/backup.py) or, for a return, that of the container before the restore. Only the start
+edits the definition, and only its image. Its missing files are put back, and no others are touched.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import contextlib
+import os
+
+from .._backup import manifest as manifests
+from .._backup.verify import require_checksum
+from .._container import images, pinning, recreation
+from .._container.backup import DESCRIPTION
+from .._container.discovery import BINDING, shared_state
+from .._container.placeholder import HeldContainer
+from .._container.plain import Plain
+from .._container.products import PRODUCTS
+from .._container.reference import parse
+from .._container.service import EngineService, Processes, UnitService
+from .._errors import FleetError, name_list
+from .._host import files, links
+from .._host.paths import os_path
+from .._host.store import read_json, write_json
+from .._influxdb.snapshot.placement import Mounts
+from .._packages.lock import PackageLock
+from .._runtime import current, view
+from .._runtime.engine import image_of, pid_of, variables
+from .._runtime.layout import is_below
+from .._swap.control import SELINUX
+from .._swap.journal import Store
+from .._swap.node import node_from
+from . import listing
+from .bar import NoBar
+from .host import Host, swap_options
+from .products import IN_CONTAINERS
+from .record import Record
+
+try:
+    from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+MODEL = "next-container.json"
+"""In the restore's workspace."""
+
+
+class _Packages(object):
+    """What the service of a container needs of its package manager."""
+
+    def __init__(self):
+        # type: () -> None
+        self.lock = PackageLock()
+        self.definition = None  # type: Any
+
+    def pin(self):
+        # type: () -> None
+        """Do nothing: ContainerHost names the image."""
+
+
+class ContainerHost(Host):
+    def __init__(self, manifest, state_dir):
+        # type: (Dict[str, Any], str) -> None
+        self._bound = read_json(os.path.join(state_dir, BINDING))
+        selection = dict(
+            manifest["server"]["container"]["selection"], state_dir=state_dir, bound=self._bound.get("name")
+        )
+        os.environ[current.VARIABLE] = current.encode(selection)  # for the probes and the product's hooks
+        self.container = HeldContainer(selection)
+        self.engine = self.container.engine
+        self._unit = selection["unit"]
+        self._workspace = Record(state_dir).workspace
+        self._data = [os_path(path) for path in manifest["data"].values()]
+
+        log = Store(state_dir, "").log
+        packages = _Packages()  # type: Any
+        service_class = UnitService if self._unit else EngineService
+        name = self._unit or "container-" + self.container.name
+        service = service_class(name, self.container, packages, log, prepare=lambda: lambda: None)
+        node = node_from(swap_options(manifest, state_dir), log, (service, packages, Processes(self.container)))
+        super(ContainerHost, self).__init__(manifest, node, state_dir)
+        self.product = IN_CONTAINERS[manifest["product"]](manifest, node, state_dir)
+        if not self._unit:
+            self.bar = NoBar()
+
+    # The backup, in its own directory or in the workspace
+
+    def _record_in(self, directory):
+        # type: (str) -> str
+        return self._package_in(directory)[: -len(images.ARCHIVE)]
+
+    def _model_in(self, directory):
+        # type: (str) -> Dict[str, Any]
+        return read_json(os.path.join(directory, manifests.PACKAGE, DESCRIPTION))
+
+    def _missing_files(self, directory):
+        # type: (str) -> List[str]
+        return [path for path in self._model_in(directory)["files"] if not os.path.exists(path)]
+
+    # Inspection
+
+    def current(self):
+        # type: () -> Dict[str, Any]
+        try:
+            described = self.container.inspect()
+        except FleetError as error:
+            raise recreation.refusal(error.problem, "install and start " + self.engine.name)
+        version = ""
+        if described:
+            variable = PRODUCTS[self.container.selection["program"]].version_variable
+            version = variables(described).get(variable) or parse(image_of(described)).version
+        response = self.node.old_probe.request()
+        return {
+            "package": self._package["name"] if described else "",
+            "version": version,
+            "running": bool(pid_of(described)),
+            "serves": self.node.old_probe.passes(response),
+            "served_version": response.version,
+        }
+
+    def observe(self, directories):
+        # type: (List[str]) -> Dict[str, Any]
+        self.prepare(self._workspace)  # the copying may have been long ago
+        parents = [path for path, _entry in self._directories_above_data()]
+        owners = [dict(files.ownership(path), below=False) for path in parents + directories if os.path.isdir(path)]
+        former = dict(self.current(), owners=owners, model={})
+        if former["package"]:
+            described, image = self.container.described()
+            former["model"] = dict(self._model_in(self._workspace), container=described, image=image)
+            former["model"].update(reference=image_of(described), version=former["served_version"] or former["version"])
+        self._set_model(former["model"])
+        return former
+
+    def _directories_above_data(self):
+        # type: () -> Iterator[Tuple[str, Dict[str, Any]]]
+        """Yield those within the mounts, which an upgrade may have given to another user."""
+        for path, entry in listing.entries(self._workspace):
+            if self.container.layout.mount_of(path) and any(is_below(os.path.dirname(top), path) for top in self._data):
+                yield path, entry
+
+    def untouched_files(self):
+        # type: () -> List[str]
+        definition = [self._real_path(path) for path in self._model_in(self._workspace)["files"]]
+        return self.bar.files() + definition + [view.DIRECTORY]
+
+    def _real_path(self, path):
+        # type: (str) -> str
+        """Return where a path led at the backup."""
+        real = os.sep
+        for name in path.split(os.sep):
+            real = os.path.normpath(os.path.join(real, name))
+            if real in self.manifest["links"]:
+                real = self._real_path(os.path.join(os.path.dirname(real), self.manifest["links"][real]))
+        return real
+
+    def added_files(self):
+        # type: () -> List[str]
+        return []
+
+    def defines_service(self, path):
+        # type: (str) -> bool
+        """Return whether the backup's copy replaces a supporting path. Docker makes a directory for a missing source."""
+        return os.path.isdir(path) and not os.listdir(path)
+
+    def owner_of(self, entry):
+        # type: (Dict[str, Any]) -> Tuple[int, int]
+        """Return the numbers. The host's names mean nothing in an image."""
+        return entry["uid"], entry["gid"]
+
+    def base_of(self, place, works_inside):
+        # type: (Any, bool) -> str
+        """Return a base outside the mount: a volume is removed as a whole, and entry points change the owners in it."""
+        mount = self.container.layout.mount_of(place.live)
+        if not mount:
+            return str(place.base)
+        outside = mount["outside"] + place.live[len(mount["source"]) :].replace(os.sep, "+")
+        is_volume = mount["outside"] != mount["source"]
+        if Mounts().same(place.directory, os.path.dirname(outside)) or (is_volume and not works_inside):
+            return str(outside)
+        return str(place.base)
+
+    # Before the stop
+
+    def require_installable(self, directory):
+        # type: (str) -> None
+        for entry in manifests.entries(directory):
+            if is_below(entry["path"], manifests.PACKAGE) and not entry["path"].endswith(images.ARCHIVE):
+                require_checksum(directory, entry, files.digest_of(os.path.join(directory, entry["path"])))
+        self._require_replaceable(directory)
+        if not self._missing_files(directory) and not self._unit:  # those checks need files or a reload
+            self._require_definition(directory)
+
+    def prepare(self, workspace):
+        # type: (str) -> None
+        self._require_replaceable(workspace)
+        self._provide()
+        with self._lent_files():
+            self._require_definition(workspace)
+
+    def _provide(self):
+        # type: () -> None
+        images.provide(self.engine, self._record_in(self._workspace))
+        recreation.provide_volumes(self.engine, self._model_in(self._workspace))
+
+    def _require_replaceable(self, directory):
+        # type: (str) -> None
+        if self._bound and self._bound["name"] != self.container.name:
+            raise shared_state(self.state_dir, self._bound)
+        model = self._model_in(directory)
+        recreation.require_replaceable(self.container, model, self._data)
+        restored = self._data + self.manifest["configuration"] + self.manifest["supporting"]
+        recreation.require_sources(model, restored + list(self.manifest["links"]))
+
+    def _require_definition(self, directory):
+        # type: (str) -> None
+        model = self._model_in(directory)
+        present = self.container.inspect()
+        if present:
+            model["references"] = [image_of(present)]
+        record = read_json(self._record_in(directory))
+        recreation.require_definition(self.container, model, record, os.path.join(directory, manifests.FILES))
+
+    @contextlib.contextmanager
+    def _lent_files(self):
+        # type: () -> Iterator[None]
+        """Put the missing files back for a check. If they stayed, the old image could start on the current data."""
+        created = self._put_back_files()
+        try:
+            yield
+        finally:
+            for path in created:
+                files.remove_file(path)
+            self.node.service.reload()
+
+    def _put_back_files(self):
+        # type: () -> List[str]
+        """Create the definition's missing files and the links to them, and return their paths."""
+        created = []
+        for path in self._missing_files(self._workspace):
+            real = self._real_path(path)
+            if not os.path.lexists(real):
+                listing.make_directories(self._workspace, [os.path.dirname(real)])
+                files.mirror_entry(os.path.join(self._workspace, manifests.FILES + real), real)
+                files.sync_path(real)
+                created.append(real)
+            for link, target in sorted(self.manifest["links"].items()):
+                if is_below(path, link) and not os.path.lexists(link):
+                    links.make_dirs(os.path.dirname(link), 0o755)
+                    os.symlink(target, link)
+                    created.append(link)
+        self.node.service.reload()
+        return created
+
+    def keep_package(self, former, workspace, note):
+        # type: (Dict[str, Any], str, Callable[[str], None]) -> str
+        """Return the running image's id. The placeholder keeps it on the node."""
+        return str(former["model"]["image"]["Id"])
+
+    # From the stop on
+
+    def _set_model(self, model):
+        # type: (Dict[str, Any]) -> None
+        write_json(os.path.join(self._workspace, MODEL), model, durable=True)
+
+    def stop(self):
+        # type: () -> None
+        self.node.packages.definition = Plain(self.container, {}, [])  # any container stops like a plain one
+        self.control.hooks = self.product.stop_hooks()
+        if self._unit or self.container.server():
+            self.control.stop()
+        self.bar.close()
+        self.node.service.reload()
+
+        self._provide()
+        model = self._model_in(self._workspace)
+        former = Record(self.state_dir)["former"]["model"]
+        has_former_image = former and self.engine.inspect("image", former["container"]["Image"])
+        image_id = (former if has_former_image else model)["container"]["Image"]
+        self.container.hold(image_id, [volume["Name"] for volume in model["volumes"]])
+
+    def install(self, workspace, former):
+        # type: (str, Dict[str, Any]) -> None
+        for path, entry in self._directories_above_data():
+            if os.path.isdir(path):
+                listing.give(links.resolve(path), self.owner_of(entry), entry["mode"])
+        model = self._model_in(workspace)
+        if former["model"]:  # a plain container's later settings exist nowhere else
+            record = Record(self.state_dir)
+            write_json(os.path.join(record.base + record["suffix"], DESCRIPTION), former["model"]["container"])
+            model["references"] = [former["model"]["reference"]]
+        self._set_model(dict(model, is_backup=True))
+
+    def reinstall(self, former):
+        # type: (Dict[str, Any]) -> None
+        self._set_model(dict(former["model"], references=[self._model_in(self._workspace)["reference"]]))
+
+    def notes(self, aside):
+        # type: (List[str]) -> Iterator[str]
+        missing = self._missing_files(self._workspace)
+        if missing:
+            yield "{0} came from the backup, with any other services as they were then".format(name_list(missing))
+        edited = self.manifest["server"]["container"].get("edited")
+        if edited:
+            yield "The new container lacks the edits of {0}, which no mount had".format(name_list(edited))
+        for volume in self._model_in(self._workspace)["volumes"]:
+            top = os.path.dirname(os.path.realpath(volume["Mountpoint"]))
+            if volume["Driver"] == "local" and any(is_below(path, top) for path in aside):
+                yield "For lack of space, the former data is in the volume {Name}, and is removed with it".format(
+                    **volume
+                )
+
+    def restore_service(self, former):
+        # type: (Dict[str, Any]) -> None
+        """Give the data the SELinux label of its mount. An engine skips a mount whose top has the right one."""
+        if not any(os.path.exists(path) for path in SELINUX):
+            return
+        for path in self._data:
+            source = self.container.layout.mount_of(path).get("source", path)
+            self.node.run_command(["chcon", "-R", "--reference", source, path])
+
+    def _define(self):
+        # type: () -> None
+        """Make the definition create the model's container, and free the name for it."""
+        model = read_json(os.path.join(self._workspace, MODEL))
+        if model.get("is_backup"):
+            self._provide()
+            reference = pinning.for_restore(self.engine, read_json(self._record_in(self._workspace)))
+        else:
+            reference = pinning.for_upgrade(self.engine, dict(model, id=model["container"]["Image"]))
+        model["references"] = model.get("references", []) + [image_of(model["container"])]
+        model["container"]["ImageName"] = reference
+        self.container.model = model
+        if self._put_back_files() and self._unit and self.container.selection["enabled"]:
+            self.node.service.enable()
+        definition = recreation.definition_like(self.container, model)
+        if definition.files:
+            definition.set_image(reference)
+        self.node.packages.definition = definition
+        self.container.release()
+
+    def resume(self, former):
+        # type: (Dict[str, Any]) -> None
+        if not former["model"]:
+            self.container.release()
+        elif not pid_of(self.container.inspect()):
+            self._define()
+            if not former["running"]:
+                self.node.packages.definition.replace()
+        else:  # it was never stopped
+            former = dict(former, running=False)
+        super(ContainerHost, self).resume(former)
+
+    def start(self, probe, paths, on_progress):
+        # type: (Any, List[str], Callable[[], None]) -> float
+        self.node.packages.definition = Plain(self.container, {}, [])
+        if not self.node.service.state().running:
+            self._define()
+        responded_at = super(ContainerHost, self).start(probe, [], on_progress)
+        images.save_container(self.container)
+        return responded_at
