@@ -382,6 +382,10 @@ restart-unchecked:
   severity: blocker
   meaning: The playbook `status` could not check what the next start needs.
   action: Correct the cause that the message names, and run it again.
+restore-replaces:
+  severity: blocker
+  meaning: The playbook `restore` replaces the version, the configuration and the data. Everything written since the backup began leaves the server.
+  action: Check the backup's name and time, and accept the finding.
 rollback-none:
   severity: blocker
   meaning: The package of the running version is not cached and cannot be rebuilt from the installed files.

@@ -47,7 +47,7 @@ options:
   product:
     description: Whose files O(data) names.
     type: str
-    choices: [influxdb, influxdb2, couchdb]
+    choices: [influxdb, influxdb2, influxdb_enterprise, couchdb]
   version:
     description: The server's version.
     type: str
@@ -176,7 +176,7 @@ ARGUMENTS = {
     "directory": {"type": "path"},
     "host": {"type": "str"},
     "name": {"type": "str"},
-    "product": {"type": "str", "choices": ["influxdb", "influxdb2", "couchdb"]},
+    "product": {"type": "str", "choices": ["influxdb", "influxdb2", "influxdb_enterprise", "couchdb"]},
     "version": {"type": "str"},
     "data": {"type": "dict"},
     "configuration": {"type": "list", "elements": "path", "default": []},
@@ -194,6 +194,7 @@ REQUIRED_IF = [
     ("state", "finished", ["directory", "host", "name"]),
 ]
 COPY_DATA = {
+    "influxdb_enterprise": lambda data, writer, state_dir: None,  # influxdb_cluster_backup adds it
     "couchdb": live_copy.copy_data,
 }  # type: Dict[str, Any]
 """Each product's function that copies its live data."""

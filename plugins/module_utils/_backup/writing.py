@@ -137,7 +137,7 @@ class Backup(object):
         written.update(format=manifest.FORMAT, hostname=socket.gethostname(), began=time.time())
         with Writer(self.path, meter) as writer:
             copy_data(contents.data, writer, self.state_dir)
-            if not writer.totals["files"]:
+            if contents.data and not writer.totals["files"]:
                 paths = ", ".join(sorted(path_text(path) for path in contents.data.values()))
                 raise FleetError("There is no data to back up in {0}".format(paths), reason="source")
             _copy_configuration(contents, writer)

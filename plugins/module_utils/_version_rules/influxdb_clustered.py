@@ -34,6 +34,7 @@ ENTERPRISE_1_2 = ENTERPRISE.row((1, 2), new_metadata_format=True, new_handoff_fo
 
 # Hinted handoff has one queue per shard (InfluxDB Enterprise 1.3 release notes).
 ENTERPRISE_1_3 = ENTERPRISE.row((1, 3), new_metadata_format=False, new_handoff_format=True)
+HAS_ANTI_ENTROPY = ENTERPRISE_1_3.begins("Data nodes can run the anti-entropy service.")
 
 ENTERPRISE_1_4 = ENTERPRISE.row((1, 4), new_metadata_format=False, new_handoff_format=False)
 ENTERPRISE_1_5 = ENTERPRISE.row((1, 5), new_metadata_format=False, new_handoff_format=False)

@@ -13,6 +13,7 @@ from .._node.packages import stage_installer
 from .._products.registry import PRODUCTS, UTILITIES
 from .._steps.scope import Role
 from .backup_role import BACKUP
+from .restore.steps import RESTORE
 from .steps import backup, change, controller, health, inspection, pacing, report, restart, review, rounds, stage
 from .usage import check_usage
 
@@ -79,4 +80,4 @@ FLEET = Role(
     ),
 )
 
-ROLES: tuple[Role[Any], ...] = (FLEET, BACKUP, *PRODUCTS, *UTILITIES)
+ROLES: tuple[Role[Any], ...] = (FLEET, BACKUP, RESTORE, *PRODUCTS, *UTILITIES)

@@ -59,6 +59,9 @@ def _read_input(result: RunStart, run: RunInfo, hostvars: HostVars, selection: H
             "No nodes were selected for the rollback",
             remedy="use --limit PATTERN or -e fleet_hosts=PATTERN; all selects every node. Or undo one run with -e fleet_rollback_run=ID",
         )
+    if direction == "restore" and not selection["named"]:
+        remedy = "use --limit PATTERN or -e fleet_hosts=PATTERN; all selects every node"
+        raise FleetError("No nodes were selected for the restore", remedy=remedy)
     if run_settings["slice"]:
         # Slices divide all hosts of the pattern, so --limit moves none to another slice.
         slice_hosts = set(in_slice(selection["matched"], hostvars, str(run_settings["slice"])))

@@ -36,7 +36,7 @@ def decisions(report: Report, accept: Sequence[str]) -> Iterator[str]:
         yield f"Fix or accept: {_with_nodes(blockers)}."
         if _needs_new_plan(report):
             yield "Accepting needs a new review: replace fleet_plan with -e fleet_plan_only=true."
-        yield from _offers(_with_dated_crashes(report, blockers), accepted)
+        yield from offers(_with_dated_crashes(report, blockers), accepted)
     elif accepted and is_dry(report["run"]):
         yield ""
         yield from _already_accepted(accepted)
@@ -71,7 +71,7 @@ def _with_dated_crashes(report: Report, blockers: dict[str, list[str]]) -> dict[
     return dated
 
 
-def _offers(blockers: dict[str, list[str]], accepted: set[str]) -> Iterator[str]:
+def offers(blockers: dict[str, list[str]], accepted: set[str]) -> Iterator[str]:
     """Yield the options that accept the blockers. They repeat what is accepted, because -e replaces it."""
     new_entries: set[str] = set()
     for finding_id, nodes in blockers.items():

@@ -22,7 +22,8 @@ from ..._errors import FleetError, name_list
 from ..._host.paths import os_path, path_text
 from ..._host.store import read_json, write_json
 from ..._release import is_open_cluster
-from ..api.metadata import INTERNAL
+from ..._version_rules.influxdb_clustered import HAS_ANTI_ENTROPY
+from ..api.metadata import INTERNAL, version_tuple
 from ..api.timestamps import BILLION, format_time
 from ..cluster.backup import KIND
 from ..cluster.influxd_ctl import InfluxdCtl
@@ -73,7 +74,9 @@ def restore(params, meta, run_command, clock, sleep, check_mode, data_node=resto
         remedy = "add one, or wait for a quorum"
         raise FleetError("The meta node lists no data node", remedy=remedy, reason="member-silent")
     restore_target.require_cluster_ports(nodes)
-    warnings = restore_target.require_no_anti_entropy(nodes, params["accept"])
+    warnings = []  # type: List[str]
+    if any(_may_run_anti_entropy(member) for member in members):
+        warnings = restore_target.require_no_anti_entropy(nodes, params["accept"])
     if check_mode:
         return dict(result, changed=True, restored_at=None, warnings=warnings)
 
@@ -205,6 +208,12 @@ def _require_enterprise(members):
             "use influxdb_transfer",
             reason="no-command",
         )
+
+
+def _may_run_anti_entropy(member):
+    # type: (Found) -> bool
+    version = version_tuple(member["version"])
+    return not version or HAS_ANTI_ENTROPY.applies_to(version)
 
 
 def _can_serve(shard):

@@ -28,7 +28,7 @@ from .instances import entry_error
 from .membership import membership_file
 from .node import DATA, ready
 from .scope import ClusterNode
-from .steps import cluster, detection, preflight, rollback, stage, traffic, upgrade, verification
+from .steps import cluster, detection, full_backup, preflight, rollback, stage, traffic, upgrade, verification
 
 
 def footprint(facts: Facts) -> Iterator[str]:
@@ -145,4 +145,5 @@ PRODUCT = Product(
     ],
     health=health,
     inventory_error=inventory_error,
+    full_backup=full_backup.FULL_BACKUP,
 )

@@ -31,6 +31,11 @@ def full_backup_options(db: ClusterNode, directory: str) -> Facts:
     """Return the options of influxdb_cluster_backup, or {} unless this node takes a full backup."""
     if not db.takes_full_backup:
         return {}
+    return {**influxd_ctl_options(db), "dest": f"{directory}/data"}
+
+
+def influxd_ctl_options(db: ClusterNode) -> Facts:
+    """Return the options with which a module runs influxd-ctl on this meta node."""
     influxd_ctl = None
     if db.fleet.binary:  # an archive install has it beside the server
         influxd_ctl = f"{posixpath.dirname(db.fleet.binary)}/influxd-ctl"
@@ -38,7 +43,6 @@ def full_backup_options(db: ClusterNode, directory: str) -> Facts:
         **db.api,
         "host": host_of(db.node["member"]),
         "validate_certs": db.validate_certs,
-        "dest": f"{directory}/data",
         "program": influxd_ctl,
     }
 

@@ -351,6 +351,8 @@ class Data:
             self.meta_servers = json.loads(request.body)
             write_atomically(self.file, json.dumps({"MetaServers": self.meta_servers}))
             return Response.of({"tcpAddr": self.tcp, "httpAddr": self.http})
+        if request.page == "/restore":
+            return self.restore(request.body)
         return Response(200, self.backup()) if request.page == "/backup" else Response.of(self.shards())
 
     @staticmethod
@@ -363,6 +365,15 @@ class Data:
             with tarfile.open(fileobj=packed, mode="w") as archive:
                 archive.add(folder, "")
         return packed.getvalue()
+
+    @staticmethod
+    def restore(packed: bytes) -> Response:
+        """Restore the databases in an archive from backup(). The server refuses one that exists."""
+        with tempfile.TemporaryDirectory() as folder, tarfile.open(fileobj=io.BytesIO(packed)) as archive:
+            archive.extractall(folder)
+            command = [f"{SERVER}/influxdb-server", "restore", "-portable", "-host", SERVER_RPC, folder]
+            done = subprocess.run(command, capture_output=True, check=False)
+        return Response(500 if done.returncode else 200, done.stderr)
 
     def shards(self) -> list[Found]:
         """Return each shard's id, cluster-wide key, end time and size."""

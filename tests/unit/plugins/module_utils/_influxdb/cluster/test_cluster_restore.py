@@ -276,6 +276,12 @@ def test_a_closed_cluster_port_is_refused(folder):
     assert "data2:8088 (timed out)" in refused("cluster-port", Cluster(), folder, node=DataNode(ANSWERS, is_open=False))
 
 
+def test_a_version_without_anti_entropy_is_not_asked_for_it(folder):
+    cluster = Cluster()
+    cluster.version = "1.2.4-c1.2.5"
+    assert put(cluster, folder, node=DataNode({DIAGNOSTICS: []}))[0]["warnings"] == []
+
+
 def test_anti_entropy_is_refused_whatever_is_accepted(folder):
     node = DataNode({DIAGNOSTICS: [{"_name": "config-ae", "enabled": True}]})
     refused("anti-entropy-enabled", Cluster(), folder, node=node, accept=["anti-entropy-unchecked"])

@@ -1,0 +1,100 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Decides which backup a cluster returns to, and whether it may. A single node is a cluster of one.
+
+Each member decides alone, from what node_restore has found on all members. A backup names its own members, so nothing
+has to be detected. A restored member must never meet one with newer data, which would replicate into it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+
+from ....module_utils._errors import FleetError
+from ..._records import Facts
+from ..._report.formatting import names
+
+Cluster = Mapping[str, Facts]
+"""The results of node_restore, by member."""
+
+
+def require_selected(members: Collection[str], selected: Collection[str], inventory: Collection[str]) -> None:
+    missing = [name for name in members if name not in selected]
+    if not missing:
+        return
+    remedy = f"select all of {','.join(members)}"
+    if unlisted := [name for name in missing if name not in inventory]:
+        remedy = f"add {names(unlisted)} to the inventory, and {remedy}"
+    problem = f"A cluster is restored as a whole, and the run lacks {names(missing)}"
+    raise FleetError(problem, remedy=remedy, reason="member-missing")
+
+
+def require_known(current: Collection[str], backed_up: Collection[str], backup: str) -> None:
+    """Refuse a cluster that has gained a member since the backup."""
+    if added := sorted(set(current) - set(backed_up)):
+        raise FleetError(
+            f"The backup {backup} does not know the cluster's {names(added)}, whose newer data would mix with it",
+            remedy="stop each such node, and remove it from the cluster and from its fleet_cluster."
+            " Add it again after the restore, without its data",
+            reason="member-unknown",
+        )
+
+
+def default_backup(cluster: Cluster) -> str:
+    """Return the backup of an unfinished restore, or else the newest that is finished on every member."""
+    begun = {found["unfinished"]["name"] for found in cluster.values() if found["unfinished"]}
+    if len(begun) > 1:
+        problem = f"The members have unfinished restores of different backups: {names(sorted(begun))}"
+        raise FleetError(problem, remedy="choose one with -e fleet_backup_name=NAME", reason="unfinished")
+    if begun:
+        return str(begun.pop())
+    for name in reversed(cluster[min(cluster)]["backups"]):
+        if not _members_without(name, cluster):
+            return str(name)
+    problem = f"No backup is finished on all of {names(sorted(cluster))}"
+    raise FleetError(problem, remedy="check fleet_backup_dir on each of them", reason="unfinished")
+
+
+def _members_without(backup: str, cluster: Cluster) -> list[str]:
+    return [member for member, found in cluster.items() if backup not in found["backups"]]
+
+
+def passed_over(chosen: str, cluster: Cluster) -> list[str]:
+    """Describe the newer backups that cannot be used. A name begins with its run's time."""
+    known: set[str] = set()
+    for found in cluster.values():
+        known.update(found["backups"], found.get("incomplete", ()))
+    described = []
+    for name in sorted(known, reverse=True):
+        lacking = _members_without(name, cluster)
+        if name > chosen and lacking:
+            described.append(f"{name} (not finished on {names(lacking)})")
+    return described
+
+
+def require_same(cluster: Cluster) -> None:
+    """Refuse members that have chosen different backups, as when each has its own fleet_backup_name."""
+    if len({found["name"] for found in cluster.values()}) > 1:
+        choices = [f"{found['name']} on {member}" for member, found in cluster.items()]
+        problem = f"The members would get different backups: {names(choices)}"
+        raise FleetError(problem, remedy="choose one with -e fleet_backup_name=NAME", reason="cluster-incomplete")
+
+
+def is_resumed(found: Facts) -> bool:
+    return bool(found["unfinished"].get("name") == found["name"])
+
+
+def has_other_data(cluster: Cluster) -> bool:
+    """Return whether any member may have data that is not the backup's. Then even a restored one must start over."""
+    for found in cluster.values():
+        awaits_start = is_resumed(found) and found["unfinished"]["state"] == "replaced"
+        if not found["restored"] and not awaits_start:
+            return True
+    return False
+
+
+def needs_acceptance(member: str, cluster: Cluster) -> bool:
+    """Return whether a member loses anything that an earlier run has not given up already."""
+    return has_other_data(cluster) and not is_resumed(cluster[member])

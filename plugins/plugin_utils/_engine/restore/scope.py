@@ -1,0 +1,88 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The facts of the role restore, and the calls that change a node."""
+
+from __future__ import annotations
+
+from functools import cached_property
+
+from ....module_utils._errors import FleetError
+from ..._node.fleet import Fleet
+from ..._products.influxdb_enterprise.steps import cluster_restore
+from ..._records import Facts, Result
+from ..._report.formatting import names
+from ..._steps.scope import Fact
+
+FOUND = "__restore_found"
+RESULT = "__restore_result"
+CAUSE = "__restore_cause"
+
+
+class Restore(Fleet):
+    """One node in a restore. The fact steps lists what it has reached in this run."""
+
+    found = Fact[Result]({}, FOUND)  # the result of node_restore before any change
+    result = Fact[Result]({}, RESULT)  # that of the start
+    cause = Fact("", CAUSE)  # the id of what has stopped it
+    notes = Fact[list[str]]([], "__restore_notes")  # further sentences for the verdict
+    turns = Fact[list[str]]([], "__restore_turns")  # its cluster's first member, "" for a single node, or none
+
+    @property
+    def server(self) -> Facts:
+        return self.found["manifest"]["server"]
+
+    @property
+    def members(self) -> list[str]:
+        """The hosts that were backed up together, including this one."""
+        return sorted(self.server["members"])
+
+    @cached_property
+    def found_by_member(self) -> dict[str, Facts]:
+        return {name: self.host.hostvars[name][FOUND] for name in self.members}
+
+    @property
+    def is_online(self) -> bool:
+        """Whether the vendor's tool restores the data into the running cluster."""
+        return bool(self.server["role"] == "influxdb_enterprise")
+
+    def members_before(self, step: str) -> list[str]:
+        """Return the members that have not reached a step."""
+        return [name for name in self.members if step not in self.host.hostvars[name].get("fleet_steps", ())]
+
+    def require_all(self, step: str) -> None:
+        if behind := self.members_before(step):
+            problem = f"A cluster is restored as a whole, and {names(behind)} could not be {step}"
+            raise FleetError(problem, reason="cluster-incomplete")
+
+    def inspect(self, name: str) -> None:
+        """Read a backup's manifest. Without a name, it is that of an unfinished restore, or else the newest."""
+        self.found = self.host.call("node_restore", state="inspected", **self._options(name))
+
+    def check(self) -> None:
+        """Run the checks that need no copy."""
+        if self.is_online:
+            self.found = {**self.found, "restored": not cluster_restore.is_needed(self, self.found)}
+        else:
+            self.host.dry_run.call("node_restore", state="prepared", **self._options(self.found["name"]))
+
+    def reach(self, state: str, again: bool = False) -> Result:
+        """Bring the node to a state of node_restore."""
+        result: Result = {}
+        if not self.is_online:
+            result = self.host.call("node_restore", state=state, again=again, **self._options(self.found["name"]))
+        elif state == "replaced":
+            cluster_restore.restore(self, self.found)
+        self.steps += [state]
+        return result
+
+    def _options(self, name: str) -> Facts:
+        return {
+            "state_dir": self.state_dir,
+            "directory": self.full_backup_dir or None,
+            "host": self.host.name,
+            "name": name or None,
+            "bandwidth": self.bandwidth,
+            "reconnect_timeout": self.reconnect_timeout,
+        }

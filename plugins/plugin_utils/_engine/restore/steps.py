@@ -1,0 +1,241 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The steps of the role restore.
+
+Each step of a cluster's member first requires that all members have finished the previous one. No step waits for another
+host, so the number of forks does not matter. The progress is on the nodes: a later run repeats all steps, and node_restore
+skips the states that a node has passed.
+"""
+
+from __future__ import annotations
+
+from ansible.errors import AnsibleConnectionFailure
+
+from ....module_utils._errors import FleetError, problem_of
+from ..._ansible import console
+from ..._node.gates import fail_on
+from ..._products.cloudant_db.steps import restored_members
+from ..._records import Facts
+from ..._report.decisions import offers
+from ..._report.formatting import clause, names
+from ..._steps.modules import NODE_LOCK
+from ..._steps.scope import Role
+from .. import utility
+from ..steps.locks import lost_lock
+from ..steps.review import given_entries
+from . import choice, wording
+from .scope import CAUSE, FOUND, RESULT, Restore
+
+
+def list_backups(node: Restore) -> None:
+    node.found = {}
+    node.result = {}
+    node.cause = ""
+    node.notes = []
+    node.turns = []
+    # Only a test, so that a refused run writes nothing.
+    node.host.dry_run.call(NODE_LOCK, state_dir=node.state_dir, run_id=node.run.id, break_lock=node.break_lock)
+    node.inspect(node.full_backup_name)
+    node.steps += ["inspected"]
+
+
+def choose(node: Restore) -> None:
+    _require_members(node, "inspected")
+    if not node.full_backup_name:
+        name = choice.default_backup(node.found_by_member)
+        if newer := choice.passed_over(name, node.found_by_member):
+            node.notes += [f"Passed over: {names(newer)}"]
+        if name != node.found["name"]:
+            node.inspect(name)
+    node.check()
+    node.steps += ["checked"]
+
+
+def _require_members(node: Restore, step: str) -> None:
+    choice.require_selected(node.members, node.run.selected_hosts, node.host.hostvars)
+    node.require_all(step)
+
+
+def approve(node: Restore) -> None:
+    _require_members(node, "checked")  # the chosen backup may have other members than the newest
+    cluster = node.found_by_member
+    choice.require_same(cluster)
+    if _is_couchdb(node):
+        _require_no_new_member(node)
+    if choice.needs_acceptance(node.host.name, cluster):
+        blocker = wording.loss(node.host.name, cluster, node.is_online)
+        node.findings += [blocker]
+        if wording.REPLACES not in node.accept:
+            raise FleetError(f"Blocker {wording.REPLACES}: {blocker['message']}", reason=wording.REPLACES)
+    utility.lock(node)
+    node.steps += ["approved"]
+
+
+def _is_couchdb(node: Restore) -> bool:
+    """Return whether the server replicates with its fleet_cluster. InfluxDB OSS servers in one are independent."""
+    return bool(node.server["role"] == "cloudant_db")
+
+
+def _erlang_names(node: Restore) -> list[str]:
+    return [found["manifest"]["server"]["node"] for found in node.found_by_member.values()]
+
+
+def _require_no_new_member(node: Restore) -> None:
+    """Compare the backup's members with the inventory, and with the server's if it responds."""
+    backup = node.found["name"]
+    choice.require_known(restored_members.in_inventory(node), node.members, backup)
+    if not node.found["current"]["running"]:
+        return
+    try:
+        peers = restored_members.peers(node, node.server)
+    except FleetError as error:
+        node.notes += [f"Could not check for members outside the inventory: {error.problem}"]
+        return
+    choice.require_known(peers, _erlang_names(node), backup)
+
+
+def prepare(node: Restore) -> None:
+    """Copy the backup while the server runs. A dry run ends here, and so does a restore that is finished already."""
+    node.require_all("approved")
+    cluster = node.found_by_member
+    name = node.found["name"]
+    if all(found["restored"] for found in cluster.values()):
+        _require_connected(node)
+        first = "drop its databases" if node.is_online else "stop the service"
+        _set_outcome(node, "nothing", f"Already restored from {name}. To restore it again, {first} first")
+    elif utility.is_dry_run(node):
+        if not node.is_online:
+            node.notes += ["A dry run does not verify the files' checksums"]
+        effect = node.findings[0]["message"] if node.findings else f"The restore of {name} would be resumed"
+        _set_outcome(node, "planned", effect)
+    else:
+        node.reach("prepared", again=choice.has_other_data(cluster))
+        node.turns = [node.members[0] if len(cluster) > 1 else ""]
+
+
+def stop(node: Restore) -> None:
+    node.require_all("prepared")
+    fail_on(lost_lock(node))
+    node.entered = True
+    if len(node.members) > 1:
+        node.reach("stopped")
+
+
+def replace(node: Restore) -> None:
+    if len(node.members) > 1:
+        node.require_all("stopped")
+        node.reach("replaced")
+
+
+def start(node: Restore) -> None:
+    if len(node.members) > 1:
+        node.require_all("replaced")
+    node.result = node.reach("started")
+    node.notes += node.result.get("notes", [])
+
+
+def verify(node: Restore) -> None:
+    node.require_all("started")
+    _require_connected(node)
+    _set_outcome(node, "done", wording.success(node.found, node.result))
+
+
+def _require_connected(node: Restore) -> None:
+    """Require that a member sees all others. The inventory's credentials may be newer than the backup, or missing."""
+    if not _is_couchdb(node) or len(node.members) == 1:
+        return
+    try:
+        unseen = restored_members.wait_for(node, node.server, _erlang_names(node))
+    except FleetError as error:
+        node.notes += [f"Could not check that the members see each other: {error.problem}"]
+        return
+    if unseen:
+        remedy = "check their names and the Erlang ports, and run again to repeat this check"
+        raise FleetError(f"The restored node is not connected to {names(unseen)}", remedy=remedy, reason="member-down")
+
+
+def _set_outcome(node: Restore, status: str, text: str) -> None:
+    sentences = [f"{clause(sentence)}." for sentence in (text, *node.notes)]
+    node.outcome = {"status": status, "reason": " ".join(sentences)}
+
+
+def record_failure(node: Restore) -> None:
+    """Set the outcome, with the state in which the node is left."""
+    utility.record_failure(node)
+    node.cause = node.variables["ansible_failed_result"].get("reason") or ""
+    if _can_abandon(node):
+        _abandon(node)
+    elif "started" in node.steps:
+        node.notes += [wording.success(node.found, node.result)]
+    elif _is_held(node):
+        node.notes += ["The restore is unfinished, and the server stays stopped until this playbook finishes it"]
+    _set_outcome(node, node.outcome["status"], node.outcome["reason"])
+
+
+def _is_held(node: Restore) -> bool:
+    if not node.entered:
+        return bool(node.found.get("unfinished"))
+    return "stopped" in node.steps and not node.is_online
+
+
+def _can_abandon(node: Restore) -> bool:
+    """Return whether the node has a copy to remove, and no member can have begun to replace its data."""
+    if "prepared" not in node.steps or node.lock_lost or len(node.members) == 1:
+        return False
+    if any(found["unfinished"] for found in node.found_by_member.values()):
+        return False
+    return bool(node.members_before("stopped"))
+
+
+def _abandon(node: Restore) -> None:
+    try:
+        node.reach("absent")
+    except (FleetError, AnsibleConnectionFailure) as error:
+        node.notes += [f"The restore could not be canceled, so the server may be stopped: {problem_of(error)}"]
+    else:
+        node.notes += ["The node keeps its data"]
+
+
+def report(node: Restore) -> None:
+    utility.conclude(node, "restored", _details)
+    blocked = [name for name in node.run.selected_hosts if node.host.hostvars[name].get(CAUSE) == wording.REPLACES]
+    if blocked:
+        console.show("\n".join(offers({wording.REPLACES: blocked}, set(given_entries(node)))))
+
+
+def _details(facts: Facts) -> Facts:
+    """Return a node's further fields in restore.json."""
+    found = facts.get(FOUND, {})
+    result = facts.get(RESULT, {})
+    return {
+        "cause": facts.get(CAUSE) or None,
+        "backup": found.get("name"),
+        "path": found.get("path"),
+        "version": found.get("manifest", {}).get("version"),
+        "downtime": result.get("downtime"),
+        "aside": result.get("aside", []),
+        "findings": facts.get("fleet_findings", []),
+    }
+
+
+RESTORE = Role(
+    name="restore",
+    scope=Restore,
+    steps=(
+        utility.begin,
+        list_backups,
+        choose,
+        approve,
+        prepare,
+        stop,
+        replace,
+        start,
+        verify,
+        record_failure,
+        utility.unlock,
+        report,
+        utility.require_success,
+    ),
+)

@@ -1,0 +1,209 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Runs the steps of the role restore task by task, on a model of three members."""
+
+import copy
+import itertools
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import steps
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore.scope import CAUSE, Restore
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.steps import restored_members
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import Modules, scripted
+
+HOSTS = ["a", "b", "c"]
+STATES = ["", "prepared", "stopped", "replaced", "started"]
+BEFORE = (steps.list_backups, steps.choose, steps.approve, steps.prepare)
+CHANGE = (steps.stop, steps.replace, steps.start, steps.verify)
+INCOMPLETE = "cluster-incomplete"
+
+
+class KilledError(Exception):
+    pass
+
+
+class Cluster:
+    def __init__(self):
+        self.backups = {name: ["r1", "r2"] for name in HOSTS}
+        self.states = dict.fromkeys(HOSTS, "")
+        self.restoring = dict.fromkeys(HOSTS, "")
+        self.response = {"name": "a", "membership": {"cluster_nodes": HOSTS, "all_nodes": HOSTS}}
+        self.changes = []
+        self.failure = None
+        self.kill = None
+
+    def inspect(self, host, name):
+        state = self.states[host]
+        unfinished = {}
+        if state in ("stopped", "replaced"):
+            unfinished = {"name": self.restoring[host], "state": state}
+        name = name or unfinished.get("name") or self.backups[host][-1]
+        package = {"version": "3.2.2-1"}
+        server = {"role": "cloudant_db", "members": HOSTS, "node": host, "container": {}, "package": package}
+        return {
+            "name": name,
+            "backups": self.backups[host],
+            "manifest": {"version": "3.2.2", "began": 86400 + HOSTS.index(host), "configuration": [], "server": server},
+            "current": {"running": not unfinished, "version": "3.3.1", "served_version": "", "paths": ["/data"]},
+            "unfinished": unfinished,
+            "restored": state == "started" and self.restoring[host] == name,
+        }
+
+    def node_restore(self, options):
+        host = options["host"]
+        state = options["state"]
+        if (host, state) == self.failure and (state == "inspected" or "again" in options):
+            return {"failed": True, "msg": "It broke", "reason": "altered"}
+        if "again" not in options:  # an inspection or a dry run
+            return self.inspect(host, options.get("name"))
+        self.changes.append((host, state))
+        self.restoring[host] = options["name"]
+        if state == "absent":
+            self.states[host] = ""
+        elif options["again"] and self.states[host] == "started":
+            self.states[host] = state
+        else:
+            self.states[host] = max(self.states[host], state, key=STATES.index)
+        if state in ("replaced", "started"):
+            assert not {"", "prepared"} & set(self.states.values())
+        if (host, state) == self.kill:
+            raise KilledError
+        return {"changed": True}
+
+    def run(self, selected=HOSTS, inventory=HOSTS, check_mode=False, **settings):
+        """Return each selected node's cause of failure, or else its status."""
+        run = {"fleet_asked_hosts": selected, "fleet_settings": {"plan_only": False}}
+        others = {name: {"fleet_cluster": "east"} for name in inventory}
+        settings = {"fleet_accept": ["restore-replaces"], "groups": {"all": inventory}, **settings}
+        template, _modules = scripted(Restore, direction="restore", run=run, others=others)
+        self.variables = {**template.variables, **settings}
+        self.facts = self.variables["hostvars"]
+        for step in BEFORE + CHANGE:
+            seen = copy.deepcopy(self.facts)
+            for name in selected:
+                if "fleet_outcome" not in self.facts[name]:
+                    self.run_step(step, name, seen, check_mode)
+        return [self.facts[name][CAUSE] or self.facts[name]["fleet_outcome"]["status"] for name in selected]
+
+    def run_step(self, step, name, seen, check_mode):
+        results = {"node_restore": self.node_restore, "node_lock": {}, "cloudant_node_info": self.response}
+        variables = {**self.variables, **seen[name], "hostvars": seen}
+        host = Host(variables, lambda value: value, Modules(results), check_mode)
+        try:
+            step(Restore(host))
+        except FleetError as error:
+            host.set(ansible_failed_result={**error.fields(), **error.facts})
+            steps.record_failure(Restore(host))
+        self.facts[name].update(host.facts)
+
+    def reason(self, name="a"):
+        return self.facts[name]["fleet_outcome"]["reason"]
+
+    def kill_after(self, host, state):
+        self.kill = (host, state)
+        with pytest.raises(KilledError):
+            self.run()
+        self.kill = None
+
+
+@pytest.fixture
+def cluster():
+    return Cluster()
+
+
+def test_the_newest_backup_of_all_members_is_chosen(cluster):
+    cluster.backups["b"] = ["r1"]
+    assert cluster.run() == ["done"] * 3
+    assert set(cluster.restoring.values()) == {"r1"}
+    assert "r2 (not finished on b)" in cluster.reason()
+
+
+def test_a_named_backup_is_restored_only_once(cluster):
+    assert cluster.run(fleet_backup_name="r1") == ["done"] * 3
+    assert cluster.run(fleet_backup_name="r1", fleet_accept=[]) == ["nothing"] * 3
+
+
+def test_members_without_a_common_backup_are_refused(cluster):
+    cluster.backups["b"] = ["r3"]
+    assert cluster.run() == ["unfinished"] * 3
+
+
+@pytest.mark.parametrize(
+    ("options", "outcomes"),
+    [
+        ({"selected": ["a", "b"]}, ["member-missing"] * 2),
+        ({"inventory": [*HOSTS, "d"]}, ["member-unknown"] * 3),
+        ({"fleet_accept": ["restore-replaces@a"]}, [INCOMPLETE, "restore-replaces", "restore-replaces"]),
+        ({"check_mode": True, "fleet_accept": []}, ["restore-replaces"] * 3),
+        ({"check_mode": True}, ["planned"] * 3),
+    ],
+)
+def test_a_refusal_or_a_dry_run_changes_nothing(cluster, options, outcomes):
+    assert cluster.run(**options) == outcomes
+    assert cluster.changes == []
+
+
+def test_a_balancer_with_the_clusters_name_is_no_member(cluster):
+    assert cluster.run(inventory=[*HOSTS, "lb"], groups={"all": [*HOSTS, "lb"], "couchdb": HOSTS}) == ["done"] * 3
+
+
+def test_a_new_member_outside_the_inventory_is_refused(cluster):
+    cluster.response["membership"]["cluster_nodes"] = [*HOSTS, "d"]
+    assert cluster.run() == ["member-unknown"] * 3
+
+
+def test_the_blocker_says_what_is_lost(cluster):
+    cluster.run(fleet_accept=[])
+    for part in ("r2", "1970-01-02 00:00:00", "from 3.3.1 to 3.2.2", "/data"):
+        assert part in cluster.reason("c")
+
+
+@pytest.mark.parametrize(
+    ("failing", "left"),
+    [("inspected", ""), ("prepared", ""), ("stopped", ""), ("replaced", "replaced"), ("started", "started")],
+)
+def test_a_failure_cancels_the_restore_only_before_any_data_is_replaced(cluster, failing, left):
+    cluster.failure = ("b", failing)
+    assert cluster.run() == [INCOMPLETE, "altered", INCOMPLETE]
+    assert [cluster.states["a"], cluster.states["c"]] == [left, left]
+
+
+@pytest.mark.parametrize("moment", list(itertools.product(["a", "b"], STATES[2:])))
+def test_a_killed_restore_resumes_with_the_same_backup(cluster, moment):
+    cluster.kill_after(*moment)
+    cluster.backups = {name: ["r1", "r2", "r3"] for name in HOSTS}
+    assert cluster.run() == ["done"] * 3
+    assert set(cluster.restoring.values()) == {"r2"}
+
+
+def test_a_resumed_restore_needs_no_acceptance_and_is_never_canceled(cluster):
+    cluster.kill_after("a", "replaced")
+    cluster.failure = ("b", "prepared")
+    assert cluster.run(fleet_accept=[]) == [INCOMPLETE, "altered", INCOMPLETE]
+    assert list(cluster.states.values()) == ["replaced", "stopped", "stopped"]
+    assert "stays stopped" in cluster.reason()
+
+
+def test_restored_members_start_over_with_one_that_is_not(cluster):
+    cluster.run()
+    cluster.states["b"] = ""
+    assert cluster.run(fleet_accept=[]) == ["restore-replaces"] * 3
+    cluster.kill_after("c", "stopped")
+    assert set(cluster.states.values()) == {"stopped"}
+
+
+def test_a_member_that_does_not_connect_fails_every_run(cluster, monkeypatch):
+    monkeypatch.setattr(restored_members, "CONNECT_SECONDS", -1)
+    cluster.response["membership"]["all_nodes"] = ["a"]
+    assert cluster.run() == cluster.run() == ["member-down"] * 3
+
+
+def test_without_credentials_the_verdict_names_the_missing_check(cluster):
+    cluster.response = {"failed": True, "msg": "401", "reason": "credentials"}
+    assert cluster.run() == ["done"] * 3
+    assert "Could not check that the members see each other" in cluster.reason()
