@@ -158,12 +158,14 @@ reason:
 """
 
 from ..module_utils._backup import listing, writing
-from ..module_utils._backup.contents import Contents, measure
+from ..module_utils._backup.contents import Contents, Size, measure
 from ..module_utils._backup.job import PATIENCE_SECONDS, Job, bounded
 from ..module_utils._backup.meter import Meter
 from ..module_utils._couchdb.backup import live_copy, trial
 from ..module_utils._errors import run_module
 from ..module_utils._host.paths import os_path
+from ..module_utils._influxdb.backup import copying
+from ..module_utils._runtime.current import runtime
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -194,6 +196,8 @@ REQUIRED_IF = [
     ("state", "finished", ["directory", "host", "name"]),
 ]
 COPY_DATA = {
+    "influxdb": copying.copy_data,
+    "influxdb2": copying.copy_data,
     "influxdb_enterprise": lambda data, writer, state_dir: None,  # influxdb_cluster_backup adds it
     "couchdb": live_copy.copy_data,
 }  # type: Dict[str, Any]
@@ -208,6 +212,36 @@ def _follow(options, work):
     patience = max(PATIENCE_SECONDS, 2 * options["reconnect_timeout"])
     job = Job(options["state_dir"], "full-backup-job", options["bandwidth"], patience)
     return job.follow("{state} {name} {run}".format(**options), work, POLL_SECONDS)
+
+
+def _check(options, image_bytes):
+    # type: (Dict[str, Any], int) -> Dict[str, Any]
+    backup = writing.Backup(options)
+    contents = Contents(options)
+    measured = measure(contents.tops() + contents.package, Meter())
+    size = Size(measured.length + image_bytes, measured.on_disk + image_bytes)
+    return bounded(lambda: backup.check(contents, size), backup.directory)
+
+
+def _copy(options, meter):
+    # type: (Dict[str, Any], Meter) -> Dict[str, Any]
+    product = options["product"]
+    return writing.Backup(options).copy(COPY_DATA[product], meter, PROVE.get(product))
+
+
+def _copy_container(container, options, check_mode):
+    # type: (Any, Dict[str, Any], bool) -> Dict[str, Any]
+    from ..module_utils._container import backup  # other nodes do not compile it
+
+    if check_mode:
+        return _check(backup.adapted(container, options), container.described().image["Size"])
+
+    def copy(meter):
+        # type: (Meter) -> Dict[str, Any]
+        package = backup.package(container, options["package"][0])
+        return _copy(dict(backup.adapted(container, options), package=package), meter)
+
+    return _follow(options, copy)
 
 
 def back_up(options, check_mode):
@@ -225,12 +259,11 @@ def back_up(options, check_mode):
     backup = writing.Backup(options)
     if options["state"] == "finished":
         return bounded(lambda: backup.finish(check_mode), backup.directory)
+    if runtime().selection:
+        return _copy_container(runtime(), options, check_mode)
     if check_mode:
-        contents = Contents(options)
-        size = measure(contents.tops() + contents.package, Meter())
-        return bounded(lambda: backup.check(contents, size), backup.directory)
-    product = options["product"]
-    return _follow(options, lambda meter: backup.copy(COPY_DATA[product], meter, PROVE.get(product)))
+        return _check(options, image_bytes=0)
+    return _follow(options, lambda meter: _copy(options, meter))
 
 
 if __name__ == "__main__":
