@@ -36,7 +36,8 @@ from dbfleet_lab.loopback.influxd import Influxd
 from dbfleet_lab.loopback.influxd2 import Influxd2
 
 ROUNDS = int(os.environ.get("DBFLEET_BACKUP_ROUNDS", "2"))
-RESTLESS = {"cache-snapshot-memory-size": 2000, "max-index-log-file-size": 2000}
+SMALL_CACHE = {"cache-snapshot-memory-size": 2000}
+SMALL_INDEX_LOG = {**SMALL_CACHE, "max-index-log-file-size": 500}
 WEEK = 7 * 24 * 3600 * 10**9
 BATCH = 20
 VERSION_2 = pytest.param(2, marks=needs("2.7.12"))
@@ -72,8 +73,11 @@ class Node:
         with closing(self.server.client()) as client:
             return influxdb2_api.call(client, "POST", kind, {"orgID": self.org, **body}).get("id")
 
+    def add_remote(self, name, url):
+        return self.create("remotes", name=name, remoteURL=url, remoteAPIToken="t", remoteOrgID=self.org)
+
     def replicate(self, url):
-        remote = self.create("remotes", name="r", remoteURL=url, remoteAPIToken="t", remoteOrgID=self.org)
+        remote = self.add_remote("r", url)
         self.create("replications", name="r", remoteID=remote, localBucketID=self.bucket, remoteBucketID=self.bucket)
 
     def back_up(self):
@@ -143,7 +147,7 @@ class Load:
             self.server.query(f"CREATE DATABASE other{step}")
         else:
             self.node.create("labels", name=f"label{step}")
-            self.node.create("notebooks", name=f"notebook{step}", spec={"a": 1})
+            self.node.add_remote(f"remote{step}", self.server.url)
         self.stopped.wait(0.1)
 
     def repeat(self, kind):
@@ -152,10 +156,10 @@ class Load:
             self.done[kind] += 1
 
     @contextmanager
-    def running(self):
+    def running(self, kinds):
         self.stopped.clear()
         with ThreadPoolExecutor(len(self.done)) as pool:
-            clients = [pool.submit(self.repeat, kind) for kind in self.done]
+            clients = [pool.submit(self.repeat, kind) for kind in kinds]
             wanted = self.done["write"] + 60
             try:
                 until(lambda: self.done["write"] > wanted or any(client.done() for client in clients))
@@ -177,12 +181,15 @@ def require_passed(result):
 
 
 @pytest.mark.parametrize("major", [1, VERSION_2])
-@pytest.mark.parametrize("settings", [RESTLESS])
-def test_a_backup_under_load_has_all_that_was_acknowledged(node, monkeypatch):
+# The server can deadlock if a delete meets a compaction of its index log.
+@pytest.mark.parametrize(("settings", "other_work"), [(SMALL_CACHE, "delete"), (SMALL_INDEX_LOG, "define")])
+def test_a_backup_under_load_has_all_that_was_acknowledged(node, other_work, monkeypatch):
+    if node.major == 2:
+        node.replicate(node.server.url)  # which refuses the token, so that the queue grows
     load = Load(node)
     ways_to_link = itertools.cycle([mirror.hard_link, lambda *_paths: False])
     for _round in range(ROUNDS):
-        with load.running(), monkeypatch.context() as patch:
+        with load.running(["write", other_work]), monkeypatch.context() as patch:
             patch.setattr(mirror, "hard_link", next(ways_to_link))
             before = dict(load.done)
             backup = node.back_up()
