@@ -111,7 +111,9 @@ def package(container, record_path):
         "image": image,
         "invocation": container.invocation(),
         "volumes": [engine.inspect("volume", name) for name in sorted(set(names)) if not ANONYMOUS.match(name)],
-        "networks": {name: engine.inspect("network", name) for name in networks_of(described) if has_network(engine, name)},
+        "networks": {
+            name: engine.inspect("network", name) for name in networks_of(described) if has_network(engine, name)
+        },
         "variables": start_variables.read(container.selection),
         "reference": definition.reference(),
         "files": _with_named_files(definition.files),

@@ -23,6 +23,7 @@ class BackupServer(TypedDict, total=False):
     # Set by the product:
     service: str
     ready: Facts  # the probe of node_swap, without credentials
+    compaction_guard: bool  # influxdb_compaction_guard
     influxd_ctl: Facts  # its options, on the meta node whose backup has the cluster's data
     log_file: str
     node: str  # the Erlang name of CouchDB

@@ -56,7 +56,11 @@ def contents(db: InfluxDB) -> BackupContents:
         "data": data,
         "configuration": configuration,
         "supporting": [path for path in paths if path not in configuration],
-        "server": {"service": db.service, "ready": arguments.ready(node, node["version"], db.ready_timeout)},
+        "server": {
+            "service": db.service,
+            "ready": arguments.ready(node, node["version"], db.ready_timeout),
+            "compaction_guard": db.compaction_guard,
+        },
     }
 
 

@@ -41,6 +41,10 @@ def test_a_node_that_is_about_to_be_converted_is_backed_up_as_1x():
     assert found["supporting"] == ["/cert", "/etc/environment", "/key"]
 
 
+def test_a_restore_learns_that_the_guard_is_off():
+    assert contents(server(influxdb_compaction_guard=False))["server"]["compaction_guard"] is False
+
+
 def test_2x_has_its_queues():
     settings = {**ENGINE, "bolt_path": "/b", "sqlite_path": "/s", "config_files": ["/conf"]}
     found = contents(server({"settings": settings, "version": "2.7.12"}))
