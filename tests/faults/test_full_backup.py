@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import json
 
-from test_cloudant_db import NEW, OLD, Cluster
+import pytest
+from test_cloudant_db import NEW, OLD, Cluster, package
+from test_couchdb_lockout import needs
 
 DIRECTORY = "/srv/full backups"
 
@@ -71,6 +73,11 @@ def test_a_cluster_keeps_the_backup_from_before_its_first_change(fleet):
 
 def test_a_backup_leaves_the_other_playbooks_as_they_are(fleet):
     one = start(fleet, "--nodes", "1", "--image", "oldhost")
+    one.sh("influx1", "mkdir -p /var/lib/dbfleet/full-backup-unfinished.json")  # so the backup fails after preflight
+    failed = one.run(influxdb_trial="never")
+    assert (failed.statuses(), one.version("influx1")) == ({"influx1": "refused"}, "1.3.9"), failed.text
+
+    one.sh("influx1", "rmdir /var/lib/dbfleet/full-backup-unfinished.json")
     upgrade = one.run()
     assert upgrade.code == 0, upgrade.text
     assert upgrade.nodes["influx1"]["full_backup"]["proof"]["method"] == "started"
@@ -79,3 +86,16 @@ def test_a_backup_leaves_the_other_playbooks_as_they_are(fleet):
         run = one.run("--limit", "influx1", playbook=playbook, fleet_status_strict=True)
         assert run.code == 0, run.text
     assert len(backups(one)[0]) == 2
+
+
+@pytest.mark.vendor
+@needs("2.3.1", "3.5.2")
+def test_a_one_way_upgrade_takes_a_backup_that_cleanup_removes(fleet):
+    one = fleet("--product", "couchdb", "--version", "2.3.1", "--nodes", "1", "--balancers", "0", kind=Cluster)
+    run = one.run(fleet_target_version="3.5.2", fleet_package=package("3.5.2"), fleet_accept=["clients-unchecked"])
+    assert run.code == 0, run.text
+    assert run.nodes["db1"]["full_backup"]["path"].startswith("/var/lib/dbfleet/full-backup/db1/")
+    assert "dbfleet.upgrade.restore" in json.dumps(run.report["next"])
+
+    cleanup = one.run(playbook="cleanup")
+    assert "full-backup" not in one.sh("db1", "ls /var/lib/dbfleet").split(), cleanup.text

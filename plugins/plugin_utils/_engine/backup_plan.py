@@ -137,7 +137,7 @@ class BackupPlan:
         message = (
             f"This run writes no full backup, and relies on {newest}, which has the writes until {timestamp(began)}"
         )
-        remedy = "for a newer one, run dbfleet.upgrade.backup on all members, while none has an unfinished change"
+        remedy = "if that is too old and no member has changed yet, first run dbfleet.upgrade.backup on all members"
         for name in surveyed:
             self.reused[name] = {**usable[name][newest], "reused": True}
             self._nodes[name]["full_backup"] = self._surveys[name]["directory"]

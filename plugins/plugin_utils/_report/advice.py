@@ -35,6 +35,11 @@ AGAIN = f"Run {_RUN_AGAIN}"
 
 _AFTER_UPGRADE = NOTHING + "Once you no longer need a rollback, free the disk space with dbfleet.upgrade.cleanup."
 _AFTER_ONE_WAY = NOTHING + "Once you no longer need the backups, free the disk space with dbfleet.upgrade.cleanup."
+_AFTER_CONVERSION = (
+    NOTHING
+    + "Only dbfleet.upgrade.restore can undo the conversion of the data, without the writes since the full backup."
+    " dbfleet.upgrade.cleanup frees the disk space, and removes a full backup in the state directory."
+)
 _AFTER_ROLLBACK = NOTHING + "The backups stay on the nodes, and the same upgrade can be run again."
 _AFTER_MIGRATION = NOTHING + "The source keeps its data until you remove it."
 
@@ -161,7 +166,14 @@ def _run_steps(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeRep
         return [_AFTER_ROLLBACK]
     if any(node["one_way"] for node in nodes):
         return [_AFTER_ONE_WAY]
-    return [_AFTER_UPGRADE]
+    converted = [node for node in nodes if _has_converted(node)]
+    if any(node["full_backup"] for node in converted):
+        return [_AFTER_CONVERSION]
+    return [_AFTER_ONE_WAY if converted else _AFTER_UPGRADE]
+
+
+def _has_converted(node: NodeReport) -> bool:
+    return any(finding["id"] == "format-one-way" for finding in node["findings"])
 
 
 def _node_entries(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]) -> list[Advice]:

@@ -94,6 +94,8 @@ def open_wave(fleet: Fleet) -> None:
     candidates = starting(rollout.decide(fleet.wave, states, is_late))
     run.wave_timing = {"soak": soak if candidates else 0, "late": is_late, "soaking": is_soaking}
     clusters = {rollout.cluster_of[name] for name in candidates}
+    if _is_urgent(fleet):  # other canaries are left to the next run
+        clusters -= {rollout.cluster_of[name] for name in run.backed_up}
     run.staging = [name for name in rollout.staging_waves() if rollout.cluster_of[name] in clusters]
     if candidates and soak:
         console.show(f"Soak time before wave {fleet.wave} (fleet_soak_time)")
@@ -101,12 +103,22 @@ def open_wave(fleet: Fleet) -> None:
         report_progress(fleet, under_way=[])
 
 
+def _interrupted(fleet: Fleet) -> list[str]:
+    """Return the wave's nodes whose upgrade an earlier run has begun. They may be out of service."""
+    nodes = fleet.run.plan["waves"][fleet.wave - 1]
+    return [name for name in nodes if fleet.host.hostvars[name].get("fleet_is_interrupted")]
+
+
+def _is_urgent(fleet: Fleet) -> bool:
+    """Return whether the wave has an interrupted node that cannot wait for a full backup."""
+    return bool(set(_interrupted(fleet)).difference(fleet.run.backed_up))
+
+
 def _soak_due(fleet: Fleet, has_started: bool, now: float) -> int:
     """Return the seconds to wait before a wave. A run's first wave waits for what remains after earlier runs."""
     run = fleet.run
     soak_time = run.settings["soak_time"]
-    nodes = run.plan["waves"][fleet.wave - 1]
-    if any(fleet.host.hostvars[name].get("fleet_is_interrupted") for name in nodes):  # they may be out of service
+    if _interrupted(fleet):
         return 0
     if has_started:
         return soak_time
@@ -132,7 +144,9 @@ def start_wave(fleet: Fleet) -> None:
     rollout = Rollout.of(run.plan)
     states = _states(fleet)
     is_late = run.wave_timing["late"]
-    if rollout.has_started(states):  # otherwise a slow staging could use up every run
+    # Staging must not use up every run, so a first wave may start late. But a full backup can outlast the whole window.
+    has_backups = not set(run.backed_up).isdisjoint(rollout.waves[fleet.wave - 1])
+    if rollout.has_started(states) or (has_backups and not _is_urgent(fleet)):
         is_late = is_late or run.is_past_deadline(time.time())
     decisions = rollout.decide(fleet.wave, states, is_late, run.wave_timing["soaking"])
     for name in starting(decisions):

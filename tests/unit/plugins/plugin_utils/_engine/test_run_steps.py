@@ -113,6 +113,26 @@ def test_only_the_first_wave_may_outlast_the_deadline_in_staging(
     assert (fleet.run.wave_timing["soak"], capsys.readouterr().out) == (soak, output)
 
 
+def test_not_even_the_first_wave_starts_after_a_full_backup_has_outlasted_the_deadline():
+    run = {"fleet_settings": {"deadline": 100}, "fleet_planning": {"plan": TWO_WAVES}, "fleet_planned": ["a", "b"]}
+    run.update(fleet_wave_timing={"late": False, "soaking": False}, fleet_backed_up=["b"])
+    fleet, _modules = node(
+        run=run, others={"b": {"fleet_ready": True}}, ansible_forks=5, fleet_wave=1, fleet_ready=True
+    )
+    pacing.start_wave(fleet)
+    assert fleet.run.decisions["b"]["status"] == "held"
+
+
+def test_an_interrupted_canary_does_not_wait_for_the_full_backup_of_another():
+    plan = test_planner.plan(test_planner.node("a"), test_planner.node("b"), canary=2).to_dict()
+    run = {"fleet_settings": {"deadline": 0, "soak_time": 0}, "fleet_planning": {"plan": plan}}
+    run.update(fleet_planned=["a", "b"], fleet_backed_up=["b"], fleet_resumes_first=True)
+    waiting = {"fleet_staging_wave": 1}
+    fleet, _modules = node(run=run, others={"b": waiting}, fleet_wave=1, fleet_is_interrupted=True, **waiting)
+    pacing.open_wave(fleet)
+    assert (plan["waves"], fleet.run.staging) == ([["a", "b"]], ["a"])
+
+
 def test_a_node_that_another_run_has_changed_since_its_inspection_is_refused():
     fleet, _modules = node(
         {"shell": {"stdout": "journal=900"}}, run={"fleet_planning": {"plan": PLAN}}, fleet_journal_size=0
