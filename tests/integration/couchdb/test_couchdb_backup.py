@@ -39,10 +39,11 @@ def locations(server):
 
 
 def back_up(server, directory, prove=trial.prove, meter=None):
+    (directory / "state").mkdir()
     options = {
         **locations(server),
         "directory": str(directory),
-        "state_dir": str(directory),
+        "state_dir": str(directory / "state"),
         "host": "a",
         "name": "first",
         "product": "couchdb",
@@ -148,7 +149,7 @@ def test_a_member_opens_only_its_own_shards(nodes, tmp_path):
     nodes[0].put("/shop?q=6&n=1")
     proof = back_up(nodes[0], tmp_path)["proof"]
     assert proof == {"method": "started", "detail": "CouchDB 3.2.2 opened all 4 shards"}
-    assert not (tmp_path / trial.DIRECTORY).exists()
+    assert not (tmp_path / "state" / trial.DIRECTORY).exists()
 
 
 @needs_root
