@@ -171,8 +171,8 @@ members-changed:
   action: Check `-name` in `vm.args`.
 membership-differs:
   severity: error
-  meaning: The nodes report different members.
-  action: Compare cookies and names in `vm.args`.
+  meaning: The nodes report different members, or the new Erlang could not connect to the old.
+  action: Compare cookies and names in `vm.args`, or upgrade in two steps.
 name-repeated:
   severity: error
   meaning: Two addresses lead to the same node.

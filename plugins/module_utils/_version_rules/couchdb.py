@@ -107,6 +107,7 @@ HASH_UPGRADE_OFF = V3_4.begins("A login no longer replaces the hash, which preve
 V3_5 = TABLE.row((3, 5), new_disk_format=False, new_password_hash=True)
 WRAPPED_HASHES = V3_5.begins("The server can check a password against a hash of the scheme simple+pbkdf2.")
 HASH_UPGRADE_ON_AGAIN = V3_5.begins("By default, a login replaces the hash again, because 3.4 can read the new one.")
+NEEDS_ERTS_14 = V3_5.begins("Every build has Erlang/OTP 26 or later.", at=(3, 5, 1))
 
 # Add the next series above this line.
 

@@ -28,7 +28,7 @@ from ...._node.checks import blocker_messages, finding, rollback_package_finding
 from ...._records import Finding, Result
 from ...._records.change import Swap
 from ...._records.node import Change
-from .. import compatibility, formats, lockout
+from .. import compatibility, erlang_gap, formats, lockout
 from ..balancers import drain_findings, drain_gaps, health_check_findings
 from ..clients import broken_uses, client_findings
 from ..configuration import configuration_findings, edited_default_findings, ready_probe
@@ -122,6 +122,8 @@ def check_upgrade(db: CloudantDb) -> None:
         fleet.findings += compatibility.engine_findings(
             node["server"], files, db.candidate, target, designs, db.check_views
         )
+        if db.has_peers:
+            fleet.findings += erlang_gap.gap_findings(node, db.candidate, target)
     new_default_ini = ""
     if node["version"] != target:
         new_default_ini = db.candidate.get("defaults") or ""
