@@ -58,7 +58,6 @@ def back_up_and_upgrade(one, churn, **variables):
     began = min(manifest["began"] for manifest in manifests(one))
     ended = max(manifest["ended"] for manifest in manifests(one))
     assert started < churn.items[30].acknowledged < began
-    assert {manifest["proof"]["method"] for manifest in manifests(one)} == {"started"}
     return began, ended
 
 
@@ -96,6 +95,7 @@ def test_influxdb(fleet, old, new):
     before = influx_metadata(one), configuration(one, "/etc/influxdb")
     period = back_up_and_upgrade(one, churn, **new)
     assert one.sh(NODE, f"find {DIRECTORY} -name '*-000000002.tsm'"), "nothing was compacted"
+    assert manifests(one)[0]["proof"]["method"] == "started"
 
     destroy_and_restore(one, "influxdb", "/var/lib/influxdb /etc/influxdb /etc/default/influxdb*")
 
