@@ -138,7 +138,7 @@ def test_the_downgrade_of_enterprise_ends_with_the_vendors_restore(fleet: Start)
     one = fleet(*enterprise.OPTIONS, "--version", "1.1.5", kind=enterprise.Enterprise, **variables)
     server = Influx(one.address("data1"))
     server.query("CREATE DATABASE kept")
-    server.write("kept", "autogen", ["early value=1i"])
+    server.write("kept", "autogen", ["early value=1i 1700000000000000000"])
     points = server.query("SELECT * FROM kept.autogen.early")
     upgrade = one.run()
     assert upgrade.code == 0, upgrade.text

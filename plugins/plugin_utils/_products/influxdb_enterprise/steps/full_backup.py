@@ -15,9 +15,10 @@ from .....module_utils._errors import FleetError
 from .....module_utils._text import plural
 from ...._node.checks import some
 from ...._node.product import FullBackup
+from ...._node.readiness import PROBE_SECONDS
 from ...._records.full_backup import BackupContents, BackupProof, BackupServer, CopiedBackup
 from ...influxdb.start import start_needs
-from ..node import META, is_enterprise
+from ..node import META, is_enterprise, ready
 from ..scope import ClusterNode
 from .cluster_restore import DUMP
 from .stage import influxd_ctl_options
@@ -38,7 +39,11 @@ def contents(db: ClusterNode) -> BackupContents:
             "InfluxDB Cluster has no full backup: its influxd-ctl lacks the commands backup and restore",
             remedy="do not set fleet_backup_dir for these hosts. Export the data with influx_inspect on each data node",
         )
-    server: BackupServer = {"service": node["service"]["name"], "members": sorted(db.inventory)}
+    server: BackupServer = {
+        "service": node["service"]["name"],
+        "ready": ready(node, "", PROBE_SECONDS),
+        "members": sorted(db.inventory),
+    }
     if _data_holder(db) == db.host.name:
         server["influxd_ctl"] = influxd_ctl_options(db)
         path = path_of(db.fleet.full_backup_dir, db.host.name, db.fleet.run.id)
