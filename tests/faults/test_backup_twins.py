@@ -85,7 +85,7 @@ def influx_metadata(one):
 @needs_real_servers
 @pytest.mark.parametrize(
     ("old", "new"),
-    [(V1, target("1.12.4", "influxdb_1.12.4-1_amd64.deb")), (OLD, target(NEW)), (V1, target(NEW))],
+    [(V1, target("1.12.4", "influxdb_1.12.4_amd64.deb")), (OLD, target(NEW)), (V1, target(NEW))],
     ids=["within_1", "within_2", "conversion"],
 )
 def test_influxdb(fleet, old, new):
@@ -112,7 +112,7 @@ def test_a_restore_by_hand(fleet):
     one = start(fleet, V1)
     churn = InfluxChurn(one.client())
     before = influx_metadata(one)
-    period = back_up_and_upgrade(one, churn, **target("1.12.4", "influxdb_1.12.4-1_amd64.deb"))
+    period = back_up_and_upgrade(one, churn, **target("1.12.4", "influxdb_1.12.4_amd64.deb"))
     commands = "\n".join(blocks("backup.md", "Restoring by hand"))
 
     one.sh(NODE, "set -e\n" + commands.replace("HOST/NAME", "*/*"))
@@ -147,6 +147,7 @@ def test_couchdb(fleet, nodes, old, new):
     couch.put("kept", "invoice", body={"_attachments": {"scan": {"content_type": "text/plain", "data": "c2Nhbg=="}}})
     couch.put("kept", "_local", "checkpoint", body={"sequence": 7})
     churn = CouchChurn(one.couches(list(one.hosts)))
+    one.variables["fleet_accept"] = ["clients-unchecked"]  # the lab logs no requests
     before = couch_contents(one), configuration(one, "/opt/couchdb/etc"), one.members()
     period = back_up_and_upgrade(one, churn, fleet_target_version=new, fleet_package=package(new))
     sign_up(one, "later")
