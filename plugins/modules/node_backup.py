@@ -157,7 +157,7 @@ reason:
   type: str
 """
 
-from ..module_utils._backup import listing, writing
+from ..module_utils._backup import listing, location, writing
 from ..module_utils._backup.contents import Contents, Size, measure
 from ..module_utils._backup.job import PATIENCE_SECONDS, Job, bounded
 from ..module_utils._backup.meter import Meter
@@ -210,7 +210,7 @@ POLL_SECONDS = 8
 def _follow(options, work):
     # type: (Dict[str, Any], Any) -> Dict[str, Any]
     patience = max(PATIENCE_SECONDS, 2 * options["reconnect_timeout"])
-    job = Job(options["state_dir"], "full-backup-job", options["bandwidth"], patience)
+    job = Job(options["state_dir"], location.JOB, options["bandwidth"], patience)
     return job.follow("{state} {name} {run}".format(**options), work, POLL_SECONDS)
 
 
