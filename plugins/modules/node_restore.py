@@ -123,10 +123,6 @@ restored:
   description: Whether the server that a restore of this backup has started still runs. Then no state changes anything.
   returned: unless O(state=absent)
   type: bool
-state:
-  description: The last state that the restore of this backup has reached.
-  returned: unless O(state=absent)
-  type: str
 aside:
   description: The directories with the former data and configuration.
   returned: unless O(state=absent)

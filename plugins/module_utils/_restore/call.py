@@ -4,7 +4,7 @@
 
 """One call of node_restore: inspects the node, or starts or follows the detached job that changes it.
 
-The job also holds the swap's lock, so the two never run together.
+After the preparation, the job also holds the swap's lock. Before that, a mount that hangs must not prevent a rollback.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -26,7 +26,7 @@ from .._swap.lease import Lease
 from .choice import KEYS, choose
 from .preparation import Preparation
 from .products import PRODUCTS
-from .record import REPLACED, STARTED, Record
+from .record import PREPARED, REPLACED, STARTED, Record
 from .restore import Restore, is_restored
 
 try:
@@ -110,17 +110,19 @@ class Call(object):
         if is_restored(backup, record, host) and not self.options["again"]:
             return _describe(backup, record, host)
 
-        if not self._swap_lock.take({"id": HOLDER, "state": self.options["state"], "pid": os.getpid()}):
+        if not self._swap_lock.is_free():
             raise self._busy()
         began = time.time()
         before = (record.fields, record.is_unfinished())
         try:
             host.node.service.adopt(os.getpid())
-            Lease(self.state_dir).end()
             restore = Restore(backup, record, host, meter)
             if self.options["state"] == "absent":
                 restore.abandon()
             else:
+                restore.prepare()
+            if self.options["state"] not in ("absent", PREPARED):
+                self._exclude_swaps()
                 restore.reach(self.options["state"])
         finally:
             host.node.service.release()
@@ -128,6 +130,12 @@ class Call(object):
             self._swap_lock.release()
         changed = before != (record.fields, record.is_unfinished())
         return dict(_describe(backup, record, host), changed=changed, seconds=round(time.time() - began, 2))
+
+    def _exclude_swaps(self):
+        # type: () -> None
+        if not self._swap_lock.take({"id": HOLDER, "state": self.options["state"], "pid": os.getpid()}):
+            raise self._busy()
+        Lease(self.state_dir).end()
 
     def _busy(self):
         # type: () -> FleetError
@@ -157,7 +165,6 @@ def _describe(backup, record, host):
         current=dict(host.current(), paths=existing),
         unfinished={} if unfinished is None else dict(unfinished, state=unfinished_state),
         restored=is_restored(backup, record, host),
-        state=record.state() if own else "",
         aside=own.get("aside", []),
         notes=own.get("notes", []),
         downtime=own.get("downtime"),

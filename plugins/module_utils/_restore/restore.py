@@ -77,16 +77,19 @@ class Restore(object):
         self.meter = meter
         self.manifest = backup["manifest"]
 
-    def reach(self, state):
-        # type: (str) -> None
-        """Do all that is missing up to a state."""
+    def prepare(self):
+        # type: () -> None
+        """Make sure that all which the rest of the restore needs is on the node."""
         record = self.record
         self._require_mounts()
         if record.is_unfinished() and record.fields.get("failure"):
             self._resume_return()
-        self._prepare()
-        if state == PREPARED:
-            return
+        self._provide_copies()
+
+    def reach(self, state):
+        # type: (str) -> None
+        """After prepare(), do all that is missing up to a later state."""
+        record = self.record
         if not record.has(BEGUN):
             self._begin()
         if not record.has(REPLACED):
@@ -161,7 +164,7 @@ class Restore(object):
 
     # Forward
 
-    def _prepare(self):
+    def _provide_copies(self):
         # type: () -> None
         record = self.record
         is_resumed = record.is_unfinished() and record.is_about(self.backup)
@@ -301,13 +304,17 @@ class Restore(object):
         remedy = remedy.format(error.remedy or "remove the cause")
         problem = "The restore failed: " + error.description
         if record["former"]["package_path"]:
+            failed_suffix = self._free_suffix()
+            was_started = record.has(STARTING)
             try:
-                record.save(failure=error.fields(), failed_suffix=self._free_suffix())
+                record.save(failure=error.fields(), failed_suffix=failed_suffix)
                 self._return()
             except Exception as second:
                 problem += ". The return to the former version failed too: " + _explained(second).problem
             else:
                 problem += ". The node serves its former version and data again"
+                if was_started:
+                    problem += ". The restored data is beside it, with the suffix " + failed_suffix
                 return FleetError(problem, remedy=remedy, changed=True, returned=True, **error.facts)
         aside = self._aside(record["suffix"])
         problem += ". It is unfinished"

@@ -331,6 +331,16 @@ def test_refusals_change_nothing(tmpdir):
     assert not server.starts
 
 
+def test_reading_the_storage_does_not_block_a_swap(tmpdir, monkeypatch):
+    server = Server(tmpdir)
+    seen = []
+    swap = Lock(str(server.state / "swap.lock"))
+    monkeypatch.setattr(preparation, "verify_listing", lambda *_arguments: seen.append(swap.is_free()))
+    server.restore_service = lambda _former: seen.append(swap.is_free())
+    server.restore()
+    assert seen == [True, False]
+
+
 def test_check_mode_writes_nothing(tmpdir):
     server = Server(tmpdir)
     before = contents(tmpdir)

@@ -1,0 +1,91 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""node_restore on damaged hosts, with real package managers and service managers."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+from test_cloudant_db import Cluster
+
+NODE = "influx1"
+COUNT = "curl -sG localhost:8086/query?db=d --data-urlencode 'q=SELECT count(v) FROM m'"
+WRITE = "curl -sf localhost:8086/write?db=d -d 'm v=1'"
+LEFTOVERS = "find /etc /opt /var/lib -name '*dbfleet-restore*' -o -name 'influxdb*.dpkg-*' -o -name '*.rpmnew'"
+
+
+def back_up(one, node):
+    one.sh(node, "mkdir /mnt/backups")
+    run = one.run(playbook="backup", fleet_backup_dir="/mnt/backups")
+    assert run.code == 0, run.text
+
+
+def restore(one, state="started", code=0):
+    options = {"state": state, "directory": "/mnt/backups", "host": "{{ inventory_hostname }}"}
+    play = {"hosts": "all", "gather_facts": False, "tasks": [{"dbfleet.upgrade.node_restore": options}]}
+    playbook = one.folder / "restore.yml"
+    playbook.write_text(json.dumps([play]))
+    run = one.run(playbook=str(playbook))
+    assert run.code == code, run.text
+    return run
+
+
+def points(one):
+    return json.loads(one.sh(NODE, COUNT))["results"][0]["series"][0]["values"][0][1]
+
+
+@pytest.mark.parametrize(
+    ("image", "purge"), [("oldhost", "dpkg --purge"), ("rhel8", "rpm -e")], ids=["oldhost", "rhel8"]
+)
+def test_influxdb_is_held_and_is_installed_for_another_uid(fleet, image, purge):
+    one = fleet("--image", image, "--data", "none")
+    one.sh(NODE, f"curl -sf localhost:8086/query -d 'q=CREATE DATABASE d' && {WRITE}")
+    back_up(one, NODE)
+    one.sh(NODE, WRITE)
+
+    restore(one, "replaced")
+    one.sh(NODE, "service influxdb start; ! pgrep -x influxd")
+    restore(one)
+    assert points(one) == 1
+
+    one.sh(
+        NODE,
+        f"uid=$(id -u influxdb); service influxdb stop; {purge} influxdb && userdel influxdb && useradd -r -u $uid other"
+        " && rm -rf /var/lib/influxdb /etc/influxdb /var/lib/dbfleet /var/log/influxdb /var/run/influxdb",
+    )
+    restore(one)
+    one.sh(NODE, WRITE)
+    assert points(one) == 2
+    assert not one.sh(NODE, f"{LEFTOVERS}; find /var/lib/influxdb -user other")
+
+
+def test_a_purged_couchdb_gets_its_own_configuration(fleet):
+    one = fleet("--product", "couchdb", kind=Cluster)
+    listing = "find /opt/couchdb/etc -type f -printf '%u %m ' -exec sha256sum {} ';' | sort"
+    before = one.sh("db1", listing)
+    back_up(one, "db1")
+    one.sh(
+        "db1",
+        "DEBIAN_FRONTEND=noninteractive dpkg --purge couchdb && rm -rf /opt/couchdb /var/lib/couchdb /var/lib/dbfleet",
+    )
+    restore(one)
+    assert one.sh("db1", listing) == before
+    assert not one.sh("db1", LEFTOVERS)
+
+
+def test_an_archive_whose_binary_is_gone(fleet):
+    one = fleet("--data", "none")
+    one.sh(NODE, f"curl -sf localhost:8086/query -d 'q=CREATE DATABASE d' && {WRITE}")
+    one.sh(
+        NODE,
+        "set -e; systemctl stop influxdb; mkdir /opt/db; cp /usr/bin/influxd /usr/bin/influx_inspect /opt/db;"
+        " sed s,/usr/bin/,/opt/db/, /lib/systemd/system/influxdb.service > /etc/systemd/system/influxdb.service;"
+        " dpkg -r influxdb; systemctl daemon-reload; systemctl start influxdb",
+    )
+    back_up(one, NODE)
+    one.sh(NODE, "systemctl stop influxdb; rm -r /opt/db /etc/systemd/system/influxdb.service /var/lib/influxdb")
+    restore(one)
+    assert points(one) == 1
