@@ -91,7 +91,7 @@ class ServerClone(object):
         paths = set()  # type: Set[str]
         for top in self._shard_tops:
             paths.update(shard.find(top))
-        return paths
+        return {path for path in paths if not path.startswith("lost+found/")}
 
     def _queue_names(self):
         # type: () -> List[List[str]]

@@ -25,6 +25,7 @@ from ..formats import column, encoding, keys
 from ..formats import shard as shards
 from ..formats.errors import parsing
 from ..formats.meta_file import content_of
+from ..formats.outline import Outline
 from ..formats.protobuf import encode, encode_bytes, fields, last_values, values_of
 from ..storage.field_index import CHANGE_TYPE, FIELD, INDEX, LOG, MAGIC, MEASUREMENTS, NAME, TYPE, log_entries
 
@@ -115,10 +116,13 @@ def _add_unlogged_fields(measurements, dirs, path):
     for measurement, encoded_fields in measurements.items():
         known.update((measurement, last_values(field)[NAME]) for field in encoded_fields)
     try:
+        # Nearly always nothing is missing, which the outline shows much sooner.
+        with parsing(path), Outline(dirs, path) as outline:
+            if all(_measurement_and_field(key) in known for key, _parts in outline.columns()):
+                return
         with parsing(path), shards.Shard(dirs, path) as shard:
             for key, parts in shard.columns():
-                series, _separator, field = key.partition(keys.SEPARATOR)
-                measurement, _tags = keys.parse_series(keys.measurement_of(series))
+                measurement, field = _measurement_and_field(key)
                 if (measurement, field) in known:
                     continue
                 for value_type in column.value_types(parts):
@@ -127,6 +131,13 @@ def _add_unlogged_fields(measurements, dirs, path):
                     known.add((measurement, field))
     except (FleetError, EnvironmentError):  # the trial then reports the other fields as lost
         return
+
+
+def _measurement_and_field(key):
+    # type: (bytes) -> Tuple[bytes, bytes]
+    series, _separator, field = key.partition(keys.SEPARATOR)
+    measurement, _tags = keys.parse_series(keys.measurement_of(series))
+    return measurement, field
 
 
 def _stored_types(names, dirs, path):

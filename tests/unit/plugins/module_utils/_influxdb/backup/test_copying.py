@@ -169,6 +169,12 @@ def test_links_are_followed_and_parts_may_be_nested(server, tmpdir):
         server.copy("unmounted")
 
 
+def test_lost_and_found_is_no_database(server):
+    expected = content_of(server.live)
+    server.change({"data/lost+found/#12/3/1-1.tsm": b"former"})
+    assert server.copy() == expected
+
+
 def test_the_log_of_a_field_index_is_merged(server):
     server.change({SHARD + "fields.idxl": struct.pack("<QQ", 0, 12) + b"\x0a\x0a\x0a\x01m\x12\x05\x0a\x01w\x10\x01"})
     assert [path for path in server.copy() if "fields" in path] == [SHARD + "fields.idx"]
