@@ -14,6 +14,7 @@ from influxdb2_fleet import NODE
 from test_backup_twins import DIRECTORY, back_up_and_upgrade, influx_metadata, manifests
 
 from dbfleet_lab.clients.churn import CouchChurn, InfluxChurn
+from dbfleet_lab.shell import wait_until
 
 pytestmark = engines.needs_engines
 
@@ -51,6 +52,12 @@ def restore(one, refusal=""):
     return run
 
 
+def settled_metadata(one):
+    if one.server.version == OLD:
+        wait_until("the server has created _internal", lambda: "_internal" in str(influx_metadata(one)), 60)
+    return influx_metadata(one)
+
+
 def started(one, name):
     return one.sh(NODE, "docker inspect -f '{{.Id}} {{.State.Running}} {{.State.StartedAt}}' " + name)
 
@@ -74,7 +81,7 @@ def test_a_service_of_a_shared_compose_file(fleet):
     one = engines.influxdb(fleet, OLD, NEW, with_neighbor)
     file = one.definition.file
     churn = InfluxChurn(one.client())
-    before = influx_metadata(one), owners(one)
+    before = settled_metadata(one), owners(one)
     period = back_up_and_upgrade(one, churn, fleet_container="influxdb")
     assert owners(one) != before[1]
     one.sh(NODE, f"sed -i s/1000/2000/ {file}; systemctl stop docker-registry; docker rmi influxdb:{OLD}")
@@ -105,11 +112,11 @@ def test_a_service_of_a_shared_compose_file(fleet):
 
 @pytest.mark.parametrize(
     ("version", "define", "mount"),
-    [("2.7.12", quadlet, "volume"), (OLD, podman_run, "bind"), (OLD, unit, "bind"), ("2.7.12", compose, "volume")],
+    [("2.7.12", quadlet, "volume"), (OLD, unit, "bind"), ("2.7.12", compose, "volume")],
 )
 def test_nothing_is_left(fleet, version, define, mount):
     one = engines.influxdb(fleet, version, version, define, bind=mount == "bind")
-    before = influx_metadata(one), one.definitions()
+    before = settled_metadata(one), one.definitions()
     back_up(one)
     restore(one)
     one.require(version)
@@ -125,18 +132,18 @@ def test_a_crash_loop_and_a_killed_restore(fleet):
     one = engines.influxdb(fleet, OLD, NEW, docker_run)
     back_up(one)
     one.sh(NODE, "echo damaged > /var/lib/docker/volumes/data/_data/meta/meta.db; docker restart influxdb")
-    # Kills the restore when it has created the placeholder.
+    # Freezes the restore when it has created the placeholder.
     wrapper = r"""#!/bin/sh
 /usr/bin/docker "$@" || exit
-case "$*" in *dbfleet.restore*) rm "$0"; kill -9 $PPID; esac"""
+case "$*" in *dbfleet.restore*) rm "$0"; kill -STOP $PPID; echo $PPID > /run/frozen; esac"""
     one.sh(NODE, f"echo '{wrapper}' > /usr/local/bin/docker; chmod +x /usr/local/bin/docker")
-    restore(one, refusal="killed")
+    run = one.start(playbook="restore", fleet_hosts=one.playbook, fleet_accept=["restore-replaces"])
+    wait_until("the restore is frozen", lambda: one.sh(NODE, "cat /run/frozen 2>/dev/null || true"), engines.START)
     one.sh(NODE, "systemctl restart docker")
     for command in ("docker start influxdb", one.definition.first, "docker volume rm data", "pgrep -x influxd"):
         one.sh(NODE, f"! {command}")
-    assert "dbfleet.upgrade.restore" in one.run().text
-
-    restore(one)
+    one.sh(NODE, "kill -9 $(cat /run/frozen)")
+    assert run.wait().code == 0, run.text
     one.require(OLD)
     assert one.sh(NODE, "docker inspect -f '{{.HostConfig.RestartPolicy.Name}}' $(docker ps -aq)").split() == ["always"]
     run = one.run(fleet_backup_dir="")

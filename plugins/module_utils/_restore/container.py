@@ -29,7 +29,7 @@ from .._container.service import EngineService, Processes, UnitService
 from .._errors import FleetError, name_list
 from .._host import files, links
 from .._host.paths import os_path
-from .._host.store import read_json, write_json
+from .._host.store import make_dir, read_json, write_json
 from .._influxdb.snapshot.placement import Mounts
 from .._packages.lock import PackageLock
 from .._runtime import current, view
@@ -51,6 +51,14 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 MODEL = "next-container.json"
 """In the restore's workspace."""
+
+
+def _definitions_locked():
+    # type: () -> Any
+    """Return a lock among the host's restores. One must not rely on a shared file that another has only lent."""
+    directory = os.path.join(view.DIRECTORY, ".restores")  # no container can have this name
+    make_dir(directory)
+    return view.locked(directory)
 
 
 class _Packages(object):
@@ -202,7 +210,7 @@ class ContainerHost(Host):
         # type: (str) -> None
         self._require_replaceable(workspace)
         self._provide()
-        with self._lent_files():
+        with _definitions_locked(), self._lent_files():
             self._require_definition(workspace)
 
     def _provide(self):
@@ -338,7 +346,9 @@ class ContainerHost(Host):
         model["references"] = model.get("references", []) + [image_of(model["container"])]
         model["container"]["ImageName"] = reference
         self.container.model = model
-        if self._put_back_files() and self._unit and self.container.selection["enabled"]:
+        with _definitions_locked():
+            created = self._put_back_files()
+        if created and self._unit and self.container.selection["enabled"]:
             self.node.service.enable()
         definition = recreation.definition_like(self.container, model)
         if definition.files:

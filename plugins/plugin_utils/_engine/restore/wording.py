@@ -26,7 +26,8 @@ def loss(member: str, cluster: Cluster, is_online: bool) -> Finding:
         paths = found["current"]["paths"]
         data = [path for path in paths if path not in found["manifest"]["configuration"]]
         if data:
-            sentences.append(f"The current data in {names(data, len(data))} moves to PATH.dbfleet-newer-N")
+            where = "aside" if found["manifest"]["server"].get("container") else "to PATH.dbfleet-newer-N"
+            sentences.append(f"The current data in {names(data, len(data))} moves {where}")
         if data != paths:
             sentences.append("The current configuration is saved in the state directory")
     remedy = f"add {REPLACES} to fleet_accept"

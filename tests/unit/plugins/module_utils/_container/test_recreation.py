@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._container import backup, pinning, recreation
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._container import backup, inspection, pinning, recreation
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._container.placeholder import HeldContainer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
@@ -116,3 +116,10 @@ def test_the_mounts_and_files_of_a_backup(tmpdir):
     options = backup.adapted(container, dict(options, supporting=["/view/etc/db/key.pem"]))
     assert options["configuration"] == [str(tmpdir / "etc")]
     assert set(options["supporting"]) == {str(tmpdir / name) for name in ("key.pem", "compose.yml", "db.vars", "init")}
+
+
+def test_detection_names_an_unfinished_restore(tmpdir, monkeypatch):
+    monkeypatch.setattr(inspection.os, "geteuid", lambda: 0)
+    tmpdir.join("restore-unfinished.json").write('{"name": "first"}')
+    with pytest.raises(FleetError, match="The restore of the backup first is unfinished"):
+        inspection.inspect({"state_dir": str(tmpdir)}, check_mode=False)
