@@ -106,14 +106,13 @@ def package(container, record_path):
     described, image = container.described()
     definition = definition_of(container)
     names = [mount["Name"] for mount in described["Mounts"] if mount["Type"] == "volume"]
+    networks = {name: engine.inspect("network", name) for name in networks_of(described) if has_network(engine, name)}
     description = {
         "container": described,
         "image": image,
         "invocation": container.invocation(),
         "volumes": [engine.inspect("volume", name) for name in sorted(set(names)) if not ANONYMOUS.match(name)],
-        "networks": {
-            name: engine.inspect("network", name) for name in networks_of(described) if has_network(engine, name)
-        },
+        "networks": networks,
         "variables": start_variables.read(container.selection),
         "reference": definition.reference(),
         "files": _with_named_files(definition.files),

@@ -40,7 +40,9 @@ class HeldContainer(Container):
     def inspect(self):
         # type: () -> Dict[str, Any]
         described = super(HeldContainer, self).inspect()
-        return {} if described and LABEL in labels(described) else described
+        if described and LABEL in labels(described):
+            return {}
+        return described
 
     def saved(self):
         # type: () -> Dict[str, Any]
