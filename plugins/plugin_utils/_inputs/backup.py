@@ -17,7 +17,7 @@ def backup_directory(value: object) -> str:
         return ""
     path = str(value)
     if not path.startswith("/") or ".." in path.split("/") or not path.isprintable():
-        raise FleetError(f"fleet_backup_dir is {path!r}", "an absolute path on the node, without ..")
+        raise FleetError(f"fleet_backup_dir is {path!r}", "an absolute path on the node, without '..'")
     return posixpath.normpath("/" + path.lstrip("/"))
 
 
