@@ -79,7 +79,9 @@ def influx_metadata(one):
     with closing(one.client()) as client:
         if influxdb2_api.is_v2(client):
             return influxdb2_api.metadata(client)
-        return [client.query(f"SHOW {kind}") for kind in ("USERS", "CONTINUOUS QUERIES", "SUBSCRIPTIONS")]
+        answers = [client.query(f"SHOW {kind}") for kind in ("USERS", "CONTINUOUS QUERIES", "SUBSCRIPTIONS")]
+    # A new server creates _internal after ten seconds.
+    return [series for answer in answers for series in answer if series.get("name") != "_internal"]
 
 
 @needs_real_servers
