@@ -154,16 +154,19 @@ def _describe(backup, record, host):
     manifest = backup["manifest"]
     paths = [os_path(path) for path in sorted(manifest["data"].values()) + manifest["configuration"]]
     existing = [path_text(path) for path in paths + host.product.superseded_data() if os.path.lexists(path)]
-    unfinished = run_state.unfinished_restore(record.state_dir)
-    own = record.fields if record.is_about(backup) else {}
-    # Until its records are complete, a started node still needs the last call.
-    unfinished_state = REPLACED if record.has(STARTED) else record.state()
+    unfinished = run_state.unfinished_restore(record.state_dir) or {}
+    if unfinished:
+        # Until its records are complete, a started node still needs the last call.
+        unfinished["state"] = REPLACED if record.has(STARTED) else record.state()
+    own = {}  # type: Dict[str, Any]
+    if record.is_about(backup):
+        own = record.fields
     return dict(
         backup,
         changed=False,
         finished=True,
         current=dict(host.current(), paths=existing),
-        unfinished={} if unfinished is None else dict(unfinished, state=unfinished_state),
+        unfinished=unfinished,
         restored=is_restored(backup, record, host),
         aside=own.get("aside", []),
         notes=own.get("notes", []),

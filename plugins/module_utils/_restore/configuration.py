@@ -26,6 +26,11 @@ from . import listing
 from .host import Host  # noqa: F401 (read by type comments)
 from .record import Record  # noqa: F401 (read by type comments)
 
+try:
+    from typing import List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
 
 class Configuration(object):
     """The configuration of a prepared restore. Each method can be repeated."""
@@ -49,7 +54,7 @@ class Configuration(object):
         """Copy all that the restore or a package script may change, and record what happens to each path."""
         in_backup = self._replaced + self._supporting
         added = self._absent + self._host.added_files()
-        removed = [path for path in added if not any(is_below(path, top) for top in in_backup)]
+        removed = [path for path in added if not _is_covered(path, in_backup)]
         present = [path for path in self._supporting if os.path.exists(path)]
         kept = [path for path in present if not self._host.defines_service(path)]
         taken = [path for path in in_backup if path not in kept]
@@ -127,9 +132,14 @@ class Configuration(object):
                 continue
             if is_services_parent:
                 listing.give(links.resolve(path), owner, entry["mode"])
-            elif any(is_below(path, top) for top in placed):
+            elif _is_covered(path, placed):
                 listing.give(path, owner, entry["mode"])
             elif path in self._record["kept"]:
                 current = files.ownership(path)
                 if (current["uid"], current["gid"]) == (entry["uid"], entry["gid"]):
                     listing.give(links.resolve(path), owner, current["mode"])
+
+
+def _is_covered(path, tops):
+    # type: (str, List[str]) -> bool
+    return any(is_below(path, top) for top in tops)

@@ -78,7 +78,9 @@ class Host(object):
     def _rivals(self, name):
         # type: (str) -> List[str]
         """Return the packages that must go before one is installed."""
-        return [] if self._binary else [other for other in self.product.packages if other != name]
+        if self._binary:
+            return []
+        return [other for other in self.product.packages if other != name]
 
     def _installed_name(self):
         # type: () -> str
@@ -104,7 +106,9 @@ class Host(object):
         # type: () -> List[int]
         """Return what identifies the server's process, or [] if there is none."""
         process = self.control.server_process(self.node.service.state())
-        return [process.pid, process.ticks] if process else []
+        if not process:
+            return []
+        return [process.pid, process.ticks]
 
     def observe(self, directories):
         # type: (List[str]) -> Dict[str, Any]

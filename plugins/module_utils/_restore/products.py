@@ -91,7 +91,9 @@ class CouchDB(Product):
         # type: () -> Dict[str, str]
         reply = self.node.run_command(["debconf-communicate"], data="GET {0}\n".format(DEBCONF_QUESTION))
         code, _space, mode = reply.out.strip().partition(" ")
-        return {DEBCONF_QUESTION: mode} if code == "0" else {}
+        if code != "0":
+            return {}
+        return {DEBCONF_QUESTION: mode}
 
     @contextlib.contextmanager
     def installing(self, answers):

@@ -202,7 +202,9 @@ class Restore(object):
         record = self.record
         self.meter.begin("saving the installed version")
         directories = [place.directory for place in record.places()]
-        mounts = [point for point in procfs.mounts() if any(is_below(path, point) for path in directories)]
+        mounts = []  # type: List[str]
+        for path in directories:
+            mounts += [point for point in procfs.mounts() if is_below(path, point)]
         former = self.host.observe(directories)
         is_single = len(self.manifest["server"]["members"]) <= 1
         former["package_path"] = ""
@@ -281,7 +283,8 @@ class Restore(object):
         # type: (Any, str) -> float
         self._show(activity)
         paths = [place.live for place in self.record.places()] + self.record.fields.get("saved", [])
-        return self.host.start(probe, [path for path in paths if os.path.exists(path)], lambda: self._show(activity))
+        existing = [path for path in paths if os.path.exists(path)]
+        return self.host.start(probe, existing, lambda: self._show(activity))
 
     def _finish(self):
         # type: () -> None
