@@ -99,7 +99,8 @@ def test_the_reference_needs_no_registry(former, restored):
     assert pinning.offline_reference(Engine(), {"reference": former, "version": "1.8.10", "id": "old"}) == restored
 
 
-def test_the_mounts_and_files_of_a_backup(tmpdir):
+def test_the_mounts_and_files_of_a_backup(tmpdir, monkeypatch):
+    monkeypatch.setattr(backup, "OF_THE_HOST", ("/proc",))  # tmpdir can be in /dev/shm
     tmpdir.join("compose.yml").write("env_file:\n  - ./db.vars\n")
     tmpdir.ensure("db.vars")
     tmpdir.ensure("large/file").write("x" * (2 << 20))
