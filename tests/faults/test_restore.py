@@ -140,6 +140,7 @@ def test_the_downgrade_of_enterprise_ends_with_the_vendors_restore(fleet: Start)
     server.query("CREATE DATABASE kept")
     server.write("kept", "autogen", ["early value=1i 1700000000000000000"])
     points = server.query("SELECT * FROM kept.autogen.early")
+    server.close()  # it restarts
     upgrade = one.run()
     assert upgrade.code == 0, upgrade.text
     assert set(causes(one.run(**ACCEPTED))) == {"package"}
