@@ -1,6 +1,12 @@
 ---
-release_summary: Checks no longer run users' queries on a live server. A rollout survives slow hosts, frozen hosts and canceled jobs. Read the porting guide.
+release_summary: >-
+  Full backups can be written, proved and restored.
+  Checks no longer run users' queries on a live server. A rollout survives slow hosts, frozen hosts and canceled jobs. Read the porting guide.
 minor_changes:
+  - With ``fleet_backup_dir``, an upgrade of InfluxDB or CouchDB first writes and proves a full backup. Plans and reports have ``full_backup``.
+  - The playbook ``backup`` writes one without an upgrade, and ``restore`` returns hosts to it, also in containers.
+  - An upgrade across CouchDB 2.3 or 3.0 takes a full backup by default if there is room.
+  - influxdb_metastore_backup - saves a deleted metastore from the running server.
   - If a server stops or restarts while a run only inspects it, the result says so first (``server-interrupted``).
   - The plan of a conversion to InfluxDB 2 names the replacement of ``influxd backup``.
   - Between InfluxDB 0.x and 1.x, the plan names the clients that depend on the name of a new database's policy, or that send ``IF NOT EXISTS``.
@@ -34,6 +40,9 @@ minor_changes:
 security_fixes:
   - Wider access fails the node even if it looks like an edit during the run. A package's start script could turn off authentication.
 bugfixes:
+  - CouchDB - preflight refuses a rolling upgrade whose new Erlang cannot connect to the old. It left the first member stopped.
+  - couchdb_maintenance, cloudant_maintenance - refuse ``enabled`` beside a frozen member, and return a node to service if they fail.
+  - influxdb_cluster_restore - needs no ``anti-entropy-unchecked`` before Enterprise 1.3.
   - Before ansible-core 2.19, a lookup in the connection variables of a peer or delegate no longer sees the variables of another host.
   - A node that is lost in its last hooks no longer counts as a success, which let the next member of its cluster be drained too.
   - "``fleet_direction`` is defined in every hook of an upgrade."
