@@ -219,7 +219,7 @@ def _check(options, image_bytes):
     backup = writing.Backup(options)
     contents = Contents(options)
     measured = measure(contents.tops() + contents.package, Meter())
-    size = Size(measured.length + image_bytes, measured.on_disk + image_bytes)
+    size = Size(measured.length + image_bytes, measured.on_disk + image_bytes, measured.largest_file)
     return bounded(lambda: backup.check(contents, size), backup.directory)
 
 

@@ -54,6 +54,13 @@ def test_the_playbook_backs_up_a_whole_cluster_or_nothing(fleet):
     assert three.sh("db1", "find /var/lib/dbfleet -name '*.deb'") == ""
 
 
+def test_a_slice_without_the_first_host_is_backed_up(fleet):
+    two = start(fleet, "--nodes", "2")
+    run = two.run(playbook="backup", fleet_slice="2/2")
+    assert run.code == 0, run.text
+    assert [len(names) for names in backups(two)] == [0, 1]
+
+
 def test_a_cluster_keeps_the_backup_from_before_its_first_change(fleet):
     three = couchdb(fleet)
     limited = three.run("--limit", "db1")

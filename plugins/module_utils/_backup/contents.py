@@ -21,7 +21,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-Size = collections.namedtuple("Size", ["length", "on_disk"])
+Size = collections.namedtuple("Size", ["length", "on_disk", "largest_file"])
 ENTRY_BYTES = 4096
 """The allowance for a directory, or for the last block of a file and its lines in the lists."""
 
@@ -92,6 +92,7 @@ def measure(paths, meter):
     """Estimate the size of a copy of files and directories. Links are followed, but each directory counts once."""
     length = 0
     on_disk = 0
+    largest = 0
     visited = set()
     pending = list(paths)
     while pending:
@@ -101,11 +102,13 @@ def measure(paths, meter):
             info = os.stat(path)
             if not os.path.isdir(path):
                 length += info.st_size
-                on_disk += allocated(info)
+                file_bytes = allocated(path, info)
+                on_disk += file_bytes
+                largest = max(largest, file_bytes)
             elif (info.st_dev, info.st_ino) not in visited:
                 visited.add((info.st_dev, info.st_ino))
                 pending += [os.path.join(path, name) for name in os.listdir(path)]
         except OSError:  # removed meanwhile; the copy reports any other cause
             continue
         on_disk += ENTRY_BYTES
-    return Size(length, on_disk)
+    return Size(length, on_disk, largest)

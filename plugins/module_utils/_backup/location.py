@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import os
 import re
 import stat
@@ -19,7 +20,7 @@ from .._host.paths import list_dir, os_path, path_text
 from .._runtime.layout import is_below
 
 try:
-    from typing import Iterable, List, Set  # noqa: F401 (read by type comments)
+    from typing import Iterable, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -36,6 +37,12 @@ SQUASHED_ROOT = (99, 65534, 4294967294)
 """The ids of nobody, to whom NFS gives root's files by default."""
 FSTAB = "/etc/fstab"
 MOUNTS = "/proc/self/mounts"
+SMB = ("cifs", "smb3")
+NFS = ("nfs", "nfs4")
+SMB_OWN_MODES = frozenset(["unix", "posix", "cifsacl", "modefromsid", "idsfromsid", "dynperm", "multiuser"])
+"""With these options, uid and dir_mode need not apply to a new directory."""
+
+Mount = collections.namedtuple("Mount", ["point", "kind", "options"])
 
 
 def host_directory(directory, host):
@@ -75,9 +82,8 @@ def require_directory(directory):
 def require_mounted(directory):
     # type: (str) -> None
     """Refuse a bare mount point. The backup would fill the local disk, and vanish below the mount later."""
-    real = os.path.realpath(os_path(directory))
-    declared = [point for point in _mount_points(FSTAB) if is_below(real, point)]
-    mounted = [point for point in _mount_points(MOUNTS) if is_below(real, point)]
+    declared = [mount.point for mount in _mounts_above(directory, FSTAB)]
+    mounted = [mount.point for mount in _mounts_above(directory, MOUNTS)]
     if not declared or not mounted:
         return
     nearest = max(declared, key=len)
@@ -86,14 +92,28 @@ def require_mounted(directory):
         raise FleetError(problem, remedy="mount it, or choose another fleet_backup_dir", reason="directory")
 
 
-def _mount_points(table):
-    # type: (str) -> Set[str]
+def _mounts_above(path, table):
+    # type: (str, str) -> List[Mount]
+    """Return the mounts of a table that contain a path, the nearest last."""
     if not os.path.exists(table):
-        return set()
+        return []
     with open(table, "rb") as lines:
         rows = [line.split() for line in lines if not line.lstrip().startswith(b"#")]
-    points = [row[1].replace(b"\\040", b" ") for row in rows if len(row) > 1]
-    return {os.path.normpath(os_path(point.decode("utf-8", "replace"))) for point in points}
+    real = os.path.realpath(os_path(path))
+    mounts = []
+    for row in rows:
+        columns = [column.decode("utf-8", "replace") for column in row] + [""] * 4  # fstab may have fewer
+        _source, escaped, kind, options = columns[:4]
+        point = os.path.normpath(os_path(escaped.replace("\\040", " ")))
+        if is_below(real, point):
+            mounts.append(Mount(point, kind, options.split(",")))
+    return sorted(mounts, key=lambda mount: len(mount.point))
+
+
+def _mount_of(path):
+    # type: (str) -> Mount
+    mounts = _mounts_above(path, MOUNTS)
+    return mounts[-1] if mounts else Mount("/", "", [])
 
 
 def require_apart(directory, paths):
@@ -123,12 +143,35 @@ def require_private(path, forbidden=stat.S_IWGRP | stat.S_IWOTH):
     A backup has secrets, and a package that a restore installs as root.
     """
     info = os.stat(path)
-    is_own = info.st_uid in (0, os.geteuid()) + SQUASHED_ROOT
-    if is_own and not info.st_mode & forbidden:
+    _require_private(path, info.st_uid, stat.S_IMODE(info.st_mode), forbidden)
+
+
+def require_private_share(directory):
+    # type: (str) -> None
+    """Refuse an SMB mount whose options would open a new backup to other users."""
+    mount = _mount_of(directory)
+    if mount.kind not in SMB or SMB_OWN_MODES.intersection(mount.options):
         return
-    raise FleetError(
-        "{0} belongs to uid {1}, and has mode {2:04o}".format(path_text(path), info.st_uid, stat.S_IMODE(info.st_mode)),
-        "a directory of root with mode 0700",
-        "correct that with chown and chmod, or in the mount's options, such as uid=0,dir_mode=0700 for SMB",
-        reason="directory",
-    )
+    values = dict(option.split("=", 1) for option in mount.options if "=" in option)
+    uid = int(values.get("uid", "0"))
+    mode = int(values.get("dir_mode", "0700"), 8)
+    _require_private(mount.point, uid, mode, forbidden=stat.S_IRWXG | stat.S_IRWXO)
+
+
+def _require_private(path, uid, mode, forbidden):
+    # type: (str, int, int, int) -> None
+    is_own = uid in (0, os.geteuid()) + SQUASHED_ROOT
+    if is_own and not mode & forbidden:
+        return
+    kind = _mount_of(path).kind
+    if kind in SMB:
+        remedy = "mount it with uid=0,dir_mode=0700"
+    elif kind in NFS and not is_own:
+        remedy = (
+            "on the NFS server, export it with anonuid=65534, or with no_root_squash and without all_squash,"
+            " and give this directory to that user with chown -R"
+        )
+    else:
+        remedy = "correct that with chown and chmod, or in the mount's options"
+    problem = "{0} belongs to uid {1}, and has mode {2:04o}".format(path_text(path), uid, mode)
+    raise FleetError(problem, "a directory of root with mode 0700", remedy, reason="directory")

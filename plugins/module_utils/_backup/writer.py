@@ -35,12 +35,29 @@ NOT_STORED = (errno.EPERM, errno.EACCES, errno.EINVAL, errno.EOPNOTSUPP, errno.E
 """How a storage refuses owners, modes or links."""
 PERMISSIONS = 0o777
 STAT_BLOCK_BYTES = 512
+SEEK_DATA = 3
+SEEK_HOLE = 4
 
 
-def allocated(info):
-    # type: (os.stat_result) -> int
-    """Return the bytes that a file occupies, without its holes."""
-    return min(info.st_size, STAT_BLOCK_BYTES * info.st_blocks)
+def allocated(path, info):
+    # type: (str, os.stat_result) -> int
+    """Return the bytes of a file without its holes. Few blocks can also mean that its file system compresses it."""
+    if not stat.S_ISREG(info.st_mode) or STAT_BLOCK_BYTES * info.st_blocks >= info.st_size:
+        return info.st_size
+    descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
+    total = 0
+    end = 0
+    try:
+        while end < info.st_size:
+            start = os.lseek(descriptor, end, SEEK_DATA)
+            end = os.lseek(descriptor, start, SEEK_HOLE)
+            total += end - start
+    except OSError as error:
+        if error.errno != errno.ENXIO:  # which means that only a hole is left
+            return info.st_size
+    finally:
+        os.close(descriptor)
+    return min(total, info.st_size)
 
 
 class Writer(object):
@@ -172,7 +189,7 @@ class Writer(object):
         self._sums.write(_sum_line(digest, name))
         self.totals["files"] += 1
         self.totals["bytes"] += size
-        self.totals["allocated_bytes"] += allocated(info)
+        self.totals["allocated_bytes"] += allocated("/proc/self/fd/{0}".format(reader.fileno()), info)
 
     def _add_link(self, path, info):
         # type: (str, os.stat_result) -> None

@@ -37,6 +37,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 UNFINISHED = "full-backup-unfinished.json"
 HEADROOM = 0.1
 """The share of the data's size that must stay free if the backup is on the server's disk."""
+COMPACTION_FACTOR = 2
+"""CouchDB asks for twice a file's size to compact it. A default backup must leave that too."""
 MAKE_ROOM = "free some, for example by deleting old backups, or choose another fleet_backup_dir"
 
 
@@ -61,6 +63,8 @@ class Backup(object):
         shares_disk = any(free_space(path)["device"] == disk["device"] for path in contents.data.values())
         if shares_disk:
             needed += int(HEADROOM * size.on_disk)
+        if shares_disk and self._is_default():
+            needed += COMPACTION_FACTOR * size.largest_file
         leftover = unfinished(self.state_dir)
         if leftover and free_space(leftover)["device"] == disk["device"]:
             disk["free"] += measure([leftover], Meter()).on_disk
@@ -71,15 +75,20 @@ class Backup(object):
             raise FleetError(problem, byte_size(needed), MAKE_ROOM, reason="space", **figures)
         return dict(figures, changed=True, path=path_text(self.path))
 
+    def _is_default(self):
+        # type: () -> bool
+        return os.path.normpath(os_path(self.directory)) == os.path.join(self.state_dir, location.IN_STATE_DIR)
+
     def _require_location(self, contents):
         # type: (Contents) -> None
         own_directory = path_text(os.path.dirname(self.path))  # in /var/lib, that of a host "influxdb" is its data
         location.require_apart(own_directory, contents.tops())
-        if os.path.normpath(os_path(self.directory)) == os.path.join(self.state_dir, location.IN_STATE_DIR):
+        if self._is_default():
             return
         location.require_lasting(own_directory, self.state_dir)
         location.require_directory(self.directory)
         location.require_mounted(self.directory)
+        location.require_private_share(self.directory)
         parent = os.path.dirname(self.path)
         if os.path.exists(parent):
             location.require_private(parent)

@@ -6,6 +6,7 @@
 
 A cluster is restored from one backup of all its members. So a run writes one only if it has every member, and none has
 begun the upgrade. Otherwise it relies on the newest one of the running versions, which thus stays the newest.
+It also does so if a default backup is impossible, or if it has a deadline and an earlier backup has outlasted one.
 
 A requested backup that is impossible is an error. A default one is left out with a warning, and so is that of a cluster
 with an interrupted member, which may be out of service. Only mounts of the same name are known to be shared.
@@ -13,6 +14,7 @@ with an interrupted member, which may be out of service. Only mounts of the same
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping, Sequence
 
 from ...module_utils._errors import FleetError
@@ -21,7 +23,7 @@ from .._node.full_backup import FINDING, error_finding
 from .._records import Finding, HostVars
 from .._records.full_backup import BackupSurvey, FinishedBackup
 from .._records.plan import PlannerNode, PlanRecord
-from .._report.formatting import size, timestamp
+from .._report.formatting import seconds, size, timestamp
 from .._versions import same
 
 RESTORE = "to undo it, run dbfleet.upgrade.restore, which returns to the full backup without the writes since"
@@ -49,7 +51,8 @@ def shortages(surveys: Mapping[str, BackupSurvey]) -> dict[str, FleetError]:
 class BackupPlan:
     """Adds its findings and side effects to the planner's nodes."""
 
-    def __init__(self, nodes: Sequence[PlannerNode], hostvars: HostVars) -> None:
+    def __init__(self, nodes: Sequence[PlannerNode], hostvars: HostVars, has_deadline: bool = False) -> None:
+        self._has_deadline = has_deadline
         self._nodes = {node["name"]: node for node in nodes}
         self._hostvars = hostvars
         self._surveys: dict[str, BackupSurvey] = {}
@@ -97,16 +100,14 @@ class BackupPlan:
         errors = {name: self._surveys[name]["error"] for name in surveyed if "error" in self._surveys[name]}
         present = [self._nodes[name] for name in members if name in self._nodes]
         is_resumed = any(self._is_resumed(node) for node in present)
-        if not others and not is_resumed:
-            if errors:
-                self._omit(errors)
-            else:
-                self._to_write.append(members)
+        can_write = not others and not is_resumed
+        may_be_drained = any(node["hooks_pending"] for node in present)
+        prefers_earlier = may_be_drained or self._is_too_slow(surveyed, members) or self._lacks_default(errors)
+        if (prefers_earlier or not can_write) and self._reuse(surveyed, members):
             return
-
-        if self._reuse(surveyed, members):
-            return
-        if is_resumed:
+        if can_write and not errors:
+            self._to_write.append(members)
+        elif is_resumed:
             problem = "The interrupted upgrade goes first, and there is no full backup from before it"
             error = FleetError(problem, remedy="run dbfleet.upgrade.backup afterwards")
             self._omit({name: errors.get(name, error_finding(error)) for name in surveyed}, is_optional=True)
@@ -122,7 +123,19 @@ class BackupPlan:
 
     def _is_resumed(self, node: PlannerNode) -> bool:
         facts = self._hostvars[node["name"]]
-        return bool(node["unfinished"] or node["hooks_pending"] or facts.get("fleet_found_out"))
+        is_past_swap = node["hooks_pending"] and node["name"] not in self._surveys
+        return bool(node["unfinished"] or is_past_swap or facts.get("fleet_found_out"))
+
+    def _is_too_slow(self, surveyed: list[str], members: list[str]) -> bool:
+        """Return whether a further backup would probably use up this run too."""
+        earlier: list[FinishedBackup] = []
+        for name in surveyed:
+            earlier += _usable_backups(self._surveys[name], members).values()
+        return self._has_deadline and any(backup["proof"].get("after_deadline") for backup in earlier)
+
+    def _lacks_default(self, errors: Mapping[str, Finding]) -> bool:
+        """Return whether a backup is impossible, and nobody has asked for it."""
+        return bool(errors) and all(self._surveys[name]["is_default"] for name in errors)
 
     def _reuse(self, surveyed: list[str], members: list[str]) -> bool:
         """Choose the newest backup that all these members have of their versions. Return whether there is one."""
@@ -134,9 +147,13 @@ class BackupPlan:
             return False
         newest = common[-1]
         began = min(backups[newest]["began"] for backups in usable.values())
+        age = seconds(max(0, time.time() - began))
         message = (
             f"This run writes no full backup, and relies on {newest}, which has the writes until {timestamp(began)}"
+            f" ({age} ago)"
         )
+        if unchecked := [name for name in members if name not in surveyed]:
+            message += f". A restore needs it on every member, which was not checked on {some(unchecked)}"
         remedy = "if that is too old and no member has changed yet, first run dbfleet.upgrade.backup on all members"
         for name in surveyed:
             self.reused[name] = {**usable[name][newest], "reused": True}
@@ -155,9 +172,12 @@ class BackupPlan:
         surveys = {}
         for members in self._to_write:
             surveys.update({name: self._surveys[name] for name in members})
-        errors = shortages(surveys)
-        self._omit({name: error_finding(error) for name, error in errors.items()})
-        self._to_write = [members for members in self._to_write if errors.keys().isdisjoint(members)]
+        short = shortages(surveys)
+        for members in self._to_write:
+            errors = {name: error_finding(short[name]) for name in members if name in short}
+            if not self._lacks_default(errors) or not self._reuse(members, members):
+                self._omit(errors)
+        self._to_write = [members for members in self._to_write if short.keys().isdisjoint(members)]
 
     def _announce(self, members: list[str]) -> None:
         subject = "a full backup of every member" if len(members) > 1 else "a full backup"

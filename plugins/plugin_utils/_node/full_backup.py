@@ -35,6 +35,7 @@ FINDING = "full-backup"
 DUE = "due"
 COPIED = "copied"
 FINISHED = "finished"
+NO_ROOM = "no-room"  # the upgrade goes on without its default backup
 
 
 def _support(fleet: Fleet, product: Product[Any]) -> FullBackup[Any]:
@@ -190,9 +191,12 @@ def _copy_and_prove(fleet: Fleet, product: Product[Any]) -> None:
     fleet.backup_progress = COPIED
 
 
-def finish(fleet: Fleet) -> None:
+def finish(fleet: Fleet, is_late: bool = False) -> None:
+    proof = fleet.full_backup["proof"].copy()
+    if is_late:
+        proof["after_deadline"] = True
     location = _location(fleet, fleet.backup_survey["directory"])
-    fleet.host.call(NODE_BACKUP, state="finished", **location, proof=fleet.full_backup["proof"])
+    fleet.host.call(NODE_BACKUP, state="finished", **location, proof=proof)
     fleet.backup_progress = FINISHED
 
 

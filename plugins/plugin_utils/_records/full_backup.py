@@ -28,6 +28,7 @@ class BackupServer(TypedDict, total=False):
     log_file: str
     node: str  # the Erlang name of CouchDB
     etc_dir: str  # its configuration directory
+    has_search: bool  # it uses Clouseau or Nouveau
 
     # Set by _node/full_backup.py, unless the product has:
     role: str
@@ -60,9 +61,10 @@ class CopiedBackup(ModuleResult, total=False):
     reason: str
 
 
-class BackupProof(TypedDict):
+class BackupProof(TypedDict, total=False):
     method: Literal["started", "read"]
     detail: str  # what was served, or why no trial was possible
+    after_deadline: bool  # it came too late for its upgrade
 
 
 class FinishedBackup(TypedDict, total=False):

@@ -176,6 +176,13 @@ def _has_converted(node: NodeReport) -> bool:
     return any(finding["id"] == "format-one-way" for finding in node["findings"])
 
 
+def _is_irreversible(node: NodeReport) -> bool:
+    """Return whether the change is one-way, or a version that converts the data has started."""
+    is_swapped = node["swap"] is not None and node["swap"]["outcome"] in ("swapped", "unchanged")
+    has_started = is_swapped or node["status"] == "relapsed"
+    return node["one_way"] or (has_started and _has_converted(node))
+
+
 def _node_entries(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]) -> list[Advice]:
     """Return the steps of single nodes. Nodes with the same status and steps share an entry."""
     context = _Context(nodes, status.is_rollback(plan), out_of_service.hosts(run["out_of_service"]))
@@ -244,7 +251,7 @@ def _remedy(finding: NodeFinding, nodes: Sequence[str | None], offers_accept: bo
 
 def _command(playbook: str, nodes: Sequence[NodeReport]) -> str:
     """Return the playbook command for those nodes that can be rolled back."""
-    names = ",".join(node["name"] for node in nodes if not node["one_way"])
+    names = ",".join(node["name"] for node in nodes if not _is_irreversible(node))
     return f"ansible-playbook dbfleet.upgrade.{playbook} -e fleet_hosts={names} -i INVENTORY"
 
 
@@ -289,7 +296,7 @@ def _failed(node: NodeReport, context: _Context) -> list[str]:
     if not status.was_changed(node):
         return ["Not changed. Fix the cause.", AGAIN]
 
-    if node["one_way"]:
+    if _is_irreversible(node):
         first_step = "Not rolled back, because the change is one-way."
     elif context.is_rollback:
         first_step = _CHECK_FIRST
@@ -309,7 +316,7 @@ def _relapsed(node: NodeReport, context: _Context) -> list[str]:
         ]
         if not context.is_rollback:
             steps.append("After a crash, that run stops with node-relapsed, and shows how to accept that one crash.")
-    if not context.is_rollback and not node["one_way"] and not node["moves"]:
+    if not context.is_rollback and not _is_irreversible(node) and not node["moves"]:
         steps.append(context.relapse_step)
     return steps
 
@@ -357,7 +364,7 @@ def _lost(node: NodeReport, context: _Context) -> list[str]:
     if status.was_changed(node):
         steps.append(_backup_location(node, context))
     steps.append(AGAIN)
-    if not context.is_rollback and not node["one_way"] and node["name"] not in context.absent:
+    if not context.is_rollback and not _is_irreversible(node) and node["name"] not in context.absent:
         steps.append(context.recover_step)
     return steps
 

@@ -15,6 +15,7 @@ __metaclass__ = type
 import collections
 import errno
 import fcntl
+import io
 import os
 import resource
 import stat
@@ -24,7 +25,7 @@ from ..._host import job, links, procfs
 from ..._host.paths import status, unreadable
 
 try:
-    from typing import Dict, List, Optional, Set  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -35,10 +36,11 @@ HeldFile = collections.namedtuple("HeldFile", ["batch", "descriptor", "inode", "
 
 
 class HeldFiles(object):
-    """files: by path. Call close() at the end."""
+    """files: by path. on_file: a sign of progress. Call close() at the end."""
 
-    def __init__(self, batch_size=None):
-        # type: (Optional[int]) -> None
+    def __init__(self, batch_size=None, on_file=lambda: None):
+        # type: (Optional[int], Callable[[], None]) -> None
+        self.on_file = on_file
         self.files = {}  # type: Dict[str, HeldFile]
         self._former_limits = resource.getrlimit(resource.RLIMIT_NOFILE)
         _soft, hard = self._former_limits
@@ -47,11 +49,14 @@ class HeldFiles(object):
         self._most_files = _free_file_handles() / 2  # the server needs its share
         self._descriptors = set()  # type: Set[int]
         self._children = []  # type: List[int]
+        self._reader = None  # type: Any
+        self._is_closed = False
         self._pipe_out, self._pipe_in = os.pipe()
 
     def hold(self, path, source):
         # type: (str, str) -> bool
         """Hold the present content of source under a path. Return False, and keep what was held, if it is missing."""
+        self.on_file()
         info = status(source, follow=True)
         if not info or not stat.S_ISREG(info.st_mode):
             return False
@@ -73,12 +78,14 @@ class HeldFiles(object):
         self.files[path] = HeldFile(len(self._children), descriptor, info.st_ino, info.st_size)
         return True
 
-    def source(self, path):
-        # type: (str) -> str
-        """Return where a held file can be opened."""
+    def open(self, path):
+        # type: (str) -> Any
+        """Return a reader of a held file. Only one may be open at a time."""
         held = self.files[path]
         holders = self._children + [os.getpid()]
-        return "/proc/{0}/fd/{1}".format(holders[held.batch], held.descriptor)
+        source = "/proc/{0}/fd/{1}".format(holders[held.batch], held.descriptor)
+        self._reader = io.open(source, "rb")  # noqa: SIM115 (the caller closes it)
+        return self._reader
 
     def release(self, path):
         # type: (str) -> None
@@ -90,7 +97,14 @@ class HeldFiles(object):
 
     def close(self):
         # type: () -> None
+        """Let go of all files, even of one that another thread is reading."""
+        if self._is_closed:
+            return
+        self._is_closed = True
+        self.files = {}
         self._close_descriptors()
+        if self._reader:
+            self._reader.close()
         os.close(self._pipe_in)
         os.close(self._pipe_out)
         for child in self._children:

@@ -20,14 +20,13 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import contextlib
-import io
 import os
 import re
 import stat
 import time
 
-from ..._errors import FleetError
-from ..._host.paths import free_space, list_dir, os_path, path_text, status
+from ..._backup.disk_watch import giving_way
+from ..._host.paths import free_space, list_dir, os_path, status
 from .held_files import HeldFiles
 
 try:
@@ -52,16 +51,18 @@ def copy_data(data, writer, _state_dir, sleep=time.sleep):
     """Add the directories in data to a backup. The part "database" is database_dir."""
     sleep(COMMIT_SECONDS)
     tops = sorted(os_path(path) for path in data.values())
-    with contextlib.closing(HeldFiles()) as held:
+    with contextlib.closing(HeldFiles(on_file=writer.meter.add)) as held:
         for top in tops:
             _hold_indexes(held, top)
         _hold_databases(held, os_path(data["database"]))
-        for top in tops:
-            _write(held, top, writer)
+        reserves = {top: min(DISK_RESERVE, free_space(top)["free"] // 2) for top in tops}
+        with giving_way(reserves, held.close):
+            for top in tops:
+                _write(held, top, writer)
 
 
-def _walk(directory, parents=()):
-    # type: (str, Tuple[str, ...]) -> Iterator[Tuple[str, List[str]]]
+def _walk(directory, on_file, parents=()):
+    # type: (str, Callable[[], None], Tuple[str, ...]) -> Iterator[Tuple[str, List[str]]]
     """Yield each directory with the names of its files, including those that have just gone. Links are followed."""
     real_path = os.path.realpath(directory)
     if real_path in parents:
@@ -69,6 +70,7 @@ def _walk(directory, parents=()):
     names = []
     subdirectories = []
     for name in list_dir(directory):
+        on_file()
         if OMITTED.search(name) or (name == "lost+found" and not parents):
             continue
         path = os.path.join(directory, name)
@@ -79,14 +81,14 @@ def _walk(directory, parents=()):
             names.append(name)
     yield directory, names
     for path in subdirectories:
-        for entry in _walk(path, parents + (real_path,)):
+        for entry in _walk(path, on_file, parents + (real_path,)):
             yield entry
 
 
 def _hold_indexes(held, top):
     # type: (HeldFiles, str) -> None
     """Hold every file that is not a database's."""
-    for directory, names in _walk(top):
+    for directory, names in _walk(top, held.on_file):
         others = [name for name in names if not DATABASE.match(name)]
         if _commits(others):
             _hold_search_index(held, directory)
@@ -139,7 +141,7 @@ def _is_current(held, path):
 
 def _hold_shards(held, top):
     # type: (HeldFiles, str) -> None
-    for directory, names in _walk(top):
+    for directory, names in _walk(top, held.on_file):
         if directory != top:
             _hold_directory(held, directory, names)
 
@@ -164,14 +166,10 @@ def _hold_database(held, path):
 def _write(held, top, writer):
     # type: (HeldFiles, str, Any) -> None
     """Copy and release the held files below top."""
-    reserve = min(DISK_RESERVE, free_space(top)["free"] // 2)
     writer.add_directory(top)
     for path in sorted(path for path in held.files if path.startswith(top + os.sep)):
-        if free_space(top)["free"] < reserve:  # a compaction frees no space while its old file is held
-            problem = "The backup was stopped because the disk of {0} was almost full".format(path_text(top))
-            raise FleetError(problem, remedy="free some disk space", reason="space")
         _add_directory(writer, os.path.dirname(path), top)
-        with io.open(held.source(path), "rb") as reader:
+        with held.open(path) as reader:
             size = held.files[path].size
             is_truncated = os.fstat(reader.fileno()).st_size < size
             if DATABASE.match(path) or not is_truncated:  # the server truncates a view in order to rebuild it

@@ -67,7 +67,7 @@ class ServerClone(object):
         files.repeat(self._try_round, self._parts["data"])
         # A server misreads the log of a field index that has a deletion, and then hides fields. A clean stop leaves none.
         dirs = {part: self._root + self._parts[part] for part in ("data", "wal")}
-        field_log.merge_logs(dirs, adds_unlogged=True, on_shard=self._on_progress)
+        field_log.merge_logs(dirs, adds_unlogged=True, on_progress=self._on_progress)
 
     def release(self):
         # type: () -> None

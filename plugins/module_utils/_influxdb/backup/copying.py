@@ -17,9 +17,9 @@ import io
 import os
 import resource
 import shutil
-import threading
 
 from ..._backup.contents import outermost
+from ..._backup.disk_watch import giving_way
 from ..._errors import FleetError
 from ..._host.paths import free_space, os_path, path_text
 from ..._host.store import make_dir
@@ -31,8 +31,6 @@ try:
     from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
-
-WATCH_SECONDS = 0.2
 
 
 def copy_data(data, writer, state_dir):
@@ -53,7 +51,8 @@ def copy_data(data, writer, state_dir):
         clone = ServerClone(parts, root, own_directories, writer.meter.add)
         try:
             clone.take()
-            with _giving_way(clone, root, parts["data"]):
+            reserve = disk_reserve(free_space(parts["data"])) // 2
+            with giving_way({parts["data"]: reserve}, lambda: _give_up(clone, root)):
                 for path in outermost(parts.values()):
                     if os.path.exists(root + path):
                         _move(path, root, writer)
@@ -92,33 +91,7 @@ def _move(path, root, writer):
     os.unlink(source)
 
 
-@contextlib.contextmanager
-def _giving_way(clone, root, data_dir):
-    # type: (ServerClone, str, str) -> Iterator[None]
-    """Remove the clone and fail if the server's disk is almost full. A thread watches, as the destination can hang."""
-    has_ended = threading.Event()
-    is_full = threading.Event()
-
-    def watch():
-        # type: () -> None
-        while not has_ended.wait(WATCH_SECONDS):
-            disk = free_space(data_dir)
-            if disk["free"] < disk_reserve(disk) // 2:
-                is_full.set()
-                shutil.rmtree(root, ignore_errors=True)
-                clone.release()
-                return
-
-    watcher = threading.Thread(target=watch)
-    watcher.start()
-    try:
-        yield
-    finally:
-        has_ended.set()
-        watcher.join()
-        if is_full.is_set():
-            raise FleetError(
-                "The backup was stopped because the disk of {0} was almost full".format(path_text(data_dir)),
-                remedy="free some disk space",
-                reason="space",
-            )
+def _give_up(clone, root):
+    # type: (ServerClone, str) -> None
+    shutil.rmtree(root, ignore_errors=True)
+    clone.release()

@@ -43,14 +43,14 @@ VALUE_TYPES = {1: encoding.FLOAT, 2: encoding.INTEGER, 3: encoding.STRING, 4: en
 """The type of the stored values, by the number that the index has for it (influxql.DataType)."""
 
 
-def merge_logs(dirs, adds_unlogged=False, on_shard=lambda: None):
+def merge_logs(dirs, adds_unlogged=False, on_progress=lambda: None):
     # type: (Dict[str, str], bool, Callable[[], None]) -> None
     """Merge each shard's log into its index. dirs: the clone's "data" and "wal".
 
     adds_unlogged: also add the stored fields that neither file has. That reads every key of these shards.
     """
     for path in shards.find(dirs["data"]):
-        on_shard()
+        on_progress()
         index_path = os.path.join(dirs["data"], path, INDEX)
         log_path = os.path.join(dirs["data"], path, LOG)
         if not os.path.exists(log_path):
@@ -59,9 +59,9 @@ def merge_logs(dirs, adds_unlogged=False, on_shard=lambda: None):
             measurements = _read_index(index_path)
             possibly_deleted = _replay(log_entries(os.path.dirname(log_path)), measurements)
             if possibly_deleted:
-                _remove_empty_fields(measurements, possibly_deleted, dirs, path)
+                _remove_empty_fields(measurements, possibly_deleted, dirs, path, on_progress)
             if adds_unlogged:
-                _add_unlogged_fields(measurements, dirs, path)
+                _add_unlogged_fields(measurements, dirs, path, on_progress)
             _write_index(index_path, measurements, files.ownership(log_path))
         except (ValueError, LookupError, TypeError):
             # The live server will replace the damaged files from its memory. The trial server has to rebuild them.
@@ -88,11 +88,11 @@ def _replay(entries, measurements):
     return possibly_deleted.intersection(measurements)
 
 
-def _remove_empty_fields(measurements, names, dirs, path):
-    # type: (Fields, Set[bytes], Dict[str, str], str) -> None
+def _remove_empty_fields(measurements, names, dirs, path, on_progress):
+    # type: (Fields, Set[bytes], Dict[str, str], str, Callable[[], None]) -> None
     """Leave some measurements only the fields of which the shard stores values of the defined type."""
     try:
-        stored = _stored_types(names, dirs, path)
+        stored = _stored_types(names, dirs, path, on_progress)
     except (FleetError, EnvironmentError):  # all fields stay, and the trial's comparison shows what that costs
         return
     for name in names:
@@ -105,8 +105,8 @@ def _remove_empty_fields(measurements, names, dirs, path):
         measurements[name] = list(kept.values())
 
 
-def _add_unlogged_fields(measurements, dirs, path):
-    # type: (Fields, Dict[str, str], str) -> None
+def _add_unlogged_fields(measurements, dirs, path, on_progress):
+    # type: (Fields, Dict[str, str], str, Callable[[], None]) -> None
     """Add the fields that have values but no definition.
 
     A server that has misread its log at its start truncates it at the next change, and keeps those fields only in memory.
@@ -122,6 +122,7 @@ def _add_unlogged_fields(measurements, dirs, path):
                 return
         with parsing(path), shards.Shard(dirs, path) as shard:
             for key, parts in shard.columns():
+                on_progress()
                 measurement, field = _measurement_and_field(key)
                 if (measurement, field) in known:
                     continue
@@ -140,13 +141,14 @@ def _measurement_and_field(key):
     return measurement, field
 
 
-def _stored_types(names, dirs, path):
-    # type: (Set[bytes], Dict[str, str], str) -> Dict[Tuple[bytes, bytes], Set[int]]
+def _stored_types(names, dirs, path, on_progress):
+    # type: (Set[bytes], Dict[str, str], str, Callable[[], None]) -> Dict[Tuple[bytes, bytes], Set[int]]
     """Return the types of the values that some measurements have in a shard, by measurement and field."""
     wanted = {_without_escapes(name) for name in names}
     types = collections.defaultdict(set)  # type: Dict[Tuple[bytes, bytes], Set[int]]
     with parsing(path), shards.Shard(dirs, path) as shard:
         for key, parts in shard.columns():
+            on_progress()
             series, _separator, field = key.partition(keys.SEPARATOR)
             measurement = _without_escapes(keys.measurement_of(series))
             if measurement in wanted:

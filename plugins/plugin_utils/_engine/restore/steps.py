@@ -134,6 +134,11 @@ def start(node: Restore) -> None:
         node.require_all("replaced")
     node.result = node.reach("started")
     node.notes += node.result.get("notes", [])
+    if node.server.get("has_search"):
+        node.notes += [
+            "Search indexes outside the data directories still have the newer data:"
+            " stop Clouseau or Nouveau, clear its index directory, and start it to rebuild them"
+        ]
 
 
 def verify(node: Restore) -> None:

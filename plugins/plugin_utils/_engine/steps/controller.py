@@ -164,7 +164,7 @@ def plan(fleet: Fleet) -> None:
     """Compute the plan, and select the nodes that the rest of the run works on."""
     run = fleet.run
     nodes = plan_nodes(run.selected_hosts, fleet.host.hostvars, fleet.direction)
-    backups = BackupPlan(nodes, fleet.host.hostvars)
+    backups = BackupPlan(nodes, fleet.host.hostvars, has_deadline=bool(run.settings.get("deadline")))
     backups.decide()
     result = _call_planner(fleet, nodes)
     if "plan" in result:

@@ -13,6 +13,8 @@ from .configuration import reachable_address, ready_probe
 from .detection import PORT, DbNode
 from .scope import CloudantDb
 
+SEARCH_FEATURES = ("search", "nouveau")
+
 
 def contents(db: CloudantDb) -> BackupContents:
     """Return the node's paths and its cluster. Raises FleetError if it cannot be backed up."""
@@ -20,6 +22,7 @@ def contents(db: CloudantDb) -> BackupContents:
         remedy = "unset fleet_backup_dir for this host, and replicate its databases to another cluster"
         raise FleetError("A full backup of Cloudant Local is not supported", remedy=remedy)
     members = _members(db.node)
+    server = db.node["server"] or {}
     version = db.node["running"]
     found = db.host.call("cloudant_config_info", etc_dir=db.etc_dir, version=version, locate=True)["locations"]
     address = {"host": reachable_address(found["bind_address"]), "port": found["port"] or PORT}
@@ -36,6 +39,7 @@ def contents(db: CloudantDb) -> BackupContents:
             "members": members,
             "node": db.node["name"],
             "etc_dir": db.etc_dir,
+            "has_search": any(feature in SEARCH_FEATURES for feature in server.get("features", ())),
         },
     }
 

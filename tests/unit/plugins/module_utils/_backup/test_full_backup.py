@@ -26,7 +26,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import (
     verify,
     writing,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.contents import Contents, Size
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.contents import Contents, Size, measure
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, workers
@@ -200,7 +200,7 @@ def test_a_wrong_directory_changes_nothing(site, monkeypatch, name):
 
 
 def test_a_backup_that_would_not_fit_is_refused(site):
-    assert reason_of(writing.Backup(site.options).check, Contents(site.options), Size(1 << 60, 1 << 60)) == "space"
+    assert reason_of(writing.Backup(site.options).check, Contents(site.options), Size(1 << 60, 1 << 60, 0)) == "space"
 
 
 def test_a_disk_that_fills_meanwhile_gets_its_space_back(site, monkeypatch):
@@ -297,3 +297,43 @@ def test_only_a_remote_file_system_has_the_same_name_on_other_machines(tmpdir, m
     tmpdir.ensure("self/mountinfo").write("36 35 0:50 / /mnt rw shared:1 - " + mount + " rw\n")
     tmpdir.ensure("sys/kernel/random/boot_id").write("boot\n")
     assert listing.file_system(os.makedev(0, 50), str(tmpdir)) == name
+
+
+def test_a_default_backup_leaves_room_to_compact_the_largest_file(site):
+    size = measure([str(site.top / "data")], Meter())
+    assert size.largest_file == len("an odd name")
+    default = writing.Backup(dict(site.options, directory=str(site.top / "state/full-backup")))
+    assert reason_of(default.check, Contents(site.options), size._replace(largest_file=1 << 60)) == "space"
+
+
+def test_a_compressed_file_counts_in_full_but_its_holes_do_not(site, monkeypatch):
+    with open(str(site.top / "data/series"), "r+b") as sparse:
+        sparse.seek(1 << 20)
+        sparse.write(b"x" * (1 << 20))
+    monkeypatch.setattr(writing.Writer.__module__ + ".STAT_BLOCK_BYTES", 1)
+    assert measure([str(site.top / "data")], Meter()).on_disk >> 20 == 1
+    assert site.write()["bytes"] >> 20 == 1
+
+
+def mount(site, monkeypatch, description):
+    site.top.join("mounts").write("auto {0} autofs rw\nnas {0} {1} 0 0\n".format(site.top / "backups", description))
+    monkeypatch.setattr(location, "MOUNTS", str(site.top / "mounts"))
+
+
+@pytest.mark.parametrize("options", ["uid=0,dir_mode=0755", "uid=4321,dir_mode=0700"])
+def test_an_open_smb_mount_is_refused_by_the_dry_run(site, monkeypatch, options):
+    mount(site, monkeypatch, "cifs rw," + options)
+    with pytest.raises(FleetError, match="uid=0,dir_mode=0700"):
+        writing.Backup(site.options).check(Contents(site.options), Size(0, 0, 0))
+
+
+@pytest.mark.parametrize("options", ["uid=0,dir_mode=0700", "dir_mode=0755,modefromsid"])
+def test_a_private_smb_mount_is_accepted(site, monkeypatch, options):
+    mount(site, monkeypatch, "cifs rw," + options)
+    assert site.write()["changed"]
+
+
+def test_another_owner_on_nfs_is_corrected_on_the_server(site, monkeypatch):
+    mount(site, monkeypatch, "nfs4 rw")
+    with pytest.raises(FleetError, match="anonuid=65534"):
+        location._require_private(site.path, uid=4321, mode=0o700, forbidden=0o077)

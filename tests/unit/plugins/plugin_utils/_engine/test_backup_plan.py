@@ -21,8 +21,8 @@ NO_SPACE = finding("full-backup", "error", "No space", "free some")
 UNFINISHED = {"unfinished": {"id": f"couchdb-{OLD}-{NEW}", "source": OLD, "target": NEW}}
 
 
-def backup(name, version=OLD, members="abc"):
-    return {"name": name, "version": version, "members": list(members), "began": 1.0}
+def backup(name, version=OLD, members="abc", **proof):
+    return {"name": name, "version": version, "members": list(members), "began": 1.0, "proof": proof}
 
 
 def host(version, cluster="abc"):
@@ -51,14 +51,15 @@ def surveyed(members="abc", **changes):
 
 
 class Decided:
-    def __init__(self, pause_after=0, **hostvars):
+    def __init__(self, pause_after=0, has_deadline=False, **hostvars):
         nodes = plan_nodes(list(hostvars), hostvars)
-        backups = BackupPlan(nodes, hostvars)
+        backups = BackupPlan(nodes, hostvars, has_deadline)
         backups.decide()
         self.plan = make_plan(nodes, {"pause_after": pause_after})
         self.written = backups.written_in(self.plan.to_dict())
         self.reused = {name: reused["name"] for name, reused in backups.reused.items()}
         self.severities = {found.node: found.severity for found in self.plan.findings if found.id == "full-backup"}
+        self.messages = [found.message for found in self.plan.findings if found.id == "full-backup"]
         self.remedies = {found.remedy for found in self.plan.findings if found.id == "format-one-way"}
 
 
@@ -82,7 +83,7 @@ def test_a_part_of_a_cluster_relies_on_the_newest_whole_backup_of_its_version(fi
     assert without.severities == {"b": "error", "c": "error"}
 
 
-@pytest.mark.parametrize("sign", [{"fleet_kept": UNFINISHED}, {"fleet_hooks_pending": True}, {"fleet_found_out": True}])
+@pytest.mark.parametrize("sign", [{"fleet_kept": UNFINISHED}, {"fleet_found_out": True}])
 def test_an_interrupted_member_neither_waits_for_a_backup_nor_is_refused(sign):
     run = Decided(a={**surveyed(), **sign}, b=surveyed(error=NO_SPACE), c=surveyed())
     assert (run.plan.verdict, run.written, set(run.severities.values())) == ("go", [], {"warning"})
@@ -108,3 +109,32 @@ def test_a_saved_plan_may_gain_a_backup_but_not_lose_it():
     without = replace(plan, nodes=(replace(plan.nodes[0], full_backup=""),))
     assert plan_differences(without, plan) == []
     assert plan_differences(plan, without) == ["The full backup of a changed from /mnt to none"]
+
+
+@pytest.mark.parametrize(
+    ("has_deadline", "was_late", "written"), [(True, True, []), (True, False, ["a"]), (False, True, ["a"])]
+)
+def test_a_backup_uses_up_only_one_deadline(has_deadline, was_late, written):
+    backups = [backup("first", after_deadline=was_late), backup("refreshed")]
+    run = Decided(has_deadline=has_deadline, a=surveyed("a", backups=backups))
+    assert (run.written, run.reused) == (written, {} if written else {"a": "refreshed"})
+
+
+@pytest.mark.parametrize("shortage", [{"error": NO_SPACE}, {"other_bytes": 30}])
+def test_without_room_only_a_default_backup_is_replaced_by_an_earlier_one(shortage):
+    run = Decided(a=surveyed("a", is_default=True, backups=[backup("old")], **shortage))
+    assert (run.written, run.reused, run.remedies) == ([], {"a": "old"}, {RESTORE})
+    assert Decided(a=surveyed("a", backups=[backup("old")], **shortage)).severities == {"a": "error"}
+
+
+def test_pending_hooks_waive_the_backup_only_after_a_swap():
+    hooks = {"fleet_hooks_pending": True}
+    assert Decided(a={**surveyed("a"), **hooks}).written == ["a"]
+    assert Decided(a={**surveyed("a", error=NO_SPACE), **hooks}).severities == {"a": "error"}
+    assert Decided(a={**surveyed("a", backups=[backup("old")]), **hooks}).reused == {"a": "old"}
+    assert Decided(a={**host(NEW, "ab"), **hooks}, b=surveyed("ab")).severities == {"b": "warning"}
+
+
+def test_an_earlier_backup_is_named_with_its_age_and_its_unchecked_members():
+    (message,) = Decided(b=surveyed("ab", backups=[backup("old")])).messages
+    assert message.endswith(" ago). A restore needs it on every member, which was not checked on a")

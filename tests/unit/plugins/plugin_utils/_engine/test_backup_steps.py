@@ -5,8 +5,10 @@
 """The steps of a full backup, in an upgrade and in its own playbook."""
 
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
+import yaml
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import backup_role
@@ -44,6 +46,7 @@ def member(other="copied", results=None, **changes):
         "fleet_backup_progress": "due",
         "fleet_backup_survey": {"directory": "/mnt", "is_default": False, "members": ["a", "b"]},
         "cloudant_db_node": {"service": {"unit_files": ["/unit"], "environment_files": [], "scripts": []}},
+        "run": {"fleet_settings": {"deadline": 0}},
         **changes,
     }
     results = results or {"node_backup": COPIED, "node_journal": {}}
@@ -117,3 +120,36 @@ def test_the_playbook_leaves_the_lock_of_an_interrupted_change():
     with pytest.raises(FleetError, match="unfinished"):
         backup_role.connect(fleet)
     assert [call["dry_run"] for call in modules.arguments("node_lock")] == [True]
+
+
+@pytest.mark.parametrize("deadline", [0, 100])
+def test_the_manifest_says_whether_the_deadline_had_passed(deadline):
+    fleet, modules = member(run={"fleet_settings": {"deadline": deadline}})
+    backup.write_backup(fleet)
+    backup.finish_backup(fleet)
+    assert ("after_deadline" in modules.arguments("node_backup")[-1]["proof"]) == bool(deadline)
+
+
+@pytest.mark.parametrize(
+    ("other", "result"), [("no-room", COPIED), ("copied", {"failed": True, "msg": "Full", "reason": "space"})]
+)
+def test_a_default_backup_that_runs_out_of_space_on_any_member_is_a_warning(other, result):
+    survey = {"directory": "/state/full-backup", "is_default": True, "members": ["a", "b"]}
+    fleet, modules = member(other, {"node_backup": result, "node_journal": {}}, fleet_backup_survey=survey)
+    backup.write_backup(fleet)
+    fleet.host.hostvars["a"]["fleet_backup_progress"] = fleet.backup_progress
+    backup.finish_backup(fleet)
+    assert (states(modules), fleet.ready, finished_backup(fleet.variables)) == (["copied", "absent"], True, {})
+    assert [found["severity"] for found in fleet.findings] == ["warning"]
+
+
+@pytest.mark.parametrize("role", ["backup", "restore"])
+def test_a_task_for_all_hosts_runs_even_if_the_first_is_not_selected(role):
+    def check(tasks, inherits_condition):
+        for task in tasks:
+            has_condition = inherits_condition or "when" in task
+            assert not (has_condition and task.get("run_once")), task["name"]
+            check(task.get("block", []), has_condition)
+
+    path = Path(backup_role.__file__).parents[3] / "roles" / role / "tasks/main.yml"
+    check(yaml.safe_load(path.read_text(encoding="utf-8")), inherits_condition=False)

@@ -45,6 +45,7 @@ class Cluster:
         name = name or unfinished.get("name") or self.backups[host][-1]
         package = {"version": "3.2.2-1"}
         server = {"role": "cloudant_db", "members": HOSTS, "node": host, "container": {}, "package": package}
+        server["has_search"] = host == "c"
         return {
             "name": name,
             "backups": self.backups[host],
@@ -207,3 +208,8 @@ def test_without_credentials_the_verdict_names_the_missing_check(cluster):
     cluster.response = {"failed": True, "msg": "401", "reason": "credentials"}
     assert cluster.run() == ["done"] * 3
     assert "Could not check that the members see each other" in cluster.reason()
+
+
+def test_a_member_with_search_is_told_to_clear_its_indexes(cluster):
+    cluster.run()
+    assert [name for name in HOSTS if "clear its index directory" in cluster.reason(name)] == ["c"]

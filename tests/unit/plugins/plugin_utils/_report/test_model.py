@@ -546,6 +546,15 @@ def test_what_to_do_next(facts: dict[str, Any], expected: str) -> None:
     )
 
 
+@pytest.mark.parametrize("status", ["failed", "unreachable"])
+def test_no_way_back_is_offered_once_a_converting_version_has_started(status: str) -> None:
+    converting = {"timeline": FAILED_VERIFY, "findings": [{"id": "format-one-way", "severity": "warning"}]}
+    nodes = [{**bad("a", status), **converting, "swap": {"outcome": "swapped"}}, {**bad("b", status), **converting}]
+    advice = steps(build(RUN, plan(row("a"), row("b")), nodes))
+    assert "fleet_hosts" not in advice["a"]
+    assert "fleet_hosts=b " in advice["b"]
+
+
 def test_the_node_that_stopped_the_own_cluster_is_named_alone() -> None:
     the_plan = plan(row("a"), row("b"), row("x", cluster="other"))
     report = build(RUN, the_plan, [bad("a", "held"), bad("b", "failed"), bad("x", "rolled_back")])

@@ -8,16 +8,19 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import argparse
 import functools
 import os
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import disk_watch
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.writer import Writer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.backup import live_copy
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.backup.held_files import HeldFiles
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import wait_until
 
 SHARD = "shards/00-ff/team/shop.1.couch"
 VIEW = ".shards/00-ff/team/shop.1_design/mrview/a.view"
@@ -118,8 +121,23 @@ def test_a_link_to_a_missing_disk_is_an_error(data):
         copy(data)
 
 
-def test_the_copy_gives_way_before_the_disk_of_the_server_is_full(data, monkeypatch):
-    amounts = [1 << 20, 1 << 40]
-    monkeypatch.setattr(live_copy, "free_space", lambda _path: {"free": amounts.pop()})
+@pytest.mark.parametrize("batch_size", [None, 1])
+def test_the_files_are_released_while_the_destination_hangs(data, monkeypatch, batch_size):
+    def hang(_writer, _path, reader, _size):
+        monkeypatch.setattr(disk_watch, "free_space", lambda _path: {"free": 0})
+        released.append(wait_until(lambda: reader.closed, 60))
+
+    released = []
+    monkeypatch.setattr(live_copy, "HeldFiles", functools.partial(HeldFiles, batch_size))
+    monkeypatch.setattr(Writer, "add_open_file", hang)
     with pytest.raises(FleetError, match="almost full"):
         copy(data)
+    assert released == [True]
+
+
+def test_finding_the_files_counts_as_progress(data, monkeypatch):
+    steps = []
+    monkeypatch.setattr(Meter, "add", lambda _meter: steps.append(1))
+    monkeypatch.setattr(live_copy, "_write", lambda *_arguments: None)
+    live_copy.copy_data({"database": str(data)}, argparse.Namespace(meter=Meter()), "", sleep=lambda _seconds: None)
+    assert len(steps) >= len(FILES)

@@ -14,6 +14,7 @@ import struct
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import disk_watch
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.writer import Writer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import leftovers
@@ -214,7 +215,7 @@ def test_a_commit_of_bolt_repeats_its_copy(server):
 
 def test_the_clone_gives_way_while_the_destination_hangs(server, monkeypatch):
     def hang(*_arguments):
-        monkeypatch.setattr(copying, "disk_reserve", lambda _disk: 1 << 62)
+        monkeypatch.setattr(disk_watch, "free_space", lambda _path: {"free": 0})
         assert wait_until(lambda: not (server.state / "trial/storage").exists(), 60)
 
     monkeypatch.setattr(Writer, "add_open_file", hang)

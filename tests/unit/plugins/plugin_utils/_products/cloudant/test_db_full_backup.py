@@ -56,3 +56,8 @@ def test_the_server_is_described_for_a_restore():
 def test_refusals(change, message):
     with pytest.raises(FleetError, match=message):
         contents(**change)
+
+
+@pytest.mark.parametrize(("feature", "has_search"), [("search", True), ("nouveau", True), ("reshard", False)])
+def test_a_search_service_is_recorded(feature, has_search):
+    assert contents(server={**NODE["server"], "features": [feature]})["server"]["has_search"] == has_search

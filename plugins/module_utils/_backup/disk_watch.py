@@ -1,0 +1,52 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Stops a backup before the server's disk is full. A compaction frees no space while a backup keeps its old files."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import contextlib
+import threading
+
+from .._errors import FleetError
+from .._host.paths import free_space, path_text
+
+try:
+    from typing import Callable, Dict, Iterator, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+WATCH_SECONDS = 0.2
+
+
+@contextlib.contextmanager
+def giving_way(reserves, release):
+    # type: (Dict[str, int], Callable[[], None]) -> Iterator[None]
+    """Call release and fail if a path has fewer free bytes than its reserve.
+
+    A thread watches, as the destination can hang. The error replaces any that the release causes in the block.
+    """
+    has_ended = threading.Event()
+    full = []  # type: List[str]
+
+    def watch():
+        # type: () -> None
+        while not has_ended.wait(WATCH_SECONDS):
+            full.extend(path for path in reserves if free_space(path)["free"] < reserves[path])
+            if full:
+                release()
+                return
+
+    watcher = threading.Thread(target=watch)
+    watcher.start()
+    try:
+        yield
+    finally:
+        has_ended.set()
+        watcher.join()
+        if full:
+            problem = "The backup was stopped because the disk of {0} was almost full".format(path_text(full[0]))
+            raise FleetError(problem, remedy="free some disk space", reason="space")
