@@ -19,7 +19,7 @@ description:
   - The current data is moved to C(PATH.dbfleet-newer-N), and the current configuration is saved in C(configuration.dbfleet-newer-N)
     below O(state_dir). Earlier upgrades can no longer be rolled back.
   - Runs as a detached process. If that is killed, the next call resumes it.
-  - After a failure, a single node that served returns to what it had. A member of a cluster does not.
+  - After a failure, a single node whose server ran returns to what it had. A member of a cluster does not.
 author:
   - dbfleet contributors (@dbfleet)
 extends_documentation_fragment:
@@ -53,7 +53,7 @@ options:
     description: The backup. Defaults to that of an unfinished restore, or the newest finished one.
     type: str
   again:
-    description: Begin a new restore even if RV(restored) is true.
+    description: Begin a new restore even if RV(restored) is true, or an unfinished one has tried to start the server.
     type: bool
     default: false
   bandwidth:
@@ -120,7 +120,7 @@ unfinished:
   returned: unless O(state=absent)
   type: dict
 restored:
-  description: Whether the server that a restore of this backup has started still runs. Then no state changes anything.
+  description: Whether the server that a restore of this backup has started still serves its data. Then no state changes anything.
   returned: unless O(state=absent)
   type: bool
 aside:

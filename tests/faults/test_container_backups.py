@@ -159,6 +159,16 @@ exec /usr/bin/docker "$@" """
     assert owners(one) == before
 
 
+def test_an_edit_outside_the_mounts(fleet):
+    one = engines.influxdb(fleet, OLD, OLD, docker_run)
+    back_up(one)
+    one.sh(NODE, "docker exec -u 0 influxdb sh -c 'echo only here > /etc/influxdb/added.conf'")
+    restore(one, refusal="would lose the changes to /etc/influxdb/added.conf")
+    one.sh(NODE, "docker stop influxdb")
+    restore(one)
+    one.sh(NODE, "grep -r 'only here' /var/lib/dbfleet/configuration.dbfleet-newer-1")
+
+
 def test_couchdb(fleet):
     one = engines.couchdb(fleet, "3.5.*", "3.5.*", podman_run, nodes=1)
     one.set("db1", "couchdb", "max_dbs_open", "777")

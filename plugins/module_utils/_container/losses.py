@@ -11,17 +11,20 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import os
 import re
 
 from .._host import procfs
+from .._host.store import make_dir
 from .._runtime import view
 from .._runtime.description import SHORT_ID
 from .._runtime.engine import variables
 from .._runtime.launcher import script
+from .._runtime.layout import is_below
 from .products import run_in_image
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
 
     from .._runtime.container import Container  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
@@ -34,11 +37,36 @@ def edited_files(container, described, image):
     # type: (Container, Dict[str, Any], Dict[str, Any]) -> List[str]
     """Return the configuration files that were edited inside the container. Secrets are not compared."""
     touched = {line[len("C ") :] for line in _file_changes(container)}
+    return _differing(container, described, image, container.layout.root, touched)
+
+
+def copy_edited_files(container, root):
+    # type: (Container, str) -> List[str]
+    """Copy the touched configuration files below root, and return the edited ones. The container need not run."""
+    described, image = container.described()
+    changes = {line[len("C ") :]: line[0] for line in _file_changes(container)}
+    parents = {os.path.dirname(path) for path in changes}
+    wanted = container.selection["configuration"] + view.copies(container.layout.root)
+    mounted = [mount["Destination"] for mount in described["Mounts"]] + [view.SECRETS]
+    copied = set()
+    for path, kind in changes.items():
+        if kind == "D" or path in parents or any(is_below(path, top) for top in mounted):
+            continue
+        if any(is_below(path, top) for top in wanted):
+            make_dir(os.path.dirname(root + path))
+            container.engine.call(["cp", container.name + ":" + path, root + path])
+            copied.add(path)
+    return _differing(container, described, image, root, copied)
+
+
+def _differing(container, described, image, root, touched):
+    # type: (Container, Dict[str, Any], Dict[str, Any], str, Set[str]) -> List[str]
+    """Return the touched files whose copies below root differ from the image's."""
     edited = []
-    for path in sorted(touched.intersection(view.copies(container.layout.root))):
+    for path in sorted(touched.intersection(view.copies(root))):
         if path.startswith("/run/secrets/"):
             continue
-        text = procfs.read_text(container.layout.root + path)
+        text = procfs.read_text(root + path)
         text_of_image = run_in_image(container.engine, image, script(["cat", path], {}), user="0").out
         if _significant_lines(text, described) != _significant_lines(text_of_image, described):
             edited.append(path)

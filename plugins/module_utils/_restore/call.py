@@ -120,7 +120,7 @@ class Call(object):
             if self.options["state"] == "absent":
                 restore.abandon()
             else:
-                restore.prepare()
+                restore.prepare(self.options["again"])
             if self.options["state"] not in ("absent", PREPARED):
                 self._exclude_swaps()
                 restore.reach(self.options["state"])
@@ -156,6 +156,7 @@ def _describe(backup, record, host):
     existing = [path_text(path) for path in paths + host.product.superseded_data() if os.path.lexists(path)]
     unfinished = run_state.unfinished_restore(record.state_dir) or {}
     if unfinished:
+        unfinished.pop("handed_down", None)
         # Until its records are complete, a started node still needs the last call.
         unfinished["state"] = REPLACED if record.has(STARTED) else record.state()
     own = {}  # type: Dict[str, Any]

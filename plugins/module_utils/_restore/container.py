@@ -18,7 +18,7 @@ import os
 
 from .._backup import manifest as manifests
 from .._backup.verify import require_checksum
-from .._container import images, pinning, recreation
+from .._container import images, losses, pinning, recreation
 from .._container.backup import DESCRIPTION
 from .._container.discovery import BINDING, shared_state
 from .._container.placeholder import HeldContainer
@@ -31,6 +31,7 @@ from .._host import files, links
 from .._host.paths import os_path
 from .._host.store import make_dir, read_json, write_json
 from .._influxdb.snapshot.placement import Mounts
+from .._influxdb.snapshot.restore import free_suffix
 from .._packages.lock import PackageLock
 from .._runtime import current, view
 from .._runtime.engine import image_of, pid_of, variables
@@ -51,6 +52,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 MODEL = "next-container.json"
 """In the restore's workspace."""
+EDITS = "edited-in-container"
+"""There too, if the present container has edited files."""
 
 
 def _definitions_locked():
@@ -75,6 +78,8 @@ class _Packages(object):
 
 
 class ContainerHost(Host):
+    prefers_inside = False  # see base_of()
+
     def __init__(self, manifest, state_dir):
         # type: (Dict[str, Any], str) -> None
         self._bound = read_json(os.path.join(state_dir, BINDING))
@@ -212,6 +217,39 @@ class ContainerHost(Host):
         self._provide()
         with _definitions_locked(), self._lent_files():
             self._require_definition(workspace)
+        self._copy_edits()
+
+    def _copy_edits(self):
+        # type: () -> None
+        """Copy the configuration that only the container has. Refuse it if a return would have to run without it."""
+        copies = os.path.join(self._workspace, EDITS)
+        files.remove_entry(copies)
+        present = self.container.inspect()
+        if not present:
+            return
+        remedy = "copy out what you need with {0} cp, stop and remove the container".format(self.engine.name)
+        try:
+            edited = losses.copy_edited_files(self.container, copies)
+        except FleetError as error:
+            raise recreation.refusal(error.problem, remedy)
+        if not edited:
+            files.remove_entry(copies)
+        accepted = self.manifest["server"]["container"].get("edited", ())
+        lost = [path for path in edited if path not in accepted]
+        if lost and pid_of(present):
+            problem = "Replacing {0} would lose the changes to {1}".format(self.container.name, name_list(lost))
+            raise recreation.refusal(problem, remedy)
+
+    def save_volatile_files(self):
+        # type: () -> List[str]
+        copies = os.path.join(self._workspace, EDITS)
+        if not os.path.isdir(copies):
+            return []
+        base = Record(self.state_dir).base
+        saved = base + free_suffix({base: base})
+        files.sync_tree(copies)
+        os.rename(copies, saved)
+        return [saved]
 
     def _provide(self):
         # type: () -> None
@@ -308,6 +346,8 @@ class ContainerHost(Host):
 
     def reinstall(self, former):
         # type: (Dict[str, Any]) -> None
+        record = Record(self.state_dir)
+        files.remove_file(os.path.join(record.base + record["suffix"], DESCRIPTION))  # the model has it
         self._set_model(dict(former["model"], references=[self._model_in(self._workspace)["reference"]]))
 
     def notes(self, aside):

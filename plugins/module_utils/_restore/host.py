@@ -58,6 +58,9 @@ def host_for(manifest, state_dir):
 class Host(object):
     """A server from a deb, an rpm or an archive. former is always the result of observe() from before the stop."""
 
+    prefers_inside = True
+    """Whether a mount point's lost+found is the first choice. There, no data is copied during the downtime."""
+
     def __init__(self, manifest, node, state_dir):
         # type: (Dict[str, Any], Node, str) -> None
         self.manifest = manifest
@@ -124,6 +127,11 @@ class Host(object):
             former["logs"] = [dict(files.ownership("/var/log/" + name), below=True)]
         return former
 
+    def save_volatile_files(self):
+        # type: () -> List[str]
+        """Save the files that stop() destroys, and return the directories with the copies."""
+        return []
+
     def service_files(self):
         # type: () -> List[str]
         """Return the files that define the service now."""
@@ -136,7 +144,7 @@ class Host(object):
 
     def base_of(self, place, works_inside):
         # type: (Any, bool) -> str
-        """Return a place's BASE (see places.py). works_inside: space is short."""
+        """Return a place's BASE (see places.py)."""
         return str(place.base)
 
     def notes(self, aside):
@@ -254,7 +262,8 @@ class Host(object):
         """Undo what package scripts did to the service, apart from its files."""
         self.bar.close()
         self.node.service.reload()
-        restore_enablement(self.node.service, former)
+        is_known = former["enabled"] is not None  # a rebuilt host had no unit
+        restore_enablement(self.node.service, former if is_known else self.manifest["server"])
         runtime.restore(former["runtime"], self.node.processes)
         for directory in former["logs"]:
             files.restore_owner(directory)

@@ -6,7 +6,7 @@
 
 A place is a file, or the content of a directory. The directory itself stays, as does each mount point and each link to
 another disk below it: those are places of their own. BASE is normally the place's path, so that both moves are renames.
-The content of a mount point has to be copied instead. If there is no room for that, BASE is in its lost+found.
+For a mount point, BASE is in its lost+found. If the room or the server does not allow that, its content is copied.
 
 Each operation can be repeated after a kill, but their order is the caller's to record.
 """

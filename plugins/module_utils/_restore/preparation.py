@@ -24,12 +24,12 @@ from .._backup.verify import verify_listing
 from .._cleanup.leftovers import RESTORE_SUFFIX
 from .._errors import FleetError
 from .._host import files, links
-from .._host.paths import free_space, os_path, path_text
+from .._host.paths import free_space, list_dir, os_path, path_text
 from .._host.store import make_dir
 from .._runtime.layout import is_below
 from .._text import byte_size
 from . import history, listing
-from .places import Survey
+from .places import LOST_AND_FOUND, Survey
 from .record import PREPARED
 
 try:
@@ -56,20 +56,33 @@ class Preparation(object):
 
     def plan(self):
         # type: () -> Dict[str, Any]
-        """Return the record's places and works_inside. Raises FleetError if the data does not fit. Read-only."""
+        """Return the record's fields about the places. Raises FleetError if the data does not fit. Read-only."""
         for path in self._data:
             try:
                 location.require_mounted(path_text(path))
             except FleetError as error:
                 raise FleetError(error.problem, remedy="mount it, because the data belongs there", **error.facts)
-        places = self._survey(self.path, works_inside=False)
-        works_inside = bool(self._shortage(self.path, places))
-        if works_inside:
-            places = self._survey(self.path, works_inside=True)
+        shortages = {}
+        for works_inside in (self.host.prefers_inside, not self.host.prefers_inside):
+            places = self._survey(self.path, works_inside)
             shortage = self._shortage(self.path, places)
-            if shortage:
-                raise shortage
-        return {"places": [vars(place) for place in places], "works_inside": works_inside}
+            if not shortage:
+                strict = [place for place in places if not self.host.product.ignores_strangers(place.source)]
+                return {
+                    "places": [vars(place) for place in places],
+                    "works_inside": works_inside,
+                    "in_the_way": [os.path.join(place.live, LOST_AND_FOUND) for place in strict],
+                }
+            shortages[works_inside] = shortage
+        raise shortages[True]
+
+    def _may_work_inside(self, source):
+        # type: (str) -> bool
+        """Return whether the server ignores our files in a directory, or will never see any."""
+        if self.host.product.ignores_strangers(source):
+            return True
+        is_empty = set(list_dir(source)) <= {LOST_AND_FOUND}
+        return is_empty and not self.host.current()["running"]
 
     def _survey(self, listed_in, works_inside):
         # type: (str, bool) -> List[Place]
@@ -80,7 +93,7 @@ class Preparation(object):
         # The backup's directory is not resolved, because its mount may hang.
         untouched = [links.resolve(self.record.state_dir), os.path.normpath(os_path(self.backup["directory"]))]
         untouched += [os_path(link) for link in sorted(self.manifest["links"])]
-        survey = Survey(types, untouched, lambda source: works_inside and self.host.product.ignores_strangers(source))
+        survey = Survey(types, untouched, lambda source: works_inside and self._may_work_inside(source))
         places = survey.places(self._data + self.host.product.superseded_data())
         for place in places:
             place.base = self.host.base_of(place, works_inside)

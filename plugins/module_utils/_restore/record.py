@@ -6,13 +6,15 @@
 
     name, directory, path, manifest   the backup. Once it is prepared, nothing needs its storage
     places, works_inside              see places.py
+    in_the_way                        each lost+found that the server would take for a database
     done                              the finished steps, in their order
     follows_unfinished                it began on the remains of another restore, so there is nothing to return to
     mounts                            the mount points that hold the data
     former                            the server before the stop (Host.observe)
     suffix, failed_suffix             of what is moved aside; and of the restored data, in a return
     saved, kept, placed               the saved configuration, the part that stays, and the part from the backup
-    filled                            the places that had content at the start
+    destinations                      where former files go, also those of the restores that it follows
+    landmarks                         the top entries of the data at the start
     failure                           the error because of which the node returns to what it had
     notes, aside, stopped_at, downtime, process   the result, and the restored server
 
@@ -29,6 +31,7 @@ from .._backup.job import is_full
 from .._cleanup.leftovers import RESTORE_SUFFIX
 from .._host import files, run_state
 from .._host.store import read_json, replace, write_json
+from .duplicates import remove_if_empty
 from .places import Place
 
 try:
@@ -114,8 +117,16 @@ class Record(object):
         # type: () -> None
         """Make the other playbooks refuse the node."""
         replace(self._ballast, os.urandom(BALLAST_BYTES))
-        write_json(self._marker, {"name": self["name"], "directory": self["directory"]}, durable=True)
+        former = {key: value for key, value in self["former"].items() if key in ("enabled", "answers")}
+        handed_down = {"former": former, "destinations": self["destinations"]}
+        marker = {"name": self["name"], "directory": self["directory"], "handed_down": handed_down}
+        write_json(self._marker, marker, durable=True)
         files.sync_path(self.state_dir)
+
+    def handed_down(self):
+        # type: () -> Dict[str, Any]
+        """Return what only an unfinished restore knows of the node before it. This outlasts discard()."""
+        return read_json(self._marker).get("handed_down") or {"former": {}, "destinations": []}
 
     def mark_finished(self):
         # type: () -> None
@@ -124,8 +135,15 @@ class Record(object):
     def discard_copies(self):
         # type: () -> None
         """Remove what was copied from the backup and is not in place."""
-        for base in self.bases():
-            files.remove_entry(base + RESTORE_SUFFIX)
+        self.discard_staged_data()
+        files.remove_entry(self.workspace)
+
+    def discard_staged_data(self):
+        # type: () -> None
+        for place in self.places():
+            files.remove_entry(place.base + RESTORE_SUFFIX)
+        for directory in self.fields.get("in_the_way", ()):
+            remove_if_empty(directory)
 
     def discard(self):
         # type: () -> None

@@ -12,7 +12,7 @@ started   the backup's version serves
 Data is placed before the package is installed, so a script that got past the bar would find all of it. Data that a
 server may have written is removed only after a recorded step has moved or copied it elsewhere.
 
-After a failure, a single node that served returns to what it had, in recorded steps too. Any other node stays as it is:
+After a failure, a single node whose server ran returns to what it had, in recorded steps too. Any other node stays as it is:
 a member must not meet restored peers with its newer data.
 """
 
@@ -27,12 +27,13 @@ from .._backup.job import is_full
 from .._errors import FleetError
 from .._host import files, procfs
 from .._host.error_output import with_logged_error
-from .._host.paths import os_path, path_text
+from .._host.paths import list_dir, os_path, path_text
 from .._host.store import make_dir
 from .._influxdb.snapshot.restore import free_suffix
 from .._runtime.layout import is_below
-from . import history, listing
+from . import duplicates, history, listing
 from .configuration import Configuration
+from .places import LOST_AND_FOUND
 from .preparation import Preparation
 from .record import PREPARED, REPLACED, STARTED, STOPPED
 
@@ -62,8 +63,28 @@ def is_restored(backup, record, host):
     paths = list(manifest["data"].values()) + manifest["configuration"]
     if not all(os.path.exists(os_path(path)) for path in paths if path not in manifest["absent"]):
         return False
+    if _was_emptied(record):
+        return False
     current = host.current()
-    return current["running"] and [current["version"]] + host.process() == record["process"]
+    return current["serves"] and [current["version"]] + host.process() == record["process"]
+
+
+def _landmarks(record):
+    # type: (Record) -> List[List[str]]
+    """Return the top entries of each part and place of the data, without hidden ones, which a wildcard spares."""
+    tops = {os_path(path) for path in record["manifest"]["data"].values()}
+    tops.update(place.live for place in record.places())
+    groups = [[top] for top in tops if os.path.isfile(top)]
+    for top in filter(os.path.isdir, tops):
+        names = [name for name in list_dir(top) if name != LOST_AND_FOUND and not name.startswith(".")]
+        if names:
+            groups.append([os.path.join(top, name) for name in names])
+    return groups
+
+
+def _was_emptied(record):
+    # type: (Record) -> bool
+    return any(not any(map(os.path.lexists, group)) for group in record["landmarks"])
 
 
 class Restore(object):
@@ -77,14 +98,14 @@ class Restore(object):
         self.meter = meter
         self.manifest = backup["manifest"]
 
-    def prepare(self):
-        # type: () -> None
-        """Make sure that all which the rest of the restore needs is on the node."""
+    def prepare(self, again):
+        # type: (bool) -> None
+        """Put all that the rest of the restore needs on the node. again: keep no data that a server has opened."""
         record = self.record
         self._require_mounts()
         if record.is_unfinished() and record.fields.get("failure"):
             self._resume_return()
-        self._provide_copies()
+        self._provide_copies(again)
 
     def reach(self, state):
         # type: (str) -> None
@@ -158,17 +179,18 @@ class Restore(object):
         # type: () -> List[str]
         return self.record.bases() + [os_path(link) for link in sorted(self.record["manifest"]["links"])]
 
-    def _aside(self, suffix):
-        # type: (str) -> List[str]
-        return [path_text(base + suffix) for base in self._bases() if os.path.lexists(base + suffix)]
+    def _aside(self):
+        # type: () -> List[str]
+        return [path_text(path) for path in self.record["destinations"] if os.path.lexists(path)]
 
     # Forward
 
-    def _provide_copies(self):
-        # type: () -> None
+    def _provide_copies(self, again):
+        # type: (bool) -> None
         record = self.record
         is_resumed = record.is_unfinished() and record.is_about(self.backup)
-        if is_resumed and record.has(SAVED) and not self._has_lost_data():
+        starts_over = again and record.has(STARTING)  # even a start that has timed out may have led to writes
+        if is_resumed and record.has(SAVED) and not starts_over and not self._has_lost_data():
             return
         preparation = Preparation(self.backup, record, self.host)
         if record.has(SAVED) or not preparation.is_usable():
@@ -184,8 +206,7 @@ class Restore(object):
             return False
         if not record.has(STARTING):
             return bool(self._missing_file())
-        filled = record["filled"]
-        return any(place.live in filled and not place.content() for place in record.places())
+        return _was_emptied(record)
 
     def _missing_file(self):
         # type: () -> str
@@ -206,13 +227,19 @@ class Restore(object):
         for path in directories:
             mounts += [point for point in procfs.mounts() if is_below(path, point)]
         former = self.host.observe(directories)
+        earlier = record.handed_down()
+        former.update(earlier["former"])
         is_single = len(self.manifest["server"]["members"]) <= 1
         former["package_path"] = ""
-        if is_single and former["serves"] and not record["follows_unfinished"]:
+        if is_single and former["running"] and former["package"] and not record["follows_unfinished"]:
             former["package_path"] = self.host.keep_package(former, record.workspace, record.note)
         self._lock_packages()
         self.meter.begin("stopping the service")  # the last chance to cancel
-        record.add(BEGUN, former=former, mounts=mounts, suffix=self._free_suffix(), stopped_at=self.host.node.now())
+        destinations = earlier["destinations"] + self.host.save_volatile_files()
+        suffix = self._free_suffix()
+        destinations += [base + suffix for base in self._bases() if base + suffix not in destinations]
+        now = self.host.node.now()
+        record.add(BEGUN, former=former, mounts=mounts, suffix=suffix, destinations=destinations, stopped_at=now)
         record.mark_unfinished()
 
     def _advance(self, state):
@@ -230,10 +257,12 @@ class Restore(object):
             return
 
         if not record.has(STARTING):
-            record.add(STARTING, filled=[place.live for place in record.places() if place.content()])
+            record.discard_staged_data()
+            record.add(STARTING, landmarks=_landmarks(record))
         responded_at = self._start(self.host.node.probe, "starting the service")
         downtime = round(responded_at - record["stopped_at"], 2) if record["former"]["serves"] else None
-        record.add(STARTED, downtime=downtime, process=[self.host.current()["version"]] + self.host.process())
+        process = [self.host.current()["version"]] + self.host.process()
+        record.add(STARTED, downtime=downtime, process=process, landmarks=_landmarks(record))
 
     def _replace(self):
         # type: () -> None
@@ -271,7 +300,7 @@ class Restore(object):
         configuration.give_owners()
         self.host.product.configure_service(record.note)
         self.host.restore_service(record["former"])
-        record.save(aside=self._aside(record["suffix"]))
+        record.save(aside=self._aside())
         for note in self.host.notes(record["aside"]):
             record.note(note)
         missing = self._missing_file()
@@ -309,17 +338,23 @@ class Restore(object):
         if record["former"]["package_path"]:
             failed_suffix = self._free_suffix()
             was_started = record.has(STARTING)
+            has_served = record["former"]["serves"]
             try:
                 record.save(failure=error.fields(), failed_suffix=failed_suffix)
-                self._return()
+                left = self._return()
             except Exception as second:
                 problem += ". The return to the former version failed too: " + _explained(second).problem
             else:
-                problem += ". The node serves its former version and data again"
+                if has_served:
+                    problem += ". The node serves its former version and data again"
+                else:
+                    problem += ". The former version was started on its data. Check that it serves"
+                if left:
+                    problem += ". Some former files remain in " + ", ".join(left)
                 if was_started:
                     problem += ". The restored data is beside it, with the suffix " + failed_suffix
                 return FleetError(problem, remedy=remedy, changed=True, returned=True, **error.facts)
-        aside = self._aside(record["suffix"])
+        aside = self._aside()
         problem += ". It is unfinished"
         if aside:
             problem += ", and the former files are in " + ", ".join(aside)
@@ -335,18 +370,23 @@ class Restore(object):
             self.record.discard()
 
     def _return(self):
-        # type: () -> None
+        # type: () -> List[str]
+        """Bring back what the node had, and return the directories with files that were not put back."""
         record = self.record
         if record.has(SAVED):
             self._step(RETURNED, "returning to the former version", self._undo_replacement)
-        for base in record.bases():
-            files.remove_entry(base + record["suffix"])
+        for place in record.places():
+            duplicates.remove(place.base + record["suffix"], place.directory)
+        duplicates.remove(record.base + record["suffix"], os.sep)
+        record.discard_staged_data()
+        left = self._aside()
         if record["former"]["serves"]:
             self._start(self.host.node.old_probe, "starting the former version")
         else:
             self.host.resume(record["former"])
         record.mark_finished()
         record.discard()
+        return left
 
     def _undo_replacement(self):
         # type: () -> None

@@ -66,6 +66,7 @@ def _contents(fleet: Fleet, product: Product[Any]) -> BackupContents:
         definition = fleet.runtime["selection"]["files"]
     else:
         service = _node(fleet)["service"]
+        server["enabled"] = service["enabled"]
         definition = [*service["unit_files"], *service["environment_files"], *service["scripts"]]
     known = [*contents["configuration"], *contents["supporting"]]
     further = [path for path in dict.fromkeys(definition) if path not in known]

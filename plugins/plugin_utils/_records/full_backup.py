@@ -33,6 +33,7 @@ class BackupServer(TypedDict, total=False):
     # Set by _node/full_backup.py, unless the product has:
     role: str
     package: ServerPackage
+    enabled: bool  # the service starts at boot
     binary: str  # the server's path in an archive install
     members: list[str]  # the inventory names of the whole cluster, or only this host
     container: Container

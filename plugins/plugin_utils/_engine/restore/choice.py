@@ -97,4 +97,6 @@ def has_other_data(cluster: Cluster) -> bool:
 
 def needs_acceptance(member: str, cluster: Cluster) -> bool:
     """Return whether a member loses anything that an earlier run has not given up already."""
-    return has_other_data(cluster) and not is_resumed(cluster[member])
+    found = cluster[member]
+    has_come_up = found["unfinished"].get("state") == "replaced" and found["current"]["running"]
+    return has_other_data(cluster) and (has_come_up or not is_resumed(found))

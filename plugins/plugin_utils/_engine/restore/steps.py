@@ -148,15 +148,21 @@ def verify(node: Restore) -> None:
 
 
 def _require_connected(node: Restore) -> None:
-    """Require that a member sees all others. The inventory's credentials may be newer than the backup, or missing."""
+    """Require that a member sees just the others. The inventory's credentials may be newer than the backup, or missing."""
     if not _is_couchdb(node) or len(node.members) == 1:
         return
     try:
-        unseen = restored_members.wait_for(node, node.server, _erlang_names(node))
+        connected = restored_members.wait_for(node, node.server, _erlang_names(node))
     except FleetError as error:
         node.notes += [f"Could not check that the members see each other: {error.problem}"]
         return
-    if unseen:
+    if strangers := sorted(set(connected) - set(_erlang_names(node))):
+        raise FleetError(
+            f"The restored node is connected to {names(strangers)}, whose newer data may have mixed with the backup's",
+            remedy="stop the service there and on all members, and restore again",
+            reason="member-unknown",
+        )
+    if unseen := [name for name in _erlang_names(node) if name not in connected]:
         remedy = "check their names and the Erlang ports, and run again to repeat this check"
         raise FleetError(f"The restored node is not connected to {names(unseen)}", remedy=remedy, reason="member-down")
 

@@ -52,7 +52,8 @@ def require_restorable(fleet: Fleet) -> None:
         return
     is_clustered = len(fleet.variables[f"{fleet.role}_node"].get("nodes", ())) > 1
     for finding in checks.of_container(fleet.runtime, _kept_paths(fleet), is_clustered):
-        if finding["severity"] == "error":
+        loses_edits = finding["id"] == "container-edited" and finding["id"] not in fleet.accept
+        if finding["severity"] == "error" or loses_edits:
             problem = f"A backup of the container could not be restored. {finding['message']}"
             raise FleetError(problem, remedy=finding["remedy"], reason=finding["id"])
 

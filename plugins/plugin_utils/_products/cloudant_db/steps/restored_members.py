@@ -42,13 +42,12 @@ def peers(fleet: Fleet, server: Facts) -> list[str]:
 
 
 def wait_for(fleet: Fleet, server: Facts, expected: Sequence[str]) -> list[str]:
-    """Return the members to which the node does not connect. An error is not retried: failed logins cause a lockout."""
+    """Await the members, and return all connected nodes. An error is not retried: failed logins cause a lockout."""
     deadline = time.monotonic() + CONNECT_SECONDS
     while True:
         connected = _query(fleet, server, ["membership"])["membership"]["all_nodes"]
-        unseen = [name for name in expected if name not in connected]
-        if not unseen or time.monotonic() > deadline:
-            return unseen
+        if set(expected) <= set(connected) or time.monotonic() > deadline:
+            return list(connected)
         time.sleep(1)
 
 

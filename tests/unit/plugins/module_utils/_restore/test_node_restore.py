@@ -20,11 +20,13 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import wri
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import blockers, removal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, run_state
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import change_record, procfs, run_state
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion import conversion
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import (
     choice,
+    duplicates,
     host,
     obstacles,
     preparation,
@@ -32,7 +34,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import (
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.bar import ScriptBar, UnitBar
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.call import Call
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products import Product
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products import InfluxDB, Product
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.interruption import contents, each_kill
 
 OLD = {"data/a/1": b"old 1", "data/b/2": b"old 2", "db.sqlite": b"old", "etc/local.ini": b"old"}
@@ -58,6 +60,9 @@ class Anything(object):
 
 class Server(host.Host):
     """Has taken the backup "first" of version 1 with OLD, and serves version 2 with NEW."""
+
+    prefers_inside = False
+    responds = True
 
     def __init__(self, top, members=("db1",), mounts=(), linked=False):  # pylint: disable=super-init-not-called
         self.top = top
@@ -159,13 +164,14 @@ class Server(host.Host):
     # In place of the service and the package manager
 
     def current(self):
-        return {"package": "db", "version": self.version, "running": self.is_running, "serves": self.is_running}
+        serves = self.is_running and self.responds
+        return {"package": "db", "version": self.version, "running": self.is_running, "serves": serves}
 
     def process(self):
         return [self.starts]
 
     def observe(self, directories):
-        return dict(self.current(), owners=[])
+        return dict(self.current(), owners=[], enabled=self.version == "1")
 
     def service_files(self):
         return []
@@ -190,6 +196,10 @@ class Server(host.Host):
     def stop(self):
         self.is_running = False
         self.bar.close()
+
+    def resume(self, former):
+        self.bar.open()
+        self.boot()
 
     def start(self, probe, paths, on_progress):
         self.bar.open()
@@ -242,6 +252,7 @@ def test_a_single_node_returns_after_a_failure(tmpdir, layout, step, reason):
     facts = server.error()
     assert (facts["returned"], facts["reason"]) == (True, reason)
     server.assert_as_before()
+    assert not list(tmpdir.visit("*.dbfleet-newer-1"))
     server.fails = ""
     server.restore()
     server.assert_restored()
@@ -309,6 +320,121 @@ def test_another_backup_ends_an_unfinished_restore(tmpdir):
     assert server.restore("replaced")["name"] == "a-later-one"
     server.restore(name="first")
     server.assert_restored()
+
+
+def test_another_backup_remembers_what_the_node_had(tmpdir):
+    server = Server(tmpdir)
+    server.back_up("a-later-one")
+    aside = server.restore("replaced")["aside"]
+    enabled = []
+    server.restore_service = lambda former: enabled.append(former["enabled"])
+    assert set(aside) < set(server.restore(name="first")["aside"])
+    assert enabled == [False]
+
+
+def test_a_member_that_came_up_late_starts_over_with_the_others(tmpdir):
+    server = Server(tmpdir, members=["db1", "db2"])
+    server.fails = "start"
+    server.error()
+    server.fails = ""
+    server.boot()
+    server.write({"data/late": b"late"})
+    server.restore("prepared", again=True)
+    server.restore("stopped")
+    assert not server.is_running
+    server.restore()
+    server.assert_restored()
+    assert b"late" in contents(tmpdir).values()
+
+
+@pytest.mark.parametrize("damage", ["emptied", "hung"])
+def test_a_damaged_server_is_not_restored_already(tmpdir, damage):
+    server = Server(tmpdir)
+    assert server.restore()["restored"]
+    if damage == "hung":
+        server.responds = False
+    else:
+        server.root.join("data/a/1").rename(server.root / "data/a/.delete")
+    assert not server.call("inspected").inspect()["restored"]
+
+
+def test_a_server_at_another_address_returns_too(tmpdir):
+    server = Server(tmpdir)
+    server.responds = False
+    server.fails = "start"
+    assert server.error()["returned"]
+    server.assert_as_before()
+
+
+def test_a_return_keeps_what_it_has_not_put_back(tmpdir):
+    server = Server(tmpdir)
+    server.restore("stopped")
+    only_copy = server.root.ensure("data.dbfleet-newer-1/moved by hand")
+    server.restore("absent")
+    assert only_copy.exists()
+
+
+@pytest.mark.parametrize("content, stays", [("whole", False), ("who", False), ("other", True), ("wholesome", True)])
+def test_only_duplicates_are_removed(tmpdir, content, stays):
+    tmpdir.ensure("live/a/1").write("whole")
+    tmpdir.ensure("aside/a/1").write(content)
+    duplicates.remove(str(tmpdir / "aside"), str(tmpdir / "live"))
+    assert tmpdir.join("aside").exists() == stays
+
+
+@pytest.mark.parametrize("before, at_backup, enables", [(None, True, 1), (None, False, 0), (False, True, 0)])
+def test_a_rebuilt_host_is_enabled_as_at_the_backup(tmpdir, before, at_backup, enables):
+    server = Server(tmpdir)
+    server.manifest = {"server": {"enabled": at_backup}}
+    calls = []
+    server.node.service.enabled = lambda: False
+    server.node.service.enable = lambda: calls.append("enable")
+    host.Host.restore_service(server, {"enabled": before, "runtime": [], "logs": []})
+    assert len(calls) == enables
+
+
+def test_the_data_of_a_roomy_mount_is_only_renamed(tmpdir, monkeypatch):
+    monkeypatch.delattr(Server, "prefers_inside")
+    server = Server(tmpdir, mounts=["data"])
+    inode = server.root.join("data/c").stat().ino
+    server.restore()
+    server.assert_restored()
+    assert server.root.join("data/lost+found/data.dbfleet-newer-1/c").stat().ino == inode
+
+
+def test_an_empty_mount_in_which_the_server_allows_no_strangers(tmpdir, monkeypatch):
+    server = Server(tmpdir, mounts=["data"])
+    data = server.root / "data"
+
+    def free_space(path):
+        return {"free": 0, "device": 1} if path.startswith(str(data) + ".") else {"free": 1 << 40, "device": 2}
+
+    monkeypatch.setattr(preparation, "free_space", free_space)
+    monkeypatch.setattr(Product, "ignores_strangers", lambda _self, directory: directory != str(data))
+    server.is_running = False
+    assert server.error()["reason"] == "space"
+    data.remove()
+    data.ensure_dir("lost+found")
+    server.is_running = True
+    assert server.error()["reason"] == "space"
+    server.is_running = False
+    server.fails = "start"
+    assert server.error()["reason"] == "start"
+    assert sorted(os.listdir(str(data))) == ["a", "b"]
+
+
+def test_the_files_of_2x_do_not_block_another_conversion(tmpdir, monkeypatch):
+    server = Server(tmpdir)
+    old = {part: str(server.root / part) for part in ("data", "wal")}
+    new = {part: str(tmpdir / "v2" / part) for part in ("bolt", "sqlite", "data", "wal")}
+    for path in ("bolt", "sqlite", "data/bucket/autogen/1/1.tsm", "wal/bucket/autogen/1/1.wal"):
+        tmpdir.ensure("v2", path)
+    monkeypatch.setattr(change_record, "read", lambda _state_dir: {"changes": [{"moved": {"new": new}}]})
+    monkeypatch.setattr(InfluxDB, "_has_2x", lambda _self: False)
+    call = server.call("replaced")
+    server.product.superseded_data = InfluxDB({"data": old}, server.node, "").superseded_data
+    call.work(Meter())
+    assert conversion.obstacle(old, new) == ""
 
 
 def test_a_disk_that_is_missing_after_a_reboot(tmpdir):

@@ -45,7 +45,9 @@ def member(other="copied", results=None, **changes):
         "fleet_node": {"product": "couchdb", "version": "3.2.2"},
         "fleet_backup_progress": "due",
         "fleet_backup_survey": {"directory": "/mnt", "is_default": False, "members": ["a", "b"]},
-        "cloudant_db_node": {"service": {"unit_files": ["/unit"], "environment_files": [], "scripts": []}},
+        "cloudant_db_node": {
+            "service": {"unit_files": ["/unit"], "environment_files": [], "scripts": [], "enabled": True}
+        },
         "run": {"fleet_settings": {"deadline": 0}},
         **changes,
     }

@@ -67,6 +67,13 @@ def test_a_backup_needs_the_data_in_a_mount(monkeypatch):
         checked(monkeypatch, {}, "/run/v/wal", step=container.require_restorable)
 
 
+def test_a_backup_refuses_edits_outside_the_mounts(monkeypatch):
+    edited = {"edited": ["/etc/db.conf"]}
+    checked(monkeypatch, edited, step=container.require_restorable, fleet_accept=["container-edited"])
+    with pytest.raises(FleetError, match="would lose the changes"):
+        checked(monkeypatch, edited, step=container.require_restorable)
+
+
 def test_an_upgrade_warns_of_another_variant(monkeypatch):
     findings = checked(monkeypatch, {}, fleet_packages={"new": {"image": "influxdb:1.12.4-alpine"}, "old": {}})
     assert [finding["id"] for finding in findings] == ["image-variant", "symptom"]

@@ -33,6 +33,7 @@ class Cluster:
         self.states = dict.fromkeys(HOSTS, "")
         self.restoring = dict.fromkeys(HOSTS, "")
         self.response = {"name": "a", "membership": {"cluster_nodes": HOSTS, "all_nodes": HOSTS}}
+        self.running = {}
         self.changes = []
         self.failure = None
         self.kill = None
@@ -43,6 +44,7 @@ class Cluster:
         if state in ("stopped", "replaced"):
             unfinished = {"name": self.restoring[host], "state": state}
         name = name or unfinished.get("name") or self.backups[host][-1]
+        running = self.running.get(host, not unfinished)
         package = {"version": "3.2.2-1"}
         server = {"role": "cloudant_db", "members": HOSTS, "node": host, "container": {}, "package": package}
         server["has_search"] = host == "c"
@@ -50,7 +52,7 @@ class Cluster:
             "name": name,
             "backups": self.backups[host],
             "manifest": {"version": "3.2.2", "began": 86400 + HOSTS.index(host), "configuration": [], "server": server},
-            "current": {"running": not unfinished, "version": "3.3.1", "served_version": "", "paths": ["/data"]},
+            "current": {"running": running, "version": "3.3.1", "served_version": "", "paths": ["/data"]},
             "unfinished": unfinished,
             "restored": state == "started" and self.restoring[host] == name,
         }
@@ -156,6 +158,21 @@ def test_a_balancer_with_the_clusters_name_is_no_member(cluster):
 def test_a_new_member_outside_the_inventory_is_refused(cluster):
     cluster.response["membership"]["cluster_nodes"] = [*HOSTS, "d"]
     assert cluster.run() == ["member-unknown"] * 3
+
+
+def test_a_new_member_that_no_server_could_name(cluster):
+    cluster.running = dict.fromkeys(HOSTS, False)
+    cluster.response["membership"]["all_nodes"] = [*HOSTS, "d"]
+    cluster.run(fleet_accept=[])
+    assert "joined later" in cluster.reason()
+    assert cluster.run() == ["member-unknown"] * 3
+
+
+def test_a_member_that_came_up_late_has_writes_to_lose(cluster):
+    cluster.run()
+    cluster.states.update(a="replaced", b="")
+    cluster.running["a"] = True
+    assert cluster.run(fleet_accept=[]) == ["restore-replaces"] * 3
 
 
 def test_the_blocker_says_what_is_lost(cluster):
