@@ -144,7 +144,8 @@ class ContainerHost(Host):
         self.prepare(self._workspace)  # the copying may have been long ago
         parents = [path for path, _entry in self._directories_above_data()]
         owners = [dict(files.ownership(path), below=False) for path in parents + directories if os.path.isdir(path)]
-        former = dict(self.current(), owners=owners, model={})
+        former = self.current()
+        former.update(owners=owners, model={})
         if former["package"]:
             described, image = self.container.described()
             former["model"] = dict(self._model_in(self._workspace), container=described, image=image)

@@ -116,7 +116,8 @@ class Host(object):
     def observe(self, directories):
         # type: (List[str]) -> Dict[str, Any]
         """Return current(), and what package scripts overwrite. directories: those of the data."""
-        former = dict(self.current(), answers=self.product.answers(), enabled=None, runtime=[], owners=[], logs=[])
+        former = self.current()
+        former.update(answers=self.product.answers(), enabled=None, runtime=[], owners=[], logs=[])
         if not former["package"]:
             return former
         name = self.node.service.name

@@ -26,7 +26,7 @@ from .._influxdb.snapshot.placement import Mounts
 from .._runtime.layout import is_below
 
 try:
-    from typing import Callable, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Callable, Dict, List, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -127,7 +127,7 @@ class Place(object):
     def _transfer(self, origin, destination):
         # type: (str, str) -> None
         can_rename = self.can_rename()
-        changed = set()
+        changed = set()  # type: Set[str]
         for name in self._entries(origin):
             source = os.path.join(origin, name)
             target = os.path.join(destination, name)
