@@ -35,7 +35,6 @@ FINDING = "full-backup"
 DUE = "due"
 COPIED = "copied"
 FINISHED = "finished"
-NO_ROOM = "no-room"  # the upgrade goes on without its default backup
 
 
 def _support(fleet: Fleet, product: Product[Any]) -> FullBackup[Any]:

@@ -13,11 +13,9 @@ from __future__ import annotations
 import time
 
 from ....module_utils._errors import FleetError
-from ..._ansible import console
 from ..._node import full_backup
-from ..._node.checks import finding, some
 from ..._node.fleet import Fleet
-from ..._node.full_backup import COPIED, DUE, FINDING, FINISHED, NO_ROOM
+from ..._node.full_backup import COPIED, DUE, FINDING, FINISHED
 from ..._node.gates import fail_on
 from ..._plan.skipping import left_out_with
 from ..._products.registry import BY_ROLE
@@ -58,7 +56,7 @@ def write_backup(fleet: Fleet) -> None:
     if obstacle := fleet.run.backup_obstacle:
         _leave_out(fleet, not_started("held", obstacle))
         return
-    if refused := full_backup.members_without(fleet, [DUE, COPIED, NO_ROOM]):
+    if refused := full_backup.members_without(fleet, [DUE, COPIED]):
         _leave_out(fleet, _refused_with(refused[0]))
         return
     fail_on(lost_lock(fleet))
@@ -67,9 +65,7 @@ def write_backup(fleet: Fleet) -> None:
     except FleetError as error:
         if not fleet.backup_survey["is_default"]:
             raise
-        if error.facts.get("reason") == "space":
-            fleet.backup_progress = NO_ROOM
-            return
+        # The plan has promised this backup, and the step that follows cannot be undone.
         remedy = f"{error.remedy or 'fix that'}. To upgrade without a full backup, add {FINDING} to fleet_accept"
         raise FleetError(error.problem, error.expected, remedy) from error
 
@@ -78,25 +74,13 @@ def finish_backup(fleet: Fleet) -> None:
     if fleet.outcome:
         return
     fail_on(lost_lock(fleet))
-    if failed := full_backup.members_without(fleet, [COPIED, FINISHED, NO_ROOM]):
+    if failed := full_backup.members_without(fleet, [COPIED, FINISHED]):
         full_backup.discard(fleet)
         _leave_out(fleet, _refused_with(failed[0]))
         return
-    if without_room := full_backup.members_without(fleet, [COPIED, FINISHED]):
-        _go_without(fleet, without_room)
-        detail = "no full backup"
-    else:
-        full_backup.finish(fleet, is_late=fleet.run.is_past_deadline(time.time()))
-        detail = "full backup written"
-    announce(fleet, "stage", "ok", ", ".join(filter(None, [fleet.staged_detail, detail])))
+    full_backup.finish(fleet, is_late=fleet.run.is_past_deadline(time.time()))
+    announce(fleet, "stage", "ok", ", ".join(filter(None, [fleet.staged_detail, "full backup written"])))
     fleet.ready = True
-
-
-def _go_without(fleet: Fleet, without_room: list[str]) -> None:
-    full_backup.discard(fleet)
-    message = f"The planned full backup is not taken, because the disk space ran out on {some(without_room)}"
-    fleet.findings += [finding(FINDING, "warning", message, "set fleet_backup_dir to require one")]
-    console.show(f"{FINDING} ({fleet.host.name}): {message}")
 
 
 def _refused_with(member: str) -> Outcome:

@@ -132,17 +132,12 @@ def test_the_manifest_says_whether_the_deadline_had_passed(deadline):
     assert ("after_deadline" in modules.arguments("node_backup")[-1]["proof"]) == bool(deadline)
 
 
-@pytest.mark.parametrize(
-    ("other", "result"), [("no-room", COPIED), ("copied", {"failed": True, "msg": "Full", "reason": "space"})]
-)
-def test_a_default_backup_that_runs_out_of_space_on_any_member_is_a_warning(other, result):
+def test_a_planned_default_backup_that_runs_out_of_space_refuses_the_node():
     survey = {"directory": "/state/full-backup", "is_default": True, "members": ["a", "b"]}
-    fleet, modules = member(other, {"node_backup": result, "node_journal": {}}, fleet_backup_survey=survey)
-    backup.write_backup(fleet)
-    fleet.host.hostvars["a"]["fleet_backup_progress"] = fleet.backup_progress
-    backup.finish_backup(fleet)
-    assert (states(modules), fleet.ready, finished_backup(fleet.variables)) == (["copied", "absent"], True, {})
-    assert [found["severity"] for found in fleet.findings] == ["warning"]
+    full = {"failed": True, "msg": "The disk is full", "reason": "space"}
+    fleet, _modules = member("due", {"node_backup": full}, fleet_backup_survey=survey)
+    with pytest.raises(FleetError, match="add full-backup to fleet_accept"):
+        backup.write_backup(fleet)
 
 
 @pytest.mark.parametrize("role", ["backup", "restore"])
