@@ -69,9 +69,16 @@ class BackupPlan:
         for members in self._to_write:
             self._announce(members)
         for name, node in self._nodes.items():
-            for one_way in self._hostvars[name].get("fleet_one_way_findings", ()):
-                remedy = RESTORE if node.get("full_backup") else one_way["remedy"]
-                node["findings"].append(finding(one_way["id"], one_way["severity"], one_way["message"], remedy))
+            if node.get("full_backup"):
+                self._offer_restore(name)
+
+    def _offer_restore(self, name: str) -> None:
+        """Replace the remedy of the findings that ask for a backup."""
+        one_way_ids = [found["id"] for found in self._hostvars[name].get("fleet_one_way_findings", ())]
+        findings = self._nodes[name]["findings"]
+        for position, found in enumerate(findings):
+            if found["id"] in one_way_ids:
+                findings[position] = {**found, "remedy": RESTORE}
 
     def written_in(self, plan: PlanRecord) -> list[str]:
         """Return the nodes that this run backs up. A postponed one is among them if another member changes."""

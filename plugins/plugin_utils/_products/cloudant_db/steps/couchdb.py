@@ -130,6 +130,7 @@ def check_upgrade(db: CloudantDb) -> None:
     fleet.findings += edited_default_findings(package_check, db.etc_dir, files, new_default_ini)
     fleet.findings += rollback_package_findings(rollback_package)
     fleet.one_way_findings = formats.conversion_findings(node["version"], target)
+    fleet.findings += fleet.one_way_findings
     packages.check_installation(fleet, db.candidate, service=node["service"]["name"])
 
 

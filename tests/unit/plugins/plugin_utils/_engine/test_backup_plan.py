@@ -46,6 +46,7 @@ def surveyed(members="abc", **changes):
     return {
         **host(OLD, members),
         "fleet_backup_survey": survey,
+        "fleet_findings": conversion_findings(OLD, NEW),
         "fleet_one_way_findings": conversion_findings(OLD, NEW),
     }
 
