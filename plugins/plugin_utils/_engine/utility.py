@@ -94,8 +94,11 @@ def conclude(fleet: Fleet, done: str, details_of: Callable[[Facts], Facts]) -> N
         names_by_reason.setdefault(outcome["reason"], []).append(name)
 
     succeeded = [node for node in nodes if node["status"] in _SUCCEEDED]
-    count = f"{len(succeeded)} of {plural(len(nodes), 'node')}"
+    changed = [node for node in succeeded if node["status"] != "nothing"]
+    count = f"{len(changed)} of {plural(len(nodes), 'node')}"
     verdict = f"Dry run: {count} would be {done}." if is_dry_run(fleet) else f"{count} {done}."
+    if all(node["status"] == "nothing" for node in nodes):
+        verdict = "Nothing to do."
     lines = [f"  {hosts(names)}: {text}" for text, names in names_by_reason.items()]
     console.show("\n".join(["", verdict, *lines]))
     _save(fleet, verdict, len(succeeded) == len(nodes), nodes)

@@ -27,6 +27,7 @@ class Restore(Fleet):
     result = Fact[Result]({}, RESULT)  # that of the start
     cause = Fact("", CAUSE)  # the id of what has stopped it
     notes = Fact[list[str]]([], "__restore_notes")  # further sentences for the verdict
+    has_stale_lock = Fact(False, "__restore_has_stale_lock")
     turns = Fact[list[str]]([], "__restore_turns")  # its cluster's first member, "" for a single node, or none
 
     @property

@@ -36,7 +36,8 @@ def list_backups(node: Restore) -> None:
     node.notes = []
     node.turns = []
     # Only a test, so that a refused run writes nothing.
-    node.host.dry_run.call(NODE_LOCK, state_dir=node.state_dir, run_id=node.run.id, break_lock=node.break_lock)
+    lock = node.host.dry_run.call(NODE_LOCK, state_dir=node.state_dir, run_id=node.run.id, break_lock=node.break_lock)
+    node.has_stale_lock = bool(lock.get("former"))
     node.inspect(node.full_backup_name)
     node.steps += ["inspected"]
 
@@ -69,8 +70,13 @@ def approve(node: Restore) -> None:
         node.findings += [blocker]
         if wording.REPLACES not in node.accept:
             raise FleetError(f"Blocker {wording.REPLACES}: {blocker['message']}", reason=wording.REPLACES)
-    utility.lock(node)
+    if node.has_stale_lock or not _is_restored(node):
+        utility.lock(node)
     node.steps += ["approved"]
+
+
+def _is_restored(node: Restore) -> bool:
+    return all(found["restored"] for found in node.found_by_member.values())
 
 
 def _is_couchdb(node: Restore) -> bool:
@@ -101,7 +107,7 @@ def prepare(node: Restore) -> None:
     node.require_all("approved")
     cluster = node.found_by_member
     name = node.found["name"]
-    if all(found["restored"] for found in cluster.values()):
+    if _is_restored(node):
         _require_connected(node)
         first = "drop its databases" if node.is_online else "stop the service"
         _set_outcome(node, "nothing", f"Already restored from {name}. To restore it again, {first} first")
