@@ -105,7 +105,7 @@ def test_a_service_of_a_shared_compose_file(fleet):
         assert started(one, "neighbor") == neighbor
         assert one.sh(NODE, "find /var/lib/docker/*.dbfleet-newer-1 -name '*.tsm'")
     server = started(one, "influxdb")
-    assert "Already restored" in restore(one).text
+    assert restore(one).recap("changed") == {}
     one.owner_acts()
     assert started(one, "influxdb") == server
 
