@@ -12,6 +12,7 @@ import pytest
 from engines import SECRET, compose, docker_run, podman_run, quadlet, unit
 from influxdb2_fleet import NODE
 from test_backup_twins import DIRECTORY, back_up_and_upgrade, influx_metadata, manifests
+from test_restore import column
 
 from dbfleet_lab.clients.churn import CouchChurn, InfluxChurn
 from dbfleet_lab.shell import wait_until
@@ -46,7 +47,7 @@ def back_up(one):
 def restore(one, refusal=""):
     run = one.run(playbook="restore", fleet_hosts=one.playbook, fleet_accept=["restore-replaces"])
     assert bool(run.code) == bool(refusal), run.text
-    assert refusal in " ".join(run.text.split()), run.text
+    assert refusal in " ".join(column(run, "reason")), run.text
     assert not run.exposed(SECRET)
     assert SECRET not in json.dumps(manifests(one))
     return run

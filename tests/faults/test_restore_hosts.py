@@ -9,7 +9,11 @@ from __future__ import annotations
 import json
 
 import pytest
+from conftest import PODMAN, succeed
 from test_cloudant_db import Cluster
+from test_restore import ACCEPTED, column
+
+from dbfleet_lab.containers.node import container_name
 
 NODE = "influx1"
 COUNT = "curl -sG localhost:8086/query?db=d --data-urlencode 'q=SELECT count(v) FROM m'"
@@ -89,3 +93,51 @@ def test_an_archive_whose_binary_is_gone(fleet):
     one.sh(NODE, "systemctl stop influxdb; rm -r /opt/db /etc/systemd/system/influxdb.service /var/lib/influxdb")
     restore(one)
     assert points(one) == 1
+
+
+def give_disk(one, node, path, size):
+    """Move a directory to a file system of its own. The node's root may not mount one."""
+    script = f"mv {path} /old && mkdir {path} && mount -t tmpfs -o size={size} disk {path} && cp -aT /old {path} && rm -r /old"
+    succeed(PODMAN.argv("exec", "--privileged", container_name(one.name, node), "sh", "-c", script))
+
+
+def test_influxdb_on_several_disks_and_a_backup_disk_that_is_too_small(fleet):
+    one = fleet("--data", "none", fleet_backup_dir="/mnt/backups")
+    one.sh(NODE, f"curl -sf localhost:8086/query -d 'q=CREATE DATABASE d' && {WRITE} && systemctl stop influxdb")
+    for path in ("/var/lib/influxdb/data", "/var/lib/influxdb/wal"):
+        give_disk(one, NODE, path, "2g")
+    one.sh(NODE, "systemctl start influxdb && mkdir /mnt/small")
+    give_disk(one, NODE, "/mnt/small", "1m")
+    assert one.run(playbook="backup", fleet_backup_dir="/mnt/small").code != 0
+    assert not one.sh(NODE, "ls -A /mnt/small")
+    back_up(one, NODE)
+    one.sh(NODE, WRITE)
+
+    run = one.run(**ACCEPTED)
+    assert (run.code, points(one)) == (0, 1), run.text
+    [aside] = column(run, "aside")
+    assert one.sh(NODE, f"find {' '.join(aside)} -path '*/d/*.wal' -size +0")
+
+    one.sh(NODE, "systemctl stop influxdb && rm -r /var/lib/influxdb/data/* /var/lib/influxdb/wal/*")
+    run = one.run(**ACCEPTED)
+    assert (run.code, points(one)) == (0, 1), run.text
+    assert not one.sh(NODE, LEFTOVERS)
+
+
+def test_couchdb_on_a_disk_of_its_own(fleet):
+    one = fleet("--product", "couchdb", kind=Cluster, fleet_backup_dir="/mnt/backups")
+    one.sh("db1", "systemctl stop couchdb")
+    give_disk(one, "db1", one.sh("db1", "realpath /opt/couchdb/data"), "2g")
+    one.sh("db1", "systemctl start couchdb && curl -sf --retry 9 --retry-all-errors localhost:5984/_up")
+    before = one.couch("db1").get("_all_dbs")
+    back_up(one, "db1")
+    one.couch("db1").put("later")
+
+    run = one.run(**ACCEPTED)
+    assert (run.code, one.couch("db1").get("_all_dbs")) == (0, before), run.text
+    for playbook in ("cleanup", "backup"):
+        later = one.run(playbook=playbook)
+        assert later.code == 0, later.text
+    [aside] = column(run, "aside")
+    assert one.sh("db1", f"find {' '.join(aside)} -name 'later.*.couch'")
+    assert not one.sh("db1", "find /mnt/backups -name 'later.*.couch'")
