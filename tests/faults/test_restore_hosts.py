@@ -141,3 +141,13 @@ def test_couchdb_on_a_disk_of_its_own(fleet):
     [aside] = column(run, "aside")
     assert one.sh("db1", f"find {' '.join(aside)} -name 'later.*.couch'")
     assert not one.sh("db1", "find /mnt/backups -name 'later.*.couch'")
+
+
+def test_a_backup_of_couchdb_is_started_where_root_can_create_a_network_namespace(fleet):
+    one = fleet("--product", "couchdb", kind=Cluster, ansible_port=2222)
+    succeed(PODMAN.argv("exec", "--privileged", container_name(one.name, "db1"), "/usr/sbin/sshd", "-p", "2222"))
+    servers = one.sh("db1", one.processes)
+    back_up(one, "db1")
+    proof = json.loads(one.sh("db1", "cat /mnt/backups/*/*/manifest.json"))["proof"]
+    assert proof["method"] == "started", proof
+    assert one.sh("db1", one.processes) == servers
