@@ -66,7 +66,12 @@ class Availability(object):
     def require_no_frozen_member(self):
         # type: () -> None
         """Fail if another member is still connected, but does not respond."""
-        frozen = self._read_others(self._client, SECTIONS[0]).frozen
+        try:
+            frozen = self._read_others(self._client, SECTIONS[0]).frozen
+        except FleetError as error:
+            if error.facts.get("reason") == "unreachable":
+                raise
+            return  # a server that withholds the flags; warnings() reports them as unchecked
         if frozen:
             template = "No response from {0}. With {1} in maintenance mode, requests to the cluster would hang"
             raise FleetError(
