@@ -36,10 +36,10 @@ class ActionModule(FollowingAction):
     def _run(self) -> Result:
         self._run_id = uuid.uuid4().hex
         self._deadline = Deadline(STALL_SECONDS, self.clock)
-        return self._follow(float(self._task.args.get("reconnect_timeout", RECONNECT_TIMEOUT)), self._deadline)
+        return self._follow(float(self.task.args.get("reconnect_timeout", RECONNECT_TIMEOUT)), self._deadline)
 
     def _poll(self, reconnecting: bool) -> Result:
-        return self._call(self.module, {**self._task.args, "run": self._run_id})
+        return self._call(self.module, {**self.task.args, "run": self._run_id})
 
     def _observe(self, result: Result) -> bool:
         if not result.get("running"):

@@ -53,12 +53,6 @@ def restore(one, refusal=""):
     return run
 
 
-def settled_metadata(one):
-    if one.server.version == OLD:
-        wait_until("the server has created _internal", lambda: "_internal" in str(influx_metadata(one)), 60)
-    return influx_metadata(one)
-
-
 def started(one, name):
     return one.sh(NODE, "docker inspect -f '{{.Id}} {{.State.Running}} {{.State.StartedAt}}' " + name)
 
@@ -82,7 +76,7 @@ def test_a_service_of_a_shared_compose_file(fleet):
     one = engines.influxdb(fleet, OLD, NEW, with_neighbor)
     file = one.definition.file
     churn = InfluxChurn(one.client())
-    before = settled_metadata(one), owners(one)
+    before = influx_metadata(one), owners(one)
     period = back_up_and_upgrade(one, churn, fleet_container="influxdb")
     assert owners(one) != before[1]
     one.sh(NODE, f"sed -i s/1000/2000/ {file}; systemctl stop docker-registry; docker rmi influxdb:{OLD}")
@@ -117,7 +111,7 @@ def test_a_service_of_a_shared_compose_file(fleet):
 )
 def test_nothing_is_left(fleet, version, define, mount):
     one = engines.influxdb(fleet, version, version, define, bind=mount == "bind")
-    before = settled_metadata(one), one.definitions()
+    before = influx_metadata(one), one.definitions()
     back_up(one)
     restore(one)
     one.require(version)

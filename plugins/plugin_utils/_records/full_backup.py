@@ -59,6 +59,11 @@ class CopiedBackup(ModuleResult, total=False):
     files: int
     seconds: float
     proof: BackupProof
+    free_bytes: int
+    shares_disk: bool
+    backups: list[FinishedBackup]
+    file_system: str
+    shares_state_disk: bool
     reason: str
 
 

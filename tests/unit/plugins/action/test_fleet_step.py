@@ -29,7 +29,8 @@ def broken(fleet):
 def run(executor, original=PlaybookExecutor.run):
     import ansible.release, ansible.plugins.connection.ssh, ansible.plugins.loader
     {alteration}
-    from ansible_collections.dbfleet.upgrade.plugins.action.fleet_step import FLEET, STEPS
+    from ansible_collections.dbfleet.upgrade.plugins.action.fleet_step import STEPS
+    from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.role import FLEET
     STEPS["fleet.broken"] = (FLEET.scope, broken)
     return original(executor)
 
