@@ -18,7 +18,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _node_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import writing
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import blockers, removal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import blockers, footprint, removal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import change_record, procfs, run_state
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock
@@ -555,3 +555,12 @@ def test_an_init_script_is_barred(tmpdir):
 def test_only_the_products_other_package_may_conflict(relation, blocks):
     survey = collections.defaultdict(list, unmet=[{"relation": relation, "found": ""}])
     assert bool(list(obstacles._problems(survey, ["influxdb2"]))) == blocks
+
+
+def test_status_lists_what_was_moved_aside_without_any_upgrade(tmpdir):
+    server = Server(tmpdir)
+    aside = server.restore()["aside"]
+    no_packages = collections.namedtuple("Done", ["out"])("")
+    listed = footprint.find(str(server.state), lambda _argv: no_packages, root=str(tmpdir))
+    assert aside
+    assert {item["name"] for item in listed} == set(aside)
