@@ -23,7 +23,7 @@ RESUMPTIONS = 2
 class ActionModule(FollowingAction):
     module = "dbfleet.upgrade.node_restore"
     label = "restore"
-    disconnect_note = "a restore that has stopped the service continues by itself"
+    disconnect_note = "the service may stay stopped until this run or the next finishes the restore"
 
     def _run(self) -> Result:
         arguments = self.task.args

@@ -238,12 +238,15 @@ def holder(lock):
     if lock.get("unreadable"):
         return "an unreadable lock file"
     controller = lock.get("controller") or {}
-    return "run {0} (user {1}, process {2} on {3}, target {4}, since {5})".format(
+    purpose = lock.get("path") or "no target"
+    if lock.get("target"):
+        purpose = "target {0}".format(lock["target"])
+    return "run {0} (user {1}, process {2} on {3}, {4}, since {5})".format(
         lock["run_id"],
         lock.get("user"),
         controller.get("pid"),
         controller.get("host"),
-        lock.get("target"),
+        purpose,
         time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(lock.get("acquired") or 0)),
     )
 

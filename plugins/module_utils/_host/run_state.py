@@ -183,8 +183,8 @@ def refuse_during_restore(state_dir):
     """Raise FleetError while a restore is unfinished: the node's package, files and records do not belong together."""
     restore = unfinished_restore(state_dir)
     if restore:
-        problem = "The restore of the backup {name} is unfinished".format(**restore)
-        remedy = "finish it: repeat ansible-playbook dbfleet.upgrade.restore for this host, or its whole cluster"
+        problem = "The service may be stopped until the restore of the backup {name} is finished".format(**restore)
+        remedy = "repeat the same command of dbfleet.upgrade.restore"
         raise FleetError(problem, remedy=remedy, reason="restoring")
 
 
