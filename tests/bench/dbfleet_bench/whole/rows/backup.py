@@ -10,6 +10,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial
 
+from common import ToolError
+
 from dbfleet_bench.fleets import Bench
 from dbfleet_bench.size import FLEET
 from dbfleet_bench.whole import production
@@ -42,7 +44,9 @@ def _back_up(one: Server, *options: str) -> tuple[float, float, float]:
     one.ssh(f"rm -rf {DIRECTORY} && mkdir {DIRECTORY} && sync")
     command = [word.replace("dbfleet.upgrade.influxdb", "dbfleet.upgrade.backup") for word in map(str, one.upgrade())]
     with production.sampling(partial(production.collection_megabytes, one.init_pid), 0.5) as megabytes:
-        one.run([*command, *SETTING, *options], "backup")
+        one.run([*command, *SETTING, *options, "-e", "ansible_pipelining=false"], "backup")
+    if not any(megabytes):
+        raise ToolError("No process of the collection was seen on the node")
     manifest = json.loads(one.ssh(f"cat {DIRECTORY}/*/*/manifest.json"))
     return manifest["ended"] - manifest["began"], manifest["bytes"] / 1e6, max(megabytes)
 
