@@ -25,6 +25,7 @@ class Meter(object):
 
     def __init__(self, bandwidth=0, report=lambda _progress: None):
         # type: (float, Callable[[Dict[str, Any]], None]) -> None
+        self._bandwidth = bandwidth
         self._throttle = Throttle(bandwidth)
         self._report = report
         self._phase = ""
@@ -37,6 +38,7 @@ class Meter(object):
     def begin(self, phase, total=0):
         # type: (str, int) -> None
         """Start a phase of so many bytes."""
+        self._throttle = Throttle(self._bandwidth)  # time before the phase allows no burst
         self._phase = phase
         self._done = 0
         self._total = total
