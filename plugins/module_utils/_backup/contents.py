@@ -66,15 +66,22 @@ class Contents(object):
         # type: () -> Dict[str, Any]
         """Return the manifest's fields. A part of the data is listed even if it is absent."""
         replaced = list(self.data.values()) + self.configuration
-        supporting = [path for path in self.supporting if not any(is_below(path, top) for top in replaced)]
-        return {
-            "data": {part: path_text(path) for part, path in self.data.items()},
-            "configuration": [path_text(path) for path in self.configuration if path not in self.absent],
-            "supporting": [path_text(path) for path in outermost(supporting) if path not in self.absent],
-            "absent": sorted({path_text(path) for path in self.absent}),
-            "links": {path_text(link): path_text(target) for link, target in self.links.items()},
-            "package": [path_text(os.path.basename(path)) for path in self.package],
-        }
+        supporting = []
+        for path in outermost(self.supporting):
+            if not any(is_below(path, top) for top in replaced):
+                supporting.append(path)
+        fields = {}  # type: Dict[str, Any]
+        fields["data"] = {part: path_text(path) for part, path in self.data.items()}
+        fields["configuration"] = self._existing(self.configuration)
+        fields["supporting"] = self._existing(supporting)
+        fields["absent"] = sorted({path_text(path) for path in self.absent})
+        fields["links"] = {path_text(link): path_text(target) for link, target in self.links.items()}
+        fields["package"] = [path_text(os.path.basename(path)) for path in self.package]
+        return fields
+
+    def _existing(self, paths):
+        # type: (List[str]) -> List[str]
+        return [path_text(path) for path in paths if path not in self.absent]
 
 
 def outermost(paths):

@@ -122,5 +122,5 @@ def test_the_mounts_and_files_of_a_backup(tmpdir, monkeypatch):
 def test_detection_names_an_unfinished_restore(tmpdir, monkeypatch):
     monkeypatch.setattr(inspection.os, "geteuid", lambda: 0)
     tmpdir.join("restore-unfinished.json").write('{"name": "first"}')
-    with pytest.raises(FleetError, match="The restore of the backup first is unfinished"):
+    with pytest.raises(FleetError, match="until the restore of the backup first is finished"):
         inspection.inspect({"state_dir": str(tmpdir)}, check_mode=False)
