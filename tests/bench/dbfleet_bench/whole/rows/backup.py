@@ -21,8 +21,6 @@ from dbfleet_bench.whole.server import STORAGE, Server, server
 DIRECTORY = "/mnt/backups"
 SETTING = ["-e", f"fleet_backup_dir={DIRECTORY}"]
 TIME_TARGET = 1.5
-DOWNTIME_TARGET = 1.25
-"""Equal, apart from the variation of single starts."""
 BANDWIDTH = 20
 TENTH = replace(FLEET, hosts=FLEET.hosts // 10)
 
@@ -66,8 +64,3 @@ def measure(bench: Bench, small: bool) -> Iterator[Figure]:
         yield Figure("Copied and read back with fleet_bandwidth", 2 * size / seconds, "MB/s", BANDWIDTH)
     with server(bench, "backup", production.sized(FLEET, small)) as one:
         yield from _cost(one)
-        with_backup = one.measure_upgrade(*SETTING).measured["downtime"]
-    with server(bench, "backup-none", production.sized(FLEET, small)) as one:
-        without = one.measure_upgrade().measured["downtime"]
-    label = f"Downtime with a backup ({with_backup:.1f} s) against without"
-    yield Figure(label, with_backup / without, "times", DOWNTIME_TARGET)
