@@ -51,6 +51,7 @@ def copy_data(data, writer, state_dir):
         clone = ServerClone(parts, root, own_directories, writer.meter.add)
         try:
             clone.take()
+            _require_metadata(parts, root)
             reserve = disk_reserve(free_space(parts["data"])) // 2
             with giving_way({parts["data"]: reserve}, lambda: _give_up(clone, root)):
                 for path in outermost(parts.values()):
@@ -58,6 +59,20 @@ def copy_data(data, writer, state_dir):
                         _move(path, root, writer)
         finally:
             clone.release()
+
+
+def _require_metadata(parts, root):
+    # type: (Dict[str, str], str) -> None
+    """Refuse a clone without the metadata. A server keeps running without that file, and no trial may follow."""
+    remedy = "check the configuration. If the file was deleted, do not stop the server, which may have the only copy"
+    if "bolt" in parts:
+        path = parts["bolt"]
+    else:
+        path = os.path.join(parts["meta"], "meta.db")
+        remedy += ": save it with influxdb_metastore_backup and any_version: true"
+    if not os.path.isfile(root + path):
+        problem = "{0} does not exist, so the backup would restore an empty server".format(path_text(path))
+        raise FleetError(problem, remedy=remedy, reason="source")
 
 
 @contextlib.contextmanager

@@ -160,7 +160,7 @@ def test_damage_is_copied_as_it_is(server, damage):
 
 def test_links_are_followed_and_parts_may_be_nested(server, tmpdir):
     server.parts["meta"] = str(server.live)
-    server.change({"data/odd.tmp/7/2/1-1.tsm": b"any name"})
+    server.change({"meta.db": b"1", "data/odd.tmp/7/2/1-1.tsm": b"any name"})
     expected = content_of(server.live)
     (server.live / SHARD).move(tmpdir / "cold")
     (server.live / SHARD).mksymlinkto(tmpdir / "cold")
@@ -200,6 +200,15 @@ def test_a_transaction_of_sqlite_is_awaited(server):
     (server.live / "sqlite-journal").setmtime(1)
     with pytest.raises(FleetError, match="unfinished transaction"):
         server.copy("crashed")
+
+
+@pytest.mark.parametrize("name", ["meta.db", "influxd.bolt"])
+def test_a_server_without_its_metadata_file_is_refused(server, name):
+    server.change({"meta/meta.db": None})
+    if name == "influxd.bolt":
+        server.parts["bolt"] = os.path.join(server.parts.pop("meta"), name)
+    with pytest.raises(FleetError, match=name + " does not exist"):
+        server.copy()
 
 
 def test_a_commit_of_bolt_repeats_its_copy(server):
