@@ -117,9 +117,8 @@ def _add_unlogged_fields(measurements, dirs, path, on_progress):
         known.update((measurement, last_values(field)[NAME]) for field in encoded_fields)
     try:
         # Nearly always nothing is missing, which the outline shows much sooner.
-        with parsing(path), Outline(dirs, path) as outline:
-            if all(_measurement_and_field(key) in known for key, _parts in outline.columns()):
-                return
+        if _has_only_known_fields(known, dirs, path, on_progress):
+            return
         with parsing(path), shards.Shard(dirs, path) as shard:
             for key, parts in shard.columns():
                 on_progress()
@@ -132,6 +131,16 @@ def _add_unlogged_fields(measurements, dirs, path, on_progress):
                     known.add((measurement, field))
     except (FleetError, EnvironmentError):  # the trial then reports the other fields as lost
         return
+
+
+def _has_only_known_fields(known, dirs, path, on_progress):
+    # type: (Set[Tuple[bytes, bytes]], Dict[str, str], str, Callable[[], None]) -> bool
+    with parsing(path), Outline(dirs, path) as outline:
+        for key, _parts in outline.columns():
+            on_progress()
+            if _measurement_and_field(key) not in known:
+                return False
+    return True
 
 
 def _measurement_and_field(key):

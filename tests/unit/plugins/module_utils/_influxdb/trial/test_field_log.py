@@ -160,9 +160,9 @@ def test_an_orphaned_directory_with_the_same_id_hides_no_shard(tmpdir):
     assert field_files(shard) == {"fields.idx": index_of(b"")}
 
 
-def test_each_key_of_both_passes_counts_as_progress(tmpdir):
+def test_each_key_of_each_pass_counts_as_progress(tmpdir):
     shard_with(tmpdir, DELETION + ADD_W)
     store(tmpdir, {"1.tsm": shard_files.tsm(m={1: 1}, other={1: 1})})
     steps = []
     merge_logs({"data": str(tmpdir.join("data")), "wal": str(tmpdir.join("wal"))}, True, lambda: steps.append(1))
-    assert len(steps) == 1 + 2 + 2
+    assert len(steps) == 1 + 2 + 1 + 2  # the outline is read only up to its first unknown field
