@@ -39,18 +39,9 @@ def read_back(backup, manifest, meter):
         sync_path(os.path.join(backup, directory))
 
 
-def verify(backup, manifest, meter):
-    # type: (str, Dict[str, Any], Any) -> None
-    """Raise FleetError for the first file that is missing, changed or added."""
-    verify_listing(backup, manifest, meter)
-    meter.begin("checking", manifest["bytes"])
-    for entry in entries(backup):
-        _check(backup, entry, meter)
-
-
 def verify_listing(backup, manifest, meter):
     # type: (str, Dict[str, Any], Any) -> None
-    """Like verify(), but compare only names and sizes."""
+    """Raise FleetError for the first file that is missing, added or of another size. extract.py checks the content."""
     meter.begin("listing")
     require_entries(backup, manifest)
     listed = set()  # of hashes, which take a fraction of the paths' memory

@@ -98,21 +98,6 @@ class Writer(object):
         """Return where a path is in the backup."""
         return os.path.join(self.backup, manifest.FILES + path)
 
-    def add_tree(self, path, source=None, omit=None):
-        # type: (str, Optional[str], Optional[Callable[[str], bool]]) -> None
-        """Add a file, or a directory with all below it. Links are followed. omit gets each path relative to the top."""
-        pending = [(path, source or path)]
-        while pending:
-            entry, origin = pending.pop()
-            info = status(origin, follow=True)
-            if info and stat.S_ISREG(info.st_mode):
-                self.add_file(entry, origin)
-            elif info and stat.S_ISDIR(info.st_mode) and self.add_directory(entry, origin):
-                for name in reversed(list_dir(origin)):
-                    child = os.path.join(entry, name)
-                    if not omit or not omit(os.path.relpath(child, path)):
-                        pending.append((child, os.path.join(origin, name)))
-
     def add_configuration(self, path, omit):
         # type: (str, Iterable[str]) -> List[str]
         """Add a file, or a directory with all below it except the paths in omit. Links stay links, and are returned."""
@@ -143,13 +128,13 @@ class Writer(object):
         self._list(manifest.FILES + path, "directory", info)
         return True
 
-    def add_file(self, path, source=None):
-        # type: (str, Optional[str]) -> bool
+    def add_file(self, path):
+        # type: (str) -> bool
         """Add a file as it is when it is opened, even if it then grows or is replaced. Return False if it has gone."""
         if self.has(path):
             return True
         try:
-            with links.held(source or path) as origin:
+            with links.held(path) as origin:
                 reader = io.open(origin, "rb")  # noqa: SIM115 (closed below)
         except EnvironmentError as error:
             if error.errno != errno.ENOENT:

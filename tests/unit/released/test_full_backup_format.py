@@ -26,7 +26,8 @@ def test_format_1_opens(tmp_path, monkeypatch):
     backup = location.path_of(str(tmp_path), "db1", name)
     stored = manifest.read(backup)
     manifest.require_own(backup, stored, "db1")
-    verify.verify(backup, stored, Meter())
+    verify.verify_listing(backup, stored, Meter())
+    verify.read_back(backup, stored, Meter())
     extract.extract(backup, stored["data"]["database"], str(tmp_path / "data"), Meter())
     extract.extract(backup, stored["configuration"][0], str(tmp_path / "etc"), Meter())
 

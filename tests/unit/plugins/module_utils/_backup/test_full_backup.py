@@ -75,7 +75,9 @@ class Site(object):
         return self.backup.join("files", str(self.top / name))
 
     def verify(self):
-        verify.verify(self.path, manifest.read(self.path), Meter())
+        written = manifest.read(self.path)
+        verify.verify_listing(self.path, written, Meter())
+        verify.read_back(self.path, written, Meter())
 
     def names(self):
         return location.backups(self.options["directory"], "db1")
@@ -83,7 +85,7 @@ class Site(object):
 
 def copy_trees(data, writer, _state_dir):
     for path in data.values():
-        writer.add_tree(path)
+        writer.add_configuration(path, omit=())
 
 
 def reason_of(function, *arguments, **options):

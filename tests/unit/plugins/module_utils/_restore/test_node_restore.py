@@ -50,6 +50,16 @@ NEW = {
 MOUNTS = {}
 
 
+def copy_data(data, writer, _state_dir):
+    for top in data.values():
+        if os.path.isfile(top):
+            writer.add_file(top)
+        for directory, _directories, names in os.walk(top, followlinks=True):
+            writer.add_directory(directory)
+            for name in names:
+                writer.add_file(os.path.join(directory, name))
+
+
 class Anything(object):
     def __getattr__(self, _name):
         return self
@@ -120,7 +130,7 @@ class Server(host.Host):
             "proof": {},
         }
         backup = writing.Backup(options)
-        backup.copy(lambda data, writer, _state_dir: [writer.add_tree(path) for path in data.values()], Meter())
+        backup.copy(copy_data, Meter())
         backup.finish(False)
 
     def call(self, state, **options):
