@@ -17,7 +17,7 @@ import os
 from .._backup.location import JOB
 from .._host import execution
 from .._host.job import Lock
-from .._host.paths import matches, os_path, path_text
+from .._host.paths import matches, path_text
 from .._host.store import read_json
 from .._packages.deb.conffiles import REBUILT
 from .._packages.rpm.rpm_file import BUILD_HOST
@@ -59,14 +59,10 @@ def find(state_dir, run, root=""):
 def _files(state_dir, root):
     # type: (str, str) -> List[str]
     """Return the file of CouchDB's former formats, the matches of FILES, and our entries beside the service's directories."""
-    recorded = read_json(os.path.join(state_dir, leftovers.RECORD)).get("directories", [])
-    directories = {os_path(path) for path in recorded}
-    for backup in leftovers.backups(state_dir):
-        directories.update(leftovers.service_directories(backup))
     paths = former_formats.find(state_dir, root)
     for pattern in FILES:
         paths += sorted(glob.glob(root + pattern))
-    for directory in sorted(directories):
+    for directory in sorted(leftovers.recorded_directories(state_dir)):
         paths += matches(os.path.dirname(directory), os.path.basename(directory) + ".dbfleet-*")
     return paths
 

@@ -121,8 +121,6 @@ def _full_backups(state_dir):
 def _subdirectories(directory):
     # type: (str) -> List[str]
     """Follow no link, which may lead to the backups of other nodes."""
-    if not _is_directory(directory):
-        return []
     return [path for path in children(directory) if _is_directory(path)]
 
 
@@ -131,6 +129,16 @@ def backups(state_dir):
     """Return the backup directories that the collection created."""
     entries = children(os.path.realpath(os.path.join(state_dir, "backup")))
     return [path for path in entries if _BACKUP_NAME.match(os.path.basename(path)) and _is_directory(path)]
+
+
+def recorded_directories(state_dir):
+    # type: (str) -> Set[str]
+    """Return the directories of the service that the backups, a cleanup or a restore have recorded."""
+    recorded = read_json(os.path.join(state_dir, RECORD)).get("directories", [])
+    directories = {os_path(path) for path in recorded}
+    for backup in backups(state_dir):
+        directories.update(service_directories(backup))
+    return directories
 
 
 def service_directories(backup):

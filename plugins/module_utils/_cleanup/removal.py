@@ -144,10 +144,8 @@ def _service_directories(state_dir, data_dirs):
 
     One that is a symbolic link appears twice, because leftovers may be beside the link or beside its target.
     """
-    recorded = read_json(os.path.join(state_dir, RECORD)).get("directories", [])
-    paths = {os_path(path) for path in data_dirs + recorded}
-    for backup in leftovers.backups(state_dir):
-        paths.update(leftovers.service_directories(backup))
+    paths = leftovers.recorded_directories(state_dir)
+    paths.update(os_path(path) for path in data_dirs)
 
     directories = set()
     for path in paths:
