@@ -181,7 +181,7 @@ class Host(object):
 
     def owner_of(self, entry):
         # type: (Dict[str, Any]) -> Tuple[int, int]
-        """Return the present uid and gid of an entry's owner. A package that was installed anew may have chosen others."""
+        """Return the current uid and gid of an entry's owner. A reinstalled package may have chosen others."""
         numbers = (entry["uid"], entry["gid"])
         if numbers not in self._owners:
             uid = _number(pwd.getpwnam, entry["user"], entry["uid"])
