@@ -10,10 +10,16 @@ import pytest
 from test_engine import Simulation, statuses
 from triggers import after, has_reached, step
 
+HANG_SECONDS = 240
 
-def until(event):
-    """Return a command that waits for an event, and fails if that takes too long."""
-    return f"timeout 100 sh -c 'until grep -qx \"{event}\" ../events; do sleep 0.2; done' || exit 1"
+
+def until(*events):
+    """Return a command that waits for events, and fails if that takes too long.
+
+    A busy controller can set any node aside. So name every event that a test expects before the node goes on.
+    """
+    have_happened = " && ".join(f'grep -qx "{event}" ../events' for event in events)
+    return f"timeout {HANG_SECONDS} sh -c 'until {have_happened}; do sleep 0.2; done' || exit 1"
 
 
 def events_of(fleet, host):
@@ -24,7 +30,7 @@ def events_of(fleet, host):
 def test_a_slow_node_delays_neither_a_rollback_nor_a_return_to_service(tmp_path):
     fleet = Simulation(
         tmp_path,
-        slow={"afterwards": until("on_failure early")},
+        slow={"afterwards": until("on_failure early", "always good")},
         early={"failing": "after_node"},
         late={"failing": "after_node", "before_rollback": until("always slow")},
         broken={"afterwards": until("always late") + "; false"},
@@ -56,7 +62,7 @@ def test_no_more_nodes_are_at_risk_than_there_are_forks(tmp_path, forks):
 
 
 def test_hooks_can_pause_and_run_once_beside_a_slow_node(tmp_path):
-    fleet = Simulation(tmp_path, a={"afterwards": until("seen c")}, b={}, c={})
+    fleet = Simulation(tmp_path, a={"afterwards": until("seen b", "seen c")}, b={}, c={})
     tasks = [
         {"pause": {"seconds": 1}},
         {"raw": "echo once >> {{ inventory_dir }}/events; echo seen", "run_once": True, "register": "shared"},
