@@ -47,6 +47,7 @@ class Effects(object):
     hidden: the shards with data that the server would no longer serve.
     expiring: those that it would delete.
     returning: the shards that only the backup has.
+    returning_empty: those of them that have no files although their time has begun, as after DROP DATABASE.
     finds_files: whether any of the backup's shards is on disk.
     """
 
@@ -78,6 +79,8 @@ class Effects(object):
                 self.hidden.append(shard)
 
         self.returning = sorted(shard for shard in set(restored) - set(served) if not restored[shard].is_expired)
+        without_files = [shard for shard in self.returning if shard not in disk.shards]
+        self.returning_empty = [shard for shard in without_files if restored[shard].has_begun]
         self.finds_files = not disk.shards.isdisjoint(restored)
 
     def are_none(self):

@@ -53,6 +53,12 @@ KEEP_POINTS = (
 )
 
 
+def drop_shards_setting(shard_ids):
+    # type: (List[int]) -> str
+    """Return the option for a remedy. Ansible would split a list with spaces that is pasted after -e."""
+    return "drop_shards: [{0}]".format(",".join(str(shard_id) for shard_id in shard_ids))
+
+
 class Replacement(object):
     """One replacement. current is the bare metastore in use, or None if that is lost or damaged."""
 
@@ -118,8 +124,18 @@ class Replacement(object):
 
     def warnings(self):
         # type: () -> List[str]
-        """Return the losses, and the harm that a start without the metastore has done."""
-        return self._losses() + self._mixed_points()
+        """Return the losses, the points that do not return, and the harm of a start without the metastore."""
+        return self._losses() + self._mixed_points() + self._missing_points()
+
+    def _missing_points(self):
+        # type: () -> List[str]
+        names = [shard_name(shard) for shard in self.effects.returning_empty]
+        if not names:
+            return []
+        message = (
+            "{0} has no files for {1}. The backup of a metastore has no points, so the restore returns none of theirs"
+        )
+        return [message.format(path_text(self.params["data_dir"]), name_list(names))]
 
     def _mixed_points(self):
         # type: () -> List[str]
@@ -167,7 +183,7 @@ class Replacement(object):
             settings.append("force: true")
         shard_ids = sorted(shard["id"] for shard in self.dropped()["shards"])
         if not set(shard_ids) <= set(self.params["drop_shards"]):
-            settings.append("drop_shards: {0}".format(shard_ids))
+            settings.append(drop_shards_setting(shard_ids))
         if settings:
             losses = self._losses()
             if not losses and not self.is_damaged:

@@ -22,7 +22,7 @@ from ..formats.meta_file import counts, shards_of
 from .backup import META_DB, RAFT, is_migrated, refuse_other_host
 from .completeness import shard_name, shard_paths, shards_on_disk, unknown_on_disk
 from .process import refuse_running
-from .replacement import SET_DATA_DIR, Replacement
+from .replacement import SET_DATA_DIR, Replacement, drop_shards_setting
 from .restore import Restore, refuse_cluster
 from .source import Source, find_source  # noqa: F401 (read by type comments)
 
@@ -218,7 +218,7 @@ class _Task(object):
             names = name_list([shard_name(shard) for shard in shards])
             raise FleetError(
                 "The new version cannot read the formats b1 and bz1, so it would hide the points in " + names,
-                remedy="convert them first with influx_tsm, or set drop_shards: {0}".format(shard_ids),
+                remedy="convert them first with influx_tsm, or set " + drop_shards_setting(shard_ids),
                 reason="drops-shards",
             )
 

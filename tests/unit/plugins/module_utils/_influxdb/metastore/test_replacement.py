@@ -124,6 +124,27 @@ def test_a_shard_without_files_is_no_loss_unless_the_data_is_elsewhere(site, tmp
     assert "drop_shards: [2]" in refused(site, force=True, data_dir="/nosuch")
 
 
+def test_the_remedy_has_a_list_that_can_be_pasted_as_an_extra_variable(site):
+    write(meta_db(site), metastore(shards=[1, 2, 3]))
+    add_files(site, "data/db/rp/2")
+    add_files(site, "data/db/rp/3")
+    assert "drop_shards: [2,3]." in refused(site, force=True)
+
+
+def test_a_shard_that_returns_without_its_files_is_warned_of(site):
+    write(site["backup"], files.backup(metastore(shards=[1, 2, 3])))
+    write(meta_db(site), metastore())
+    add_files(site, "data/db/rp/3")
+    [warning] = run(site, Program(), force=True)["warnings"]
+    assert 'has no files for shard 2 of "db"."rp". ' in warning
+
+
+def test_a_shard_that_is_listed_ahead_of_its_time_needs_no_files(site):
+    write(site["backup"], files.backup(metastore(shards=[1, 2], start=2**62)))
+    write(meta_db(site), metastore(start=2**62))
+    assert run(site, Program(), force=True)["warnings"] == []
+
+
 def test_a_shard_with_another_time_range_is_hidden(site):
     write(meta_db(site), metastore(start=2, cluster=4))
     message = refused(site)
