@@ -23,7 +23,7 @@
       dbfleet.upgrade.influxdb_metastore_restore:
       check_mode: true
       register: preview
-      changed_when: ansible_check_mode and preview.kept is not none # in a real run, the restore shows the diff
+      changed_when: ansible_check_mode and preview.kept | default(none) is not none # in a real run, the restore shows the diff
 
     - name: Restore while the server is stopped
       block:

@@ -273,6 +273,10 @@ def test_the_playbook_shows_one_diff_and_the_kept_metastore(request, tmp_path, d
     [play] = yaml.safe_load(text.replace("builtin.service", "builtin.set_fact"))
     play.update(hosts="all", vars={"backup": node.dest, "drop_shards": drop_shards})
     play["module_defaults"][node.restore.module]["program"] = node.server.binary
+    node.restore.examples = [{**play, "vars": {"backup": node.dest}}]
+    [refusal] = node.restore.run(check=True, fails=True)
+    assert (refusal["reason"], refusal.get("changed_when_result")) == ("drops-shards", None)
+
     node.restore.examples = [play]
     assert node.restore.run(check=True)[0]["changed"]
     _preview, result = node.restore.run()
