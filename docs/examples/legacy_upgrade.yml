@@ -37,6 +37,12 @@
           register: obstacles
           failed_when: obstacles.migration is undefined or obstacles.migration.unmigratable + obstacles.migration.future != []
 
+        - name: Check that the package is complete, before the server stops
+          ansible.builtin.command:
+            argv: [dpkg-deb, --contents, "{{ package }}"]
+          check_mode: false
+          changed_when: false
+
         - name: Stop the old version
           ansible.builtin.service:
             name: influxdb

@@ -12,7 +12,21 @@
         dest: /var/backups/influxdb-metastore
       register: metastore
 
-    - name: Check that the restore is possible, before the server stops
+    - name: Check that the package is complete, before the server stops
+      ansible.builtin.command:
+        argv: [dpkg-deb, --contents, "{{ package }}"]
+      check_mode: false
+      changed_when: false
+      when: not metastore.migrated
+
+    - name: Check that the configuration exists
+      ansible.builtin.stat:
+        path: "{{ config }}"
+        follow: true
+      register: new_config
+      failed_when: not new_config.stat.isreg | default(false)
+
+    - name: Check that the restore is possible
       dbfleet.upgrade.influxdb_metastore_restore:
         backup: /var/backups/influxdb-metastore
       check_mode: true

@@ -185,18 +185,25 @@ def test_what_would_fail_after_the_switch_is_refused_before_the_stop(fleet: Call
 
 
 def run_example(one: Fleet, name: str, package: str, **variables: Any) -> None:
-    """Run an example in check mode and twice for real. Only the first real run may change the node."""
+    """Run an example in check mode and twice for real. Only the first real run may change the node.
+
+    Before that, a mistyped path must not stop the server.
+    """
     node = next(iter(one.hosts))
     subprocess.run(
         [LAB, "exec", one.name, node, "--", "sh", "-c", "cat > /root/new.deb"],
         input=(packages() / package).read_bytes(),
         check=True,
     )
+    example = {"playbook": str(TESTS.parent / "docs" / "examples" / name), "package": "/root/new.deb", **variables}
+    process = one.sh(node, one.processes)
+    for mistyped in sorted({"package", "config"} & set(example)):
+        run = one.run(**{**example, mistyped: "/root/mistyped"})
+        assert (run.recap("failures"), one.sh(node, one.processes)) == ({node: 1}, process), run.text[-6000:]
+
     changes = []
     for options in (["--check"], [], []):
-        run = one.run(
-            *options, playbook=str(TESTS.parent / "docs" / "examples" / name), package="/root/new.deb", **variables
-        )
+        run = one.run(*options, **example)
         assert run.code == 0, run.text[-6000:]
         changes.append(sum(run.recap("changed").values()))
     assert changes[0] > 0 and changes[1] > 0 and changes[2] == 0
