@@ -159,7 +159,7 @@ reason:
 
 from ..module_utils._backup import listing, location, writing
 from ..module_utils._backup.contents import Contents, Size, measure
-from ..module_utils._backup.job import PATIENCE_SECONDS, Job, bounded
+from ..module_utils._backup.job import Job, bounded, patience_for
 from ..module_utils._backup.meter import Meter
 from ..module_utils._couchdb.backup import live_copy, trial
 from ..module_utils._errors import run_module
@@ -209,7 +209,7 @@ POLL_SECONDS = 8
 
 def _follow(options, work):
     # type: (Dict[str, Any], Any) -> Dict[str, Any]
-    patience = max(PATIENCE_SECONDS, 2 * options["reconnect_timeout"])
+    patience = patience_for(options["reconnect_timeout"])
     job = Job(options["state_dir"], location.JOB, options["bandwidth"], patience)
     return job.follow("{state} {name} {run}".format(**options), work, POLL_SECONDS)
 

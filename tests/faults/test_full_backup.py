@@ -12,6 +12,8 @@ import pytest
 from test_cloudant_db import NEW, OLD, Cluster, package
 from test_couchdb_lockout import needs
 
+from dbfleet_lab.shell import wait_until
+
 DIRECTORY = "/srv/full backups"
 
 
@@ -76,6 +78,25 @@ def test_a_cluster_keeps_the_backup_from_before_its_first_change(fleet):
     assert three.versions() == [NEW, NEW, OLD], second.text
     assert second.nodes["db2"]["full_backup"]["reused"]
     assert backups(three) == whole_set
+
+
+def test_recover_ends_the_copy_of_an_interrupted_backup_or_restore(fleet):
+    one = start(fleet, "--nodes", "1", fleet_hosts="influxdb")
+    assert one.run(playbook="backup").code == 0
+    finished = backups(one)
+    process = one.sh("influx1", one.processes)
+    copies = "find /var/lib -name '*.dbfleet-restore'"
+
+    for playbook, job in (("backup", "full-backup-job"), ("restore", "restore-job")):
+        record = f"cat /var/lib/dbfleet/{job}.json 2>/dev/null || true"
+        run = one.start(playbook=playbook, fleet_bandwidth=0.05, fleet_accept=["restore-replaces"])
+        run.wait_until("it copies", lambda record=record: "copying" in one.sh("influx1", record))
+        run.kill()
+        recovery = one.run(playbook="recover")
+        assert recovery.code == 0, recovery.text
+        wait_until("the copy has ended", lambda record=record: "canceled" in one.sh("influx1", record), 60)
+        assert (backups(one), one.sh("influx1", copies)) == (finished, "")
+    assert one.sh("influx1", one.processes) == process
 
 
 def test_a_backup_leaves_the_other_playbooks_as_they_are(fleet):

@@ -125,7 +125,9 @@ def test_a_cluster_that_fails_strands_no_other(fleet: Start) -> None:
 
     run = one.start("-i", str(single.inventory), **ACCEPTED)
     wait_for(run, step("restore.prepare"))
-    one.sh("db3", "rm /var/lib/dbfleet/lock")
+    # Only after the copy, which a lost lock would cancel. Then the other members stop.
+    has_copied = """grep -qs '"result"' restore-job.json"""
+    one.sh("db3", f"cd /var/lib/dbfleet; for _ in $(seq 6000); do {has_copied} && break; sleep 0.05; done; rm lock")
     run.wait()
     assert column(run, "status") == ["failed", "failed", "refused", "done"], run.text
     wait_until("the cluster serves again", lambda: one.up() == ["ok"] * 3)

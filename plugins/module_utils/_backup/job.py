@@ -5,7 +5,7 @@
 """Keeps work on a backup's storage out of the module's process, because a network mount can hang forever.
 
 Long work is a Job: a detached process that module calls poll through files in the state directory. It cancels itself
-when the polls stop, or ask for other work. Short work goes through bounded().
+when the polls stop or ask for other work, and when its run loses the node's lock. Short work goes through bounded().
 """
 
 from __future__ import absolute_import, division, print_function
@@ -21,6 +21,7 @@ import time
 import traceback
 
 from .._errors import FleetError, error_in
+from .._host import lock as node_lock
 from .._host.job import STDERR, STDIN, STDOUT, Lock, detach, fork, wait_until
 from .._host.paths import os_path, path_text
 from .._host.store import make_dir, native, read_json, write_json
@@ -34,7 +35,13 @@ except ImportError:  # Python 2.7 on the node has no typing
 RESPONSE_SECONDS = 120
 """How long short work may take."""
 PATIENCE_SECONDS = 900
-"""How long a job continues without a poll, unless its caller says otherwise."""
+"""How long a job continues at least without a poll."""
+
+
+def patience_for(reconnect_timeout):
+    # type: (float) -> float
+    """Return how long a job must go on without a poll, so that a run that reconnects in time still finds it."""
+    return max(PATIENCE_SECONDS, 2 * reconnect_timeout)
 
 
 class Job(object):
@@ -76,10 +83,11 @@ class Job(object):
 
     def _start(self, work_id, work):
         # type: (str, Callable[[Meter], Dict[str, Any]]) -> None
+        own_run = self._locking_run()
+
         def report(progress):
             # type: (Dict[str, Any]) -> None
-            poll = read_json(self._poll)
-            if poll.get("id") != work_id or time.time() - poll["time"] > self._patience:
+            if self._is_abandoned(work_id, own_run):
                 problem = "The work on the backup was canceled, because its run no longer followed it"
                 raise FleetError(problem, remedy="run the playbook again", reason="canceled")
             write_json(self._record, {"id": work_id, "progress": progress, "pid": os.getpid()})
@@ -94,6 +102,19 @@ class Job(object):
             detach(run, self._log)
         finally:
             self._lock.release()
+
+    def _is_abandoned(self, work_id, own_run):
+        # type: (str, str) -> bool
+        """Return whether the run that started the work has given it up, or has lost the node's lock."""
+        poll = read_json(self._poll)
+        if poll.get("id") != work_id or time.time() - poll["time"] > self._patience:
+            return True
+        return self._locking_run() != own_run
+
+    def _locking_run(self):
+        # type: () -> str
+        """Return the id of the run that has locked the node, or ""."""
+        return str(read_json(os.path.join(self._state_dir, node_lock.NAME)).get("run_id", ""))
 
 
 def bounded(work, directory, seconds=RESPONSE_SECONDS):

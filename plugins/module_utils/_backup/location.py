@@ -31,6 +31,7 @@ PACKAGE_STAGE = "full-backup-package"
 TRIAL_CLONE = "full-backup-clone"
 """In the state directory: the files on which CouchDB tries a backup."""
 JOB = "full-backup-job"
+RESTORE_JOB = "restore-job"
 NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*\Z")
 BESIDE_DATA = re.compile(r"[^/]\.dbfleet-")
 SQUASHED_ROOT = (99, 65534, 4294967294)

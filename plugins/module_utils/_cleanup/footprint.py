@@ -14,7 +14,7 @@ __metaclass__ = type
 import glob
 import os
 
-from .._backup.location import JOB
+from .._backup.location import JOB, RESTORE_JOB
 from .._host import execution
 from .._host.job import Lock
 from .._host.paths import matches, path_text
@@ -40,6 +40,7 @@ LOCKS = (
     ("swap", "swap.lock"),
     ("trial", "trial/lock"),
     ("the process of an unfinished full backup", JOB + ".lock"),
+    ("the process of an unfinished restore", RESTORE_JOB + ".lock"),
     ("transfer", "transfer/lock"),
     ("backfill", "catch_up.lock"),
     ("snapshot", "backup/*/snapshots/*/activity/lock"),

@@ -14,7 +14,8 @@ __metaclass__ = type
 import os
 import time
 
-from .._backup.job import Job, bounded, is_full
+from .._backup.job import Job, bounded, is_full, patience_for
+from .._backup.location import RESTORE_JOB
 from .._backup.meter import Meter
 from .._backup.verify import verify_listing
 from .._errors import FleetError
@@ -79,7 +80,8 @@ class Call(object):
     def follow(self):
         # type: () -> Dict[str, Any]
         """Return the job's result, or its progress with finished=false."""
-        job = Job(self.options["state_dir"], "restore-job", self.options["bandwidth"])
+        patience = patience_for(self.options["reconnect_timeout"])
+        job = Job(self.options["state_dir"], RESTORE_JOB, self.options["bandwidth"], patience)
         try:
             result = job.follow(self.options["run"], self.work, self.options["wait"])
         except EnvironmentError as error:

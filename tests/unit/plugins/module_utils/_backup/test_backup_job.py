@@ -12,9 +12,10 @@ import time
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.job import Job, bounded
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.job import Job, bounded, patience_for
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock, wait_until
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import write_json
 
 HANG = 60
 
@@ -50,6 +51,33 @@ def test_a_later_run_cancels_earlier_work(tmpdir):
     job = Job(str(tmpdir), "job")
     assert wait_until(lambda: job.follow("a", endless, 0)["progress"]["phase"] == "copying", HANG)
     assert job.follow("b", lambda _meter: {"files": 3}, HANG / 2) == {"files": 3}
+
+
+@pytest.mark.parametrize("is_released", [False, True])
+def test_work_ends_when_another_run_has_taken_the_lock(tmpdir, is_released):
+    write_json(str(tmpdir / "lock"), {"run_id": "interrupted"})
+    job = Job(str(tmpdir), "job")
+    assert wait_until(lambda: job.follow("a", endless, 0)["progress"]["phase"] == "copying", HANG)
+    if is_released:
+        tmpdir.join("lock").remove()
+    else:
+        write_json(str(tmpdir / "lock"), {"run_id": "recover"})
+    with pytest.raises(FleetError, match="canceled"):
+        job.follow("a", endless, HANG / 2)
+
+
+def test_work_goes_on_while_its_run_renews_the_lock(tmpdir):
+    def renew(meter):
+        write_json(str(tmpdir / "lock"), {"run_id": "own", "renewed": 2})
+        meter.begin("copying")
+        return {"files": 3}
+
+    write_json(str(tmpdir / "lock"), {"run_id": "own", "renewed": 1})
+    assert Job(str(tmpdir), "job").follow("a", renew, HANG) == {"files": 3}
+
+
+def test_work_outlasts_the_wait_for_a_lost_connection():
+    assert [patience_for(seconds) for seconds in (0, 300, 3600)] == [900, 900, 7200]
 
 
 def test_work_that_nobody_follows_ends(tmpdir):
