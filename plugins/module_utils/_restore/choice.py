@@ -12,7 +12,7 @@ import os
 
 from .._backup import location, manifest
 from .._backup.job import bounded
-from .._errors import FleetError
+from .._errors import FleetError, name_list
 from .._host import run_state
 from .._host.paths import os_path, path_text
 from .._host.store import read_json
@@ -34,7 +34,9 @@ def choose(options, record):
     unfinished = run_state.unfinished_restore(record.state_dir) or {}
     name = options["name"] or unfinished.get("name")
     directory = options["directory"] or unfinished.get("directory")
-    directory = directory or os.path.join(options["state_dir"], location.IN_STATE_DIR)
+    is_default = not directory
+    if is_default:
+        directory = os.path.join(options["state_dir"], location.IN_STATE_DIR)
 
     is_on_node = record.has(PREPARED) and record["name"] == name
     if is_on_node and not unfinished:
@@ -43,6 +45,10 @@ def choose(options, record):
     if is_on_node:
         manifest.require_own(record["path"], record["manifest"], options["host"])
         return {key: record[key] for key in KEYS}
+    if is_default and not location.backups(directory, options["host"]):
+        problem = "fleet_backup_dir is not set, and the state directory has no full backup"
+        remedy = "pass -e fleet_backup_dir=DIRECTORY, as for the backup"
+        raise FleetError(problem, remedy=remedy, reason="directory")
     return bounded(lambda: _read(directory, options["host"], name), directory)
 
 
@@ -52,7 +58,8 @@ def _read(directory, host, name):
     paths = {found: location.path_of(directory, host, found) for found in location.backups(directory, host)}
     if not paths:
         problem = "{0} has no backup of {1}".format(directory, host)
-        raise FleetError(problem, remedy="mount it, or correct fleet_backup_dir", reason="directory")
+        remedy = "mount it, or correct fleet_backup_dir, which must be the directory above those of the hosts"
+        raise FleetError(problem, remedy=remedy, reason="directory")
     location.require_private(location.host_directory(directory, host))
     finished = [found for found in sorted(paths) if manifest.is_finished(paths[found])]
     finished.sort(key=lambda found: _began(paths[found]))
@@ -65,7 +72,11 @@ def _read(directory, host, name):
         manifest.require_own(path, content, host)
         manifest.require_entries(path, content)
     except FleetError as error:
-        raise error.with_facts(backups=finished, **error.facts)
+        remedy = error.remedy
+        others = [found for found in reversed(finished) if found != name]
+        if others:
+            remedy += ". The finished backups, newest first: " + name_list(others)
+        raise FleetError(error.problem, error.expected, remedy, backups=finished, **error.facts)
     return {
         "name": name,
         "directory": directory,

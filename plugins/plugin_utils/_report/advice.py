@@ -22,7 +22,7 @@ from ...module_utils._verdict import ACCEPT_PARTIAL
 from .._records.change import CLUSTER_REFUSED
 from . import fold, interruptions, out_of_service, status
 from . import formatting as fmt
-from .full_backup import restore_command
+from .full_backup import last_resort, restore_command
 from .handback import TITLE, handback
 from .records import Advice, NodeFinding, NodeReport, PlanFindingReport, PlanReport, RunDetails
 
@@ -96,9 +96,12 @@ def _entries(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeRepor
         return [_general_entry([_UNFINISHED, AGAIN]), *_node_entries(run, plan, failed)]
 
     run_steps = _run_steps(run, plan, nodes)
+    has_upgraded = run_steps in ([_AFTER_UPGRADE], [_AFTER_ONE_WAY], [_AFTER_CONVERSION])
     warning = disk_warning(nodes)
     if warning and run_steps in ([_AFTER_UPGRADE], [_AFTER_ROLLBACK]):
         run_steps = []
+    if has_upgraded:
+        run_steps += last_resort(nodes)
     has_handback = bool(handback(nodes))
     if has_handback or run["out_of_service"]:
         run_steps = [step.removeprefix(NOTHING) for step in run_steps]

@@ -39,6 +39,16 @@ def restore_command(backup: FullBackupReport) -> str:
     return f"ansible-playbook dbfleet.upgrade.restore -e {shlex.quote(json.dumps(variables))} -i INVENTORY"
 
 
+def last_resort(nodes: Sequence[NodeReport]) -> list[str]:
+    """Return the step that says how to restore, if there is a full backup. The first one is the example."""
+    for node in nodes:
+        if backup := node["full_backup"]:
+            members = fmt.names(backup["members"])
+            command = restore_command(backup)
+            return [f"As a last resort, return {members} to the full backup, without the writes since: {command}"]
+    return []
+
+
 def _described(backup: FullBackupReport) -> str:
     text = f"{backup['path']}, {fmt.size(backup['bytes'])}"
     if backup["reused"]:

@@ -109,8 +109,7 @@ def prepare(node: Restore) -> None:
     name = node.found["name"]
     if _is_restored(node):
         _require_connected(node)
-        first = "drop its databases" if node.is_online else "stop the service"
-        _set_outcome(node, "nothing", f"Already restored from {name}. To restore it again, {first} first")
+        _set_outcome(node, "nothing", wording.already_restored(node.found, node.is_online))
     elif utility.is_dry_run(node):
         if not node.is_online:
             node.notes += ["A dry run does not verify the files' checksums"]

@@ -26,7 +26,9 @@ def loss(member: str, cluster: Cluster, is_online: bool) -> Finding:
         paths = found["current"]["paths"]
         data = [path for path in paths if path not in found["manifest"]["configuration"]]
         if data:
-            where = "aside" if found["manifest"]["server"].get("container") else "to PATH.dbfleet-newer-N"
+            where = (
+                "aside" if found["manifest"]["server"].get("container") else "aside, with the suffix .dbfleet-newer-N"
+            )
             sentences.append(f"The current data in {names(data, len(data))} moves {where}")
         if data != paths:
             sentences.append("The current configuration is saved in the state directory")
@@ -51,6 +53,16 @@ def success(found: Facts, result: Facts) -> str:
     text = f"{found['manifest']['version']} serves the backup {found['name']}."
     if result.get("downtime") is not None:
         text += f" Downtime: {seconds(result['downtime'])}."
+    return text + _moved_aside(result)
+
+
+def already_restored(found: Facts, is_online: bool) -> str:
+    """Describe a node that an earlier run has restored. If that was interrupted, nobody has seen its paths."""
+    first = "drop its databases" if is_online else "stop the service"
+    return f"Already restored from {found['name']}.{_moved_aside(found)} To restore it again, {first} first"
+
+
+def _moved_aside(result: Facts) -> str:
     if aside := result.get("aside"):
-        text += f" Moved aside: {', '.join(aside)}."
-    return text
+        return f" Moved aside: {', '.join(aside)}."
+    return ""

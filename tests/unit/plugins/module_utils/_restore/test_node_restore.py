@@ -467,6 +467,17 @@ def test_refusals_change_nothing(tmpdir):
     assert not server.starts
 
 
+@pytest.mark.parametrize(
+    ("options", "remedy"),
+    [({"directory": None}, "pass -e fleet_backup_dir="), ({"name": "frist"}, "newest first: first")],
+    ids=["no-directory", "mistyped-name"],
+)
+def test_a_backup_that_is_not_found_has_a_remedy_that_finds_it(tmpdir, options, remedy):
+    with pytest.raises(FleetError) as caught:
+        Server(tmpdir).restore(**options)
+    assert remedy in caught.value.remedy
+
+
 def test_reading_the_storage_does_not_block_a_swap(tmpdir, monkeypatch):
     server = Server(tmpdir)
     seen = []
@@ -565,6 +576,15 @@ def test_an_init_script_is_barred(tmpdir):
 def test_only_the_products_other_package_may_conflict(relation, blocks):
     survey = collections.defaultdict(list, unmet=[{"relation": relation, "found": ""}])
     assert bool(list(obstacles._problems(survey, ["influxdb2"]))) == blocks
+
+
+def test_status_lists_a_restore_that_is_still_at_work(tmpdir):
+    job = Lock(str(tmpdir / "restore-job.lock"))
+    job.take({"id": "interrupted"})
+    no_packages = collections.namedtuple("Done", ["out"])("")
+    listed = footprint.find(str(tmpdir), lambda _argv: no_packages, root=str(tmpdir))
+    job.release()
+    assert [item["kind"] for item in listed] == ["process"]
 
 
 def test_status_lists_what_was_moved_aside_without_any_upgrade(tmpdir):

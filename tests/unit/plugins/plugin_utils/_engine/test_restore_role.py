@@ -54,6 +54,7 @@ class Cluster:
             "manifest": {"version": "3.2.2", "began": 86400 + HOSTS.index(host), "configuration": [], "server": server},
             "current": {"running": running, "version": "3.3.1", "served_version": "", "paths": ["/data"]},
             "unfinished": unfinished,
+            "aside": ["/data.dbfleet-newer-1"] if state == "started" else [],
             "restored": state == "started" and self.restoring[host] == name,
         }
 
@@ -129,6 +130,7 @@ def test_the_newest_backup_of_all_members_is_chosen(cluster):
 def test_a_named_backup_is_restored_only_once(cluster):
     assert cluster.run(fleet_backup_name="r1") == ["done"] * 3
     assert cluster.run(fleet_backup_name="r1", fleet_accept=[]) == ["nothing"] * 3
+    assert "/data.dbfleet-newer-1" in cluster.reason()
 
 
 def test_members_without_a_common_backup_are_refused(cluster):

@@ -48,6 +48,13 @@ def test_a_success_ends_with_the_cleanup(one_way, kept):
     assert text == f"  Nothing. Once you no longer need {kept}, free the disk space with dbfleet.upgrade.cleanup."
 
 
+def test_a_success_with_a_full_backup_says_how_to_restore_it():
+    backup = {"name": "r1", "path": "/mnt/a/r1", "members": ["a"]}
+    text = ending(build(model.RUN, model.plan(model.row("a")), [{**model.done("a"), "full_backup": backup}]))
+    variables = '{"fleet_hosts": "a", "fleet_backup_dir": "/mnt", "fleet_backup_name": "r1"}'
+    assert text.endswith(f"ansible-playbook dbfleet.upgrade.restore -e '{variables}' -i INVENTORY")
+
+
 @pytest.mark.parametrize(("result", "is_shown"), [(model.done("a"), True), (model.bad("a", "refused"), False)])
 def test_the_gaps_of_a_changed_node_are_left_to_the_operator(result, is_shown):
     report = build(model.RUN, model.plan(model.row("a")), [{**result, "findings": [GAP]}])
