@@ -23,7 +23,7 @@ from dbfleet_lab.cache import Cache
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.clients.production_clients import Clients
 from dbfleet_lab.datasets import production
-from dbfleet_lab.packaging import packages
+from dbfleet_lab.packaging import packages, vendor_packages
 from dbfleet_lab.shell import LabError
 
 LICENSE = "0f8e-license-of-the-test"
@@ -209,16 +209,22 @@ def test_a_rollback_keeps_the_settings_made_since_the_join(fleet: Callable[..., 
     assert LICENSE not in server.sh("old1", FILES) and "127.0.0.1:8088" in str(tables["config"])
 
 
-def test_killed_runs_resume_in_both_directions_with_rpm(fleet: Callable[..., Any]) -> None:
-    server = simulated(fleet, "rhel8")
-    files = prepare(server, "rpm")
+INSTALLED = {
+    "rpm": "rpm -qa --qf '%{NAME} ' 'influxdb*'",
+    "deb": "dpkg -l 'influxdb*' | awk '/^ii/ { printf \"%s \", $2 }'",
+}
+
+
+def test_killed_runs_resume_in_both_directions(fleet: Callable[..., Any]) -> None:
+    # The rpm always holds the simulator, which cannot join real meta nodes.
+    is_real = "1.2.0" in vendor_packages.versions("influxdb-meta")
+    image, kind = ("debian12", "deb") if is_real else ("rhel8", "rpm")
+    server = simulated(fleet, image)
+    files = prepare(server, kind)
     add_names(server)
     kill_at(server.move(), step("influxdb_to_enterprise.transfer"))
     verified(server.move())
-    assert (
-        server.sh("old1", "rpm -qa --qf '%{NAME} ' 'influxdb*'; grep GOGC /etc/default/influxdb")
-        == "influxdb-data GOGC=90"
-    )
+    assert server.sh("old1", f"{INSTALLED[kind]}; grep GOGC /etc/default/influxdb") == "influxdb-data GOGC=90"
     assert server.move().wait().statuses() == {"old1": "nothing"}
 
     kill_at(server.move(playbook="rollback"), step("influxdb_to_enterprise.restore_server"))
