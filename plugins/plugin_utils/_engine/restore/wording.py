@@ -26,9 +26,9 @@ def loss(member: str, cluster: Cluster, is_online: bool) -> Finding:
         paths = found["current"]["paths"]
         data = [path for path in paths if path not in found["manifest"]["configuration"]]
         if data:
-            where = (
-                "aside" if found["manifest"]["server"].get("container") else "aside, with the suffix .dbfleet-newer-N"
-            )
+            where = "aside"
+            if not found["manifest"]["server"].get("container"):
+                where += ", with the suffix .dbfleet-newer-N"
             sentences.append(f"The current data in {names(data, len(data))} moves {where}")
         if data != paths:
             sentences.append("The current configuration is saved in the state directory")
