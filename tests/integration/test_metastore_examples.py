@@ -275,7 +275,8 @@ def test_the_playbook_shows_one_diff_and_the_kept_metastore(request, tmp_path, d
     play["module_defaults"][node.restore.module]["program"] = node.server.binary
     node.restore.examples = [{**play, "vars": {"backup": node.dest}}]
     [refusal] = node.restore.run(check=True, fails=True)
-    assert (refusal["reason"], refusal.get("changed_when_result")) == ("drops-shards", None)
+    assert (refusal["reason"], refusal["changed"]) == ("drops-shards", False)
+    assert "changed_when_result" not in refusal
 
     node.restore.examples = [play]
     assert node.restore.run(check=True)[0]["changed"]
