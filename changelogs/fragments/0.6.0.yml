@@ -96,6 +96,7 @@ bugfixes:
     its IP address, and refuses an unlisted name.
   - influxdb_cluster_member - refuses a join across machines while a node calls itself localhost.
   - InfluxDB cluster and maintenance modules - a failure after a change, or after a request without a response, reports ``changed``.
+  - The example playbooks for InfluxDB 0.7 and 0.11 no longer stop the server if their package or configuration is missing.
   - The modules' examples no longer use variables that nothing sets. They read passwords from the environment.
   - A saved plan that accepted the loss of a few points no longer approves that of millions. The number may grow tenfold, or to 1,000.
   - A newly saved plan approves a blocker by all of its databases, shards or clients, including those that its message only counts.
