@@ -33,7 +33,7 @@ def choose(options, record):
     """Return the KEYS of a backup. One that is already on the node needs no storage, which may hang or be gone."""
     unfinished = run_state.unfinished_restore(record.state_dir) or {}
     name = options["name"] or unfinished.get("name")
-    directory = options["directory"] or unfinished.get("directory")
+    directory = options["directory"] or unfinished.get("directory", "")
     is_default = not directory
     if is_default:
         directory = os.path.join(options["state_dir"], location.IN_STATE_DIR)
