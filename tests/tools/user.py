@@ -52,6 +52,18 @@ class Installation:
             )
 
 
+def release(installation: Installation, commit: str) -> Installation:
+    """Return the same tools with the collection of an earlier commit."""
+    directory = common.empty_directory(f"{installation.folder.name}-{commit}")
+    collection = directory / "ansible_collections" / "dbfleet" / "upgrade"
+    collection.mkdir(parents=True)
+    archive = directory / "release.tar"
+    common.run("git", "archive", "--output", archive, commit, cwd=common.REPOSITORY)
+    common.run("tar", "--extract", "--file", archive, cwd=collection)
+    settings = {**installation.settings, **common.ansible_settings(installation.tools, directory)}
+    return Installation(installation.tools, settings, directory)
+
+
 def install(core: str, program: str) -> Installation:
     """Build and install the collection for an ansible-core version such as "2.19", or "2.22-py3.14" to choose its Python.
 

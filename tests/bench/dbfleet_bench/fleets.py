@@ -100,6 +100,12 @@ class Fleet:
     def addresses(self) -> list[str]:
         return [node.address for node in self._nodes]
 
+    @property
+    def init_pid(self) -> int:
+        """The first process of the first node, as this machine sees it."""
+        state = Podman(Cache.of_user()).run("inspect", "--format", "{{.State.Pid}}", self._nodes[0].container)
+        return int(state.stdout)
+
     def package(self, version: str) -> Path:
         return self.bench.packages / f"{self.package_name}_{version}_amd64.deb"
 

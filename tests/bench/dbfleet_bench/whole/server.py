@@ -64,12 +64,6 @@ class Server(Fleet):
         listed = Podman(Cache.of_user()).run("top", self._nodes[0].container, "hpid", "comm").stdout
         return next(int(line.split()[0]) for line in listed.splitlines() if line.split()[1:] == ["influxd"])
 
-    @property
-    def init_pid(self) -> int:
-        """The node's first process, as this machine sees it."""
-        state = Podman(Cache.of_user()).run("inspect", "--format", "{{.State.Pid}}", self._nodes[0].container)
-        return int(state.stdout)
-
     def write(self, database: str, lines: list[str]) -> None:
         self.client.write(database, "", lines)
 
