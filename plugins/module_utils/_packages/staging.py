@@ -247,7 +247,7 @@ def take(source, wanted, dest, packages):
     directory = tempfile.mkdtemp(prefix=TEMPORARY, dir=dest)
     try:
         fetched = source.fetch(wanted, directory)
-        record = verify(fetched.path, wanted._replace(sha256=fetched.digest), packages)
+        record = verify(fetched.path, wanted._replace(sha256=fetched.digest), packages, fetched.digest)
         record["source"] = source.result
         path = os.path.join(dest, packages.file_name(record))
         record_file = os.path.join(directory, "note")
@@ -273,10 +273,13 @@ def _write_record(path, record):
 # Verification
 
 
-def verify(path, wanted, packages):
-    # type: (str, Wanted, Any) -> Dict[str, Any]
-    """Verify that a package file is the requested one and readable. Return name, version, arch, sha256 and size."""
-    record = dict(packages.fields(path), sha256=digest_of(path), size=os.path.getsize(path))
+def verify(path, wanted, packages, digest=None):
+    # type: (str, Wanted, Any, Optional[str]) -> Dict[str, Any]
+    """Verify that a package file is the requested one and readable. Return name, version, arch, sha256 and size.
+
+    digest: the file's, if the caller has just read it.
+    """
+    record = dict(packages.fields(path), sha256=digest or digest_of(path), size=os.path.getsize(path))
     if not matches(record, wanted):
         raise FleetError(
             "{0} is {1} {2} for {3}".format(path, record["name"], record["version"], record["arch"]),
@@ -288,11 +291,12 @@ def verify(path, wanted, packages):
 
 
 def require_digest(path, expected):
-    # type: (str, Optional[str]) -> None
-    """Raise FleetError if a file's SHA-256 differs from expected, unless that is None."""
+    # type: (str, Optional[str]) -> str
+    """Return a file's SHA-256. Raise FleetError if it differs from expected, unless that is None."""
     digest = digest_of(path)
     if expected and digest != expected:
         raise FleetError("{0} has the sha256 {1}".format(path, digest), expected, "get the file again")
+    return digest
 
 
 def matches(record, wanted):
@@ -335,8 +339,8 @@ class File(object):
         # type: (Wanted, str) -> Dict[str, Any]
         if not self.path or not os.path.isfile(self.path):
             raise FleetError("there is no file {0}".format(self.path or "named (path)"))
-        require_digest(self.path, wanted.sha256)
-        record = verify(self.path, wanted, self.packages)
+        digest = require_digest(self.path, wanted.sha256)
+        record = verify(self.path, wanted, self.packages, digest)
         self.packages.require_permitted(self.path)
         needed = 0 if self._is_in(dest) else record["size"]
         require_disk_space(dest, needed)

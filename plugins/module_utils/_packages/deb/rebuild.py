@@ -183,8 +183,8 @@ class Debs(object):
         self._write_control_directory(name, tree, [path for path, _location in files])
 
         package = os.path.join(directory, "package.deb")
-        # Every dpkg reads gzip. The fastest level limits the load on a serving node.
-        result = self.run(["dpkg-deb", "-Zgzip", "-z1", "-b", tree, package])
+        # Compression would take seconds of CPU from a serving node, and slow down a rollback.
+        result = self.run(["dpkg-deb", "-Znone", "-b", tree, package])
         if result.rc != 0:
             raise FleetError("dpkg-deb could not build the package: {0}".format(result.err.strip()))
         return package

@@ -436,7 +436,7 @@ def test_a_binary_that_changes_meanwhile_is_detected_and_nothing_stays(tmp_path,
 
     def run(argv):
         answer = machine(argv)
-        if argv[:2] == ["dpkg-deb", "-Zgzip"]:
+        if argv[:2] == ["dpkg-deb", "-Znone"]:
             write(machine.root + "/usr/bin/influxd", b"another", 0o755)
         return answer
 
