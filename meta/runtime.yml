@@ -57,6 +57,9 @@ action_groups:
     - couchdb_replication
     - couchdb_security
     - couchdb_views
+    - fleet_calls
+    - fleet_calls_couchdb
+    - fleet_calls_influxdb
     - fleet_package
     - fleet_plan
     - fleet_report

@@ -3,6 +3,7 @@ release_summary: >-
   Full backups can be written, proved and restored.
   Checks no longer run users' queries on a live server. A rollout survives slow hosts, frozen hosts and canceled jobs. Read the porting guide.
 minor_changes:
+  - A run makes about half as many module calls, and needs fewer SSH commands for each. A rebuilt .deb is no longer compressed.
   - With ``fleet_backup_dir``, an upgrade of InfluxDB or CouchDB first writes and proves a full backup. Plans and reports have ``full_backup``.
   - The playbook ``backup`` writes one without an upgrade, and ``restore`` returns hosts to it, also in containers.
   - An upgrade across CouchDB 2.3 or 3.0 takes a full backup by default if there is room.

@@ -15,6 +15,7 @@ import gc
 import time
 import traceback
 import uuid
+from collections.abc import Callable
 from importlib import import_module
 from pathlib import Path
 from typing import Any
@@ -31,17 +32,33 @@ from ..plugin_utils._ansible.results import PENDING
 from ..plugin_utils._batches import resumable
 from ..plugin_utils._batches.replay import TaskResult
 from ..plugin_utils._engine.role import ROLES
+from ..plugin_utils._engine.steps.change import queue_unwritten_start
 from ..plugin_utils._engine.steps.rounds import is_at_risk, open_round
 from ..plugin_utils._engine.usage import entry_point_error
-from ..plugin_utils._node.fleet import Fleet
-from ..plugin_utils._records import Result
+from ..plugin_utils._node.fleet import Fleet, ProductScope
+from ..plugin_utils._records import Facts, Result
 from ..plugin_utils._steps.host import Host, plain
+from ..plugin_utils._steps.scope import Scope
 from ..plugin_utils._steps.trace import TracingExecutor, origin
+
+RARELY_CALLED = (
+    "couchdb_compare",
+    "couchdb_replication",
+    "couchdb_views",
+    "fleet_status",
+    "http_watch",
+    "influxdb_cluster_rebalance",
+    "influxdb_compare",
+    "influxdb_join_rollback",
+    "influxdb_transfer",
+)
+"""The actions that most runs do not need."""
 
 # ansible-playbook imports this action before it forks. Otherwise each worker would compile the actions that its step
 # calls.
 for _file in Path(__file__).parent.glob("[a-z]*.py"):
-    import_module(f"ansible_collections.dbfleet.upgrade.plugins.action.{_file.stem}")
+    if _file.stem not in RARELY_CALLED:
+        import_module(f"ansible_collections.dbfleet.upgrade.plugins.action.{_file.stem}")
 resumable.preload()
 # A worker's garbage collector would visit all of that, and so copy the memory that it shares with ansible-playbook.
 gc.freeze()
@@ -134,11 +151,26 @@ class ActionModule(Base):
             executor.close()
 
 
+def _call_with_queue(step: Callable[[Any], Facts | None], scope: Scope) -> Result:
+    """Call a step, and run any calls that are still queued when it ends."""
+    if isinstance(scope, ProductScope):  # the engine's own steps also run while a node is set aside
+        queue_unwritten_start(scope.fleet)
+    try:
+        result = step(scope)
+    except AnsibleConnectionFailure:
+        raise
+    except Exception:
+        scope.host.flush()  # the error of a queued call came first, and so takes the place of the step's own
+        raise
+    scope.host.flush()
+    return dict(result or {})
+
+
 def _run_step(name: str, host: Host, executor: TracingExecutor) -> Result:
     """Call a step, and return its result. Any error but a lost connection becomes a failed result."""
     scope, step = STEPS[name]
     try:
-        return dict(step(scope(host)) or {})
+        return _call_with_queue(step, scope(host))
     except AnsibleConnectionFailure:
         raise
     except Exception as error:  # A rollback depends on the facts that the step has set so far.

@@ -18,6 +18,13 @@ class ActionModule(ResumingAction):
     def _run(self) -> Result:
         return self._resume({})
 
+    def _poll(self, reconnecting: bool) -> Result:
+        if self.is_resuming and self.bundled_call and "interval" in self.task.args:
+            polled = self._call_poll("trial_poll", self.task.args, ("state_dir", "run_id", "interval"))
+            if not polled.get("needs_module"):
+                return polled
+        return super()._poll(reconnecting)
+
     def _observe(self, result: Result) -> bool:
         progress = result.pop("progress", None)
         if "resume" not in result:

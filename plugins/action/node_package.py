@@ -6,9 +6,6 @@
 
 from __future__ import annotations
 
-from os.path import splitext
-from shlex import quote
-
 from ..plugin_utils._ansible.action import Action
 from ..plugin_utils._records import Result
 
@@ -24,18 +21,12 @@ class ActionModule(Action):
         if not src:
             return self._stage()
         # A shell command returns at once, whereas the module takes half a second.
-        if self._has_packages():
+        if self.may_be_staged(str(self.task.args["dest"]), str(self.task.args.get("sha256") or "")):
             result = self._stage(sources=["file"])
             if result.get("reason") != NOT_AVAILABLE:
                 return result
-        _stem, extension = splitext(src)
-        uploaded = self.upload(str(src), "package" + extension)
+        uploaded = self.upload_package(str(src))
         return self._stage(sources=["file"], path=uploaded)
-
-    def _has_packages(self) -> bool:
-        """Return whether the directory holds any package that was verified."""
-        notes = f"{quote(str(self.task.args['dest']))}/*.json"
-        return bool(self.shell(f"ls {notes}")["rc"] == 0)
 
     def _stage(self, **overrides: object) -> Result:
         """Call the module with the task's arguments, except src, which only the controller can read."""

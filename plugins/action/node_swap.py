@@ -73,6 +73,7 @@ class ActionModule(FollowingAction):
         stall_timeout = int(arguments.get("stall_timeout", STALL_TIMEOUT))
         self._deadline = Deadline(stall_timeout, self.clock, total)
         self._step = ""
+        self._is_running = False
         reconnect_timeout = int(arguments.get("reconnect_timeout", RECONNECT_TIMEOUT))
         result = self._follow(reconnect_timeout, self._deadline)
         return dict(result, disconnected=round(self.disconnected, 1))
@@ -81,12 +82,17 @@ class ActionModule(FollowingAction):
         arguments = self._arguments
         if reconnecting:
             arguments = dict(arguments, wait=0)
+        if self._is_running and self.bundled_call:
+            polled = self._call_poll("swap_poll", arguments, ("state_dir", "id", "run", "wait"))
+            if not polled.get("needs_module"):
+                return polled
         result = self._call(self.module, arguments)
         self._arguments["run"] = result.get("run", self._arguments["run"])
         return result
 
     def _observe(self, result: Result) -> bool:
         is_running = not result.get("finished", True)
+        self._is_running = is_running
         if is_running or crashed(result):
             self._show_step(result.get("step", ""))
             self._deadline.observe(result.get("progress", 0))

@@ -10,16 +10,16 @@ from functools import partial
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
-from ansible.plugins.action.normal import ActionModule as NormalAction
 
 from ..plugin_utils._ansible.action import Base
+from ..plugin_utils._ansible.module_action import ModuleAction
 from ..plugin_utils._ansible.processes import playbook_alive
 from ..plugin_utils._ansible.secret_arguments import secret_arguments
 from ..plugin_utils._batches import resumable
 from ..plugin_utils._records import Result
 
 
-class ActionModule(Base, NormalAction):
+class ActionModule(Base, ModuleAction):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
         # A worker outlives a killed playbook, and would continue its loop during a recovery.
         if not playbook_alive():

@@ -88,33 +88,8 @@ replicated:
   type: bool
 """
 
-from ..module_utils._couchdb.api.client import connect_locally
-from ..module_utils._couchdb.node.baseline import Baseline
-from ..module_utils._couchdb.node.copies import ON_NODE_ARGUMENTS
 from ..module_utils._errors import run_module
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-ARGUMENTS = dict(
-    ON_NODE_ARGUMENTS,
-    state={"type": "str", "choices": ["recorded", "compared"], "required": True},
-    state_dir={"type": "path", "default": "/var/lib/dbfleet"},
-    home={"type": "path"},
-    views={"type": "bool", "default": True},
-)
-SPEC = {"argument_spec": ARGUMENTS}
-
-
-def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    baseline = Baseline(connect_locally(params), params)
-    if params["state"] == "recorded":
-        return baseline.record()
-    return baseline.compare()
-
+from ..module_utils._operations.cloudant_baseline import SPEC, execute
 
 if __name__ == "__main__":
-    run_module(execute, ARGUMENTS, supports_check_mode=False)
+    run_module(execute, **SPEC)

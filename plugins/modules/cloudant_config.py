@@ -81,48 +81,8 @@ preserve:
   elements: str
 """
 
-from ..module_utils._couchdb.config.own_settings import OwnSettings
-from ..module_utils._errors import FleetError, run_module
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-ARGUMENTS = {
-    "state": {"type": "str", "choices": ["prepared", "settled"], "required": True},
-    "version": {"type": "str", "required": True},
-    "source": {"type": "str"},
-    "members": {"type": "list", "elements": "str", "default": []},
-    "maintenance": {"type": "bool", "default": True},
-    "etc_dir": {"type": "path", "default": "/opt/couchdb/etc"},
-    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
-}
-
-
-def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    """Prepare or settle the configuration for a version, and return the files that changed."""
-    should_write = not check_mode
-    try:
-        settings = OwnSettings(params["etc_dir"], params["state_dir"])
-        if params["state"] == "prepared":
-            changed_files = settings.prepare(
-                params["source"],
-                params["version"],
-                params["members"],
-                should_write,
-                in_maintenance=params["maintenance"],
-            )
-        else:
-            changed_files = settings.settle(params["version"], should_write)
-        return {"changed": bool(changed_files), "files": changed_files, "preserve": settings.preserved()}
-    except EnvironmentError as error:
-        raise FleetError(
-            "Cannot edit the configuration: {0}".format(error),
-            remedy="check etc_dir, its free space and its attributes",
-        )
-
+from ..module_utils._errors import run_module
+from ..module_utils._operations.cloudant_config import SPEC, execute
 
 if __name__ == "__main__":
-    run_module(execute, ARGUMENTS, required_if=[("state", "prepared", ["source"])])
+    run_module(execute, **SPEC)

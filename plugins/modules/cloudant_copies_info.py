@@ -112,20 +112,8 @@ reason:
   type: str
 """
 
-from ..module_utils._couchdb.api.client import connect_locally
-from ..module_utils._couchdb.node.copies import ARGUMENTS, record
 from ..module_utils._errors import run_module
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-
-def info(params):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
-    return {"changed": False, "copies": record(connect_locally(params), params)}
-
+from ..module_utils._operations.cloudant_copies_info import SPEC, execute
 
 if __name__ == "__main__":
-    run_module(lambda params, _check_mode: info(params), ARGUMENTS)
+    run_module(execute, **SPEC)

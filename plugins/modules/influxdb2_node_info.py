@@ -75,70 +75,8 @@ v2:
   returned: always
 """
 
-import os
-import time
-
-from ..module_utils import _node_info
 from ..module_utils._errors import run_module
-from ..module_utils._host.command import run_command
-from ..module_utils._host.run_state import wait_for_swap
-from ..module_utils._influxdb.conversion import inspection
-from ..module_utils._packages import installed
-from ..module_utils._runtime.current import runtime
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-PACKAGE = "influxdb2"
-ARGUMENTS = {
-    "previous_package": {"type": "str", "default": "influxdb"},
-    "program": {"type": "path", "default": "/usr/bin/influxd"},
-    "service": {"type": "str", "default": "influxdb"},
-    "token": {"type": "str", "no_log": True},
-    "timeout": {"type": "int", "default": 30},
-    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
-    "wait": {"type": "int", "default": 0},
-}
-
-
-def _is_v2_installed():
-    # type: () -> bool
-    """Return whether the selected container's image, or else the host, has InfluxDB 2."""
-    image_package = runtime().selection.get("package")
-    if image_package:
-        return image_package == PACKAGE
-    return installed.package(PACKAGE, run_command)["installed"]
-
-
-def describe(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    """Return the node's facts and recorded changes, and the server's facts if InfluxDB 2 is installed."""
-    # Wait first, because a running swap may replace the package.
-    wait_for_swap(params["state_dir"], params["wait"], time.sleep)
-    is_v2 = _is_v2_installed()
-    node_options = dict(
-        params,
-        wait=0,
-        environment_prefix="",
-        others=[],
-        files=[],
-        package=PACKAGE if is_v2 else params["previous_package"],
-        program=os.path.basename(params["program"]),
-    )  # type: Dict[str, Any]
-    node = _node_info.inspect_node(node_options, os.geteuid())["node"]
-    result = {
-        "changed": False,
-        "node": node,
-        "changes": inspection.changes(params["state_dir"], node["state"]["backups"]),
-        "custom_start_files": inspection.custom_start_files(node["service"], node["package"]),
-        "v2": {},
-    }
-    if is_v2:
-        result["v2"] = inspection.describe_server(params, node["service"])
-    return result
-
+from ..module_utils._operations.influxdb2_node_info import SPEC, execute
 
 if __name__ == "__main__":
-    run_module(describe, ARGUMENTS)
+    run_module(execute, **SPEC)

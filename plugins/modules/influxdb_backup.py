@@ -150,41 +150,8 @@ seconds:
   type: float
 """
 
-import time
-
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb.storage.backup import KINDS, backup
-from ..module_utils._runtime.current import runtime
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-ARGUMENTS = {
-    "kind": {"type": "str", "choices": list(KINDS), "required": True},
-    "dest": {"type": "path"},
-    "program": {"type": "path", "default": "/usr/bin/influxd"},
-    "host": {"type": "str", "default": "127.0.0.1:8088"},
-    "databases": {"type": "list", "elements": "str", "default": []},
-    "only_database": {"type": "str"},
-    "shards": {"type": "list", "elements": "dict", "default": []},
-    "data_dir": {"type": "path"},
-    "timeout": {"type": "int"},
-    "verify_only": {"type": "bool", "default": False},
-}
-REQUIRED = [("kind", kind, ["dest"]) for kind in KINDS if kind != "none"]
-
-
-def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    run_tool = runtime().tool(params["dest"])
-    return backup(params, run_tool, time.time, check_mode)
-
+from ..module_utils._operations.influxdb_backup import SPEC, execute
 
 if __name__ == "__main__":
-    run_module(
-        execute,
-        ARGUMENTS,
-        required_if=REQUIRED,
-    )
+    run_module(execute, **SPEC)

@@ -105,7 +105,7 @@ has_failures:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb.schedule.catch_up import ARGUMENTS, catch_up
+from ..module_utils._operations.influxdb_catch_up import SPEC, execute
 
 if __name__ == "__main__":
-    run_module(catch_up, ARGUMENTS)
+    run_module(execute, **SPEC)

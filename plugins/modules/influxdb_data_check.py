@@ -154,53 +154,7 @@ progress:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb.verify import job
-from ..module_utils._influxdb.verify.check import Check
-
-try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-ARGUMENTS = dict(
-    job.ARGUMENTS,
-    query_all={"type": "bool", "default": False},
-    trial_follows={"type": "bool", "default": False},
-    survey={"type": "dict"},
-)
-
-
-def _survey(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    """Return how clients use the server."""
-    # Imported here, so that only the first call of a check compiles this code, and only for its own version.
-    from ..module_utils._service.baseline import survey
-
-    if params["bolt_path"]:
-        from ..module_utils._influxdb.conversion.observer import Influxdb2Observer
-
-        return survey(Influxdb2Observer, params, check_mode)
-    from ..module_utils._influxdb.observe.observer import InfluxdbObserver
-
-    return survey(InfluxdbObserver, params, check_mode)
-
-
-def _is_first_call(resume):
-    # type: (Optional[str]) -> bool
-    """Return whether this call starts a check, or takes up the checkpoint of an earlier run."""
-    return not resume or resume.startswith(job.EARLIER_RUN)
-
-
-def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    """Run or continue the check. The first call of a run also returns the survey, if one is requested."""
-    result = {}  # type: Dict[str, Any]
-    # The survey comes first, so that the request log is read before the check's own queries fill it.
-    if params["survey"] and _is_first_call(params["resume"]):
-        result = _survey(dict(params, **params["survey"]), check_mode)
-    return dict(result, **Check(params).run())
-
+from ..module_utils._operations.influxdb_data_check import SPEC, execute
 
 if __name__ == "__main__":
-    job.lower_io_priority()
-    run_module(execute, ARGUMENTS)
+    run_module(execute, **SPEC)

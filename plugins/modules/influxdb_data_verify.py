@@ -94,20 +94,7 @@ progress:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb.verify import job
-from ..module_utils._influxdb.verify.verify import Verification
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-
-def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return Verification(params).run()
-
+from ..module_utils._operations.influxdb_data_verify import SPEC, execute
 
 if __name__ == "__main__":
-    job.lower_io_priority()
-    run_module(execute, job.ARGUMENTS)
+    run_module(execute, **SPEC)

@@ -71,51 +71,8 @@ folders:
   returned: always
 """
 
-import os
-
-from ..module_utils import _node_info as node
-from ..module_utils._errors import FleetError, run_module
-from ..module_utils._influxdb.formats.shards import DIRECTORY_OPTIONS, survey
-from ..module_utils._influxdb.server.reverted import reverted_settings
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-ARGUMENTS = dict(
-    DIRECTORY_OPTIONS,
-    package={"type": "str", "default": "influxdb"},
-    program={"type": "str", "default": "influxd"},
-    service={"type": "str", "default": "influxdb"},
-    files={"type": "list", "elements": "path", "default": []},
-    state_dir={"type": "path", "default": "/var/lib/dbfleet"},
-    wait={"type": "int", "default": 0},
-)
-
-
-def inspect_node(options, uid):
-    # type: (Dict[str, Any], int) -> Dict[str, Any]
-    """Return the node's facts, the requested files, and a scan of InfluxDB's directories."""
-    facts = node.inspect_node(dict(options, environment_prefix="INFLUXDB_", others=[]), uid)
-    facts["node"]["reverted"] = reverted_settings(options["state_dir"])
-    return {
-        "changed": False,
-        "node": facts["node"],
-        "files": facts["files"],
-        "folders": scan_directories(options, facts["node"]["service"]),
-    }
-
-
-def scan_directories(options, service):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
-    """Return the result of influxdb_shard_info, or {} if it fails."""
-    directories = {name: options[name] for name in list(DIRECTORY_OPTIONS) + ["state_dir"]}  # type: Dict[str, Any]
-    try:
-        return survey(dict(directories, user=service["user"], group=None, process=service["pid"]))
-    except FleetError:
-        return {}
-
+from ..module_utils._errors import run_module
+from ..module_utils._operations.influxdb_node_info import SPEC, execute
 
 if __name__ == "__main__":
-    run_module(lambda params, _check_mode: inspect_node(params, os.geteuid()), ARGUMENTS)
+    run_module(execute, **SPEC)

@@ -84,22 +84,8 @@ seconds:
   sample: 0.21
 """
 
-
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb.server.rehearsal import SERVER_ARGUMENTS, rehearse, service_environment
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-ARGUMENTS = dict(SERVER_ARGUMENTS, staged_config={"type": "path"}, timeout={"type": "int", "default": 60})
-
-
-def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return rehearse(params, service_environment(params))
-
+from ..module_utils._operations.influxdb_rehearsal import SPEC, execute
 
 if __name__ == "__main__":
-    run_module(execute, ARGUMENTS)
+    run_module(execute, **SPEC)

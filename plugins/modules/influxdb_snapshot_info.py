@@ -102,6 +102,7 @@ from ..module_utils._host.paths import os_path
 from ..module_utils._influxdb.formats import meta_file
 from ..module_utils._influxdb.formats.shards import DIRECTORY_OPTIONS
 from ..module_utils._influxdb.snapshot import placement, snapshot
+from ..module_utils._influxdb.snapshot.options import FILE_OPTIONS
 from ..module_utils._influxdb.snapshot.restore import Restore
 from ..module_utils._influxdb.verify import job
 
@@ -113,7 +114,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 ARGUMENTS = dict(
     DIRECTORY_OPTIONS, backup_dir={"type": "path", "required": True}, check_restore={"type": "bool", "default": False}
 )
-ARGUMENTS.update(snapshot.FILE_OPTIONS)
+ARGUMENTS.update(FILE_OPTIONS)
 
 
 def read_users(meta_dirs):

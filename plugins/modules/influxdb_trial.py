@@ -275,7 +275,7 @@ reason:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb.trial.control import ARGUMENTS, trial
+from ..module_utils._operations.influxdb_trial import SPEC, execute
 
 if __name__ == "__main__":
-    run_module(trial, ARGUMENTS, required_if=[("state", "completed", ["run_id"])])
+    run_module(execute, **SPEC)

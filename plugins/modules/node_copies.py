@@ -71,44 +71,8 @@ bytes:
   returned: when copies exist
 """
 
-import os
-
 from ..module_utils._errors import run_module
-from ..module_utils._host import copies
-
-try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-ARGUMENTS = {
-    "paths": {"type": "list", "elements": "path", "required": True},
-    "dest": {"type": "path", "required": True},
-    "attempt": {"type": "str"},
-}
-
-
-def keep(paths, dest, attempt, check_mode):
-    # type: (List[str], str, Optional[str], bool) -> Dict[str, Any]
-    """Copy the files to dest, or verify the copies that are already there. A new attempt always copies afresh."""
-    if attempt and not check_mode:
-        copies.retire_attempt(os.path.dirname(dest), attempt)
-
-    reuses_copies = bool(copies.read(dest)) and not attempt
-    if reuses_copies:
-        manifest = copies.verify(dest)
-    elif check_mode:
-        return {"changed": True, "path": dest}
-    else:
-        manifest = copies.keep(paths, dest, follow=True)
-    size = sum(entry["bytes"] for entry in manifest["files"])
-    return dict(manifest, changed=not reuses_copies, path=dest, bytes=size)
-
-
-def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return keep(params["paths"], params["dest"], params["attempt"], check_mode)
-
+from ..module_utils._operations.node_copies import SPEC, execute
 
 if __name__ == "__main__":
-    run_module(execute, ARGUMENTS)
+    run_module(execute, **SPEC)

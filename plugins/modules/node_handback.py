@@ -82,18 +82,7 @@ hold_error:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._owners.handback import execute
-
-ARGUMENTS = {
-    "state": {"type": "str", "choices": ["recorded", "returned"], "required": True},
-    "id": {"type": "str", "default": ""},
-    "packages": {"type": "list", "elements": "str", "required": True},
-    "service": {"type": "str", "required": True},
-    "files": {"type": "list", "elements": "str", "default": []},
-    "keep": {"type": "bool", "default": False},
-    "hold": {"type": "bool", "default": False},
-    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
-}
+from ..module_utils._operations.node_handback import SPEC, execute
 
 if __name__ == "__main__":
-    run_module(execute, ARGUMENTS)
+    run_module(execute, **SPEC)

@@ -84,41 +84,8 @@ clients:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._http.ready import Probe
-from ..module_utils._observers import observer_of
-from ..module_utils._service.baseline import check_clients
-from ..module_utils._swap import health
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-CLIENTS = {
-    "backup_dir": {"type": "path", "required": True},
-    "period": {"type": "int", "required": True},
-    "username": {"type": "str"},
-    "password": {"type": "str", "no_log": True},
-    "token": {"type": "str", "no_log": True},
-}
-ARGUMENTS = {
-    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
-    "service": {"type": "str", "default": ""},
-    "ready": {"type": "dict"},
-    "period": {"type": "float"},
-    "clients": {"type": "dict", "options": CLIENTS},
-}  # type: Dict[str, Dict[str, Any]]
-
-
-def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    probe = Probe(**params["ready"]) if params["ready"] else None
-    result = health.check(params["state_dir"], params["service"], probe, params["period"])
-    has_failed_probe = probe and result["problem"]
-    if params["clients"] and not has_failed_probe:
-        result["clients"] = check_clients(params["clients"], observer_of)
-    return dict(result, changed=False)
-
+from ..module_utils._operations.node_health_info import SPEC, execute
+from ..module_utils._operations.products import couchdb, influxdb  # noqa: F401  # pylint: disable=unused-import
 
 if __name__ == "__main__":
-    run_module(execute, ARGUMENTS)
+    run_module(execute, **SPEC)

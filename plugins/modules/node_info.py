@@ -160,33 +160,8 @@ files:
   returned: always
 """
 
-import os
-
-from ..module_utils import _node_info as node
 from ..module_utils._errors import run_module
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-PRODUCT = {name: {"type": "str", "required": True} for name in ("package", "program", "service")}
-ARGUMENTS = dict(
-    PRODUCT,
-    environment_prefix={"type": "str", "default": ""},
-    others={"type": "list", "elements": "dict", "options": PRODUCT, "default": []},
-    files={"type": "list", "elements": "path", "default": []},
-    state_dir={"type": "path", "default": "/var/lib/dbfleet"},
-    survey={"type": "bool", "default": True},
-    wait={"type": "int", "default": 0},
-)
-
-
-def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    facts = node.inspect_node(params, os.geteuid())
-    return dict(facts, changed=False)
-
+from ..module_utils._operations.node_info import SPEC, execute
 
 if __name__ == "__main__":
-    run_module(execute, ARGUMENTS)
+    run_module(execute, **SPEC)

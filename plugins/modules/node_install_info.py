@@ -230,38 +230,7 @@ fixed:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._host.command import run_command
-from ..module_utils._packages import installable
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-ARGUMENTS = {
-    "name": {"type": "str", "required": True},
-    "version": {"type": "str", "required": True},
-    "arch": {"type": "str", "required": True},
-    "relations": {"type": "dict", "default": {}},
-    "files": {"type": "list", "elements": "path", "default": []},
-    "deb_members": {"type": "list", "elements": "str", "default": []},
-    "replaced": {"type": "list", "elements": "path", "default": []},
-    "directories": {"type": "list", "elements": "path", "default": []},
-    "service": {"type": "str"},
-    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
-    "keep_unit": {"type": "bool", "default": False},
-    "binary": {"type": "path"},
-}
-
-
-def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    description = installable.describe(params, params["replaced"], run_command)
-    return dict(description, changed=False)
-
+from ..module_utils._operations.node_install_info import SPEC, execute
 
 if __name__ == "__main__":
-    run_module(
-        execute,
-        ARGUMENTS,
-    )
+    run_module(execute, **SPEC)

@@ -61,6 +61,10 @@ options:
     type: bool
     default: false
     version_added: 0.5.0
+  once:
+    description: Do nothing if the journal ends with this event, as it does when a call is repeated after a lost connection.
+    type: bool
+    default: false
   write:
     description: V(false) displays the line and updates the timeline without connecting to the node.
     type: bool
@@ -128,49 +132,8 @@ ansible_facts:
       elements: dict
 """
 
-import os
-import time
-
 from ..module_utils._errors import run_module
-from ..module_utils._host import journal, lock
-from ..module_utils._packages.lock import of_host
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-
-def write(options, now, check_mode):
-    # type: (Dict[str, Any], float, bool) -> Dict[str, Any]
-    """Append a phase's entry to the journal, after the entry that closes the former phase if there is one."""
-    if check_mode or not options["write"]:
-        return {"changed": options["write"]}
-
-    state_dir = options["state_dir"]
-    run_id = options["run_id"]
-    is_phase_start = options["state"] == "started"
-    if is_phase_start or options["locked"]:
-        lock.require_held(state_dir, run_id, must_exist=options["locked"])
-
-    entries = []
-    former = options["former"]
-    if former:
-        entries.append(journal.entry(run_id, former["phase"], "ok", former["detail"], {}, now))
-    current_entry = journal.entry(run_id, options["phase"], options["state"], options["detail"], options["data"], now)
-    entries.append(current_entry)
-
-    lock.private_dir(state_dir)
-    for entry in entries:
-        journal.append(os.path.join(state_dir, journal.NAME), entry)
-
-    result = {}  # type: Dict[str, Any]
-    if is_phase_start:
-        holder = of_host().holder()
-        if holder:
-            result["package_lock"] = holder
-    return dict(result, changed=True, entry=current_entry)
-
+from ..module_utils._operations.node_journal import SPEC, execute
 
 if __name__ == "__main__":
-    run_module(lambda params, check_mode: write(params, time.time(), check_mode), journal.ARGUMENTS)
+    run_module(execute, **SPEC)

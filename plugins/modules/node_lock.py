@@ -130,38 +130,8 @@ at_risk:
   returned: if O(state=held)
 """
 
-import time
-
-from ..module_utils._errors import FleetError, run_module
-from ..module_utils._host import lock as locks
-from ..module_utils._host import outstanding
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-
-def lock(options, now, check_mode):
-    # type: (Dict[str, Any], float, bool) -> Dict[str, Any]
-    """Acquire or release the node's lock for this run."""
-    state_dir = options["state_dir"]
-    claim = {key: options[key] for key in ("run_id", "target", "path", "controller", "user")}
-    if options["state"] == "free":
-        return locks.release(state_dir, claim, check_mode)
-    if options.get("pulse"):
-        claim["pulse"] = options["pulse"]
-    left_out = outstanding.left_out(state_dir)
-    try:
-        result = locks.acquire(state_dir, claim, now, options["takeover_from"], options["break_lock"], check_mode)
-    except FleetError as error:
-        holder = error.facts.get("held_by")
-        if holder:
-            is_at_work = outstanding.is_at_work(state_dir, holder["run_id"])
-            error.facts.update(left_out=left_out, at_risk=is_at_work or bool(left_out))
-        raise
-    return dict(result, left_out=left_out, at_risk=bool(left_out))
-
+from ..module_utils._errors import run_module
+from ..module_utils._operations.node_lock import SPEC, execute
 
 if __name__ == "__main__":
-    run_module(lambda params, check_mode: lock(params, time.time(), check_mode), locks.ARGUMENTS)
+    run_module(execute, **SPEC)

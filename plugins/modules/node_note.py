@@ -55,55 +55,8 @@ path:
   returned: always
 """
 
-import io
-import os
-
-from ansible.module_utils.common.text.converters import to_bytes
-from ansible.module_utils.common.validation import check_type_path
-
 from ..module_utils._errors import run_module
-from ..module_utils._host.lock import private_dir
-from ..module_utils._host.store import replace
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-ARGUMENTS = {
-    "path": {"type": "path", "required": True},
-    "content": {"type": "str", "required": True, "no_log": True},
-    "preceded_by": {"type": "dict", "default": {}, "no_log": True},
-}
-
-
-def _has_content(path, content):
-    # type: (str, bytes) -> bool
-    if not os.path.isfile(path):
-        return False
-    with io.open(path, "rb") as stream:
-        return stream.read() == content
-
-
-def note(path, content, check_mode):
-    # type: (str, str, bool) -> Dict[str, Any]
-    """Write the content durably, unless the file already has it."""
-    wanted = to_bytes(content)
-    changed = not _has_content(path, wanted)
-    if changed and not check_mode:
-        private_dir(os.path.dirname(path))
-        replace(path, wanted, durable=True)
-    return {"changed": changed, "path": path}
-
-
-def execute(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    results = []
-    for path, content in sorted(params["preceded_by"].items()):
-        results.append(note(check_type_path(path), content, check_mode))
-    results.append(note(params["path"], params["content"], check_mode))
-    return {"changed": any(result["changed"] for result in results), "path": params["path"]}
-
+from ..module_utils._operations.node_note import SPEC, execute
 
 if __name__ == "__main__":
-    run_module(execute, ARGUMENTS)
+    run_module(execute, **SPEC)

@@ -45,41 +45,8 @@ EXAMPLES = r"""
 
 RETURN = r""" # """
 
-import copy
-
 from ..module_utils._errors import run_module
-from ..module_utils._host import change_record
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-ARGUMENTS = {
-    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
-    "open": {"type": "dict", "default": {}},
-    "adopted": {"type": "dict", "default": {}},
-}
-
-
-def update(params, check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    """Set or clear the open change of each given role, and store the adopted version of each given change."""
-    record = change_record.read(params["state_dir"])
-    before = copy.deepcopy(record)
-    for role, details in params["open"].items():
-        record["open"].pop(role, None)
-        if details:
-            record["open"][role] = details
-    for change in record["changes"]:
-        if change["id"] in params["adopted"]:
-            change["adopted"] = params["adopted"][change["id"]]
-
-    changed = record != before
-    if changed and not check_mode:
-        change_record.save(params["state_dir"], record)
-    return {"changed": changed}
-
+from ..module_utils._operations.node_record import SPEC, execute
 
 if __name__ == "__main__":
-    run_module(update, ARGUMENTS)
+    run_module(execute, **SPEC)

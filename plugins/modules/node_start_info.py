@@ -86,57 +86,8 @@ not_ready:
   version_added: 0.5.0
 """
 
-import time
-
 from ..module_utils._errors import run_module
-from ..module_utils._evidence import sentences_of, subjects_of
-from ..module_utils._host.start_needs import unmet
-from ..module_utils._http.ready import Probe, describe
-
-try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
-
-ARGUMENTS = {
-    "service": {"type": "str", "required": True},
-    "user": {"type": "str", "default": "root"},
-    "process": {"type": "int"},
-    "read": {"type": "list", "elements": "path", "default": []},
-    "write": {"type": "list", "elements": "path", "default": []},
-    "suffixes": {"type": "list", "elements": "str", "default": []},
-    "certificate": {"type": "path"},
-    "key": {"type": "path", "no_log": False},
-    "hosts": {"type": "list", "elements": "str", "default": []},
-    "ready": {"type": "dict"},
-}  # type: Dict[str, Dict[str, Any]]
-PAUSES = (0.0, 1.0, 3.0)
-"""Seconds before each attempt. One reset connection or failed backend must not refuse a node."""
-
-
-def _failure_of(probe):
-    # type: (Probe) -> str
-    for pause in PAUSES:
-        time.sleep(pause)
-        response = probe.request(probe.timeout)
-        if probe.passes(response):
-            return ""
-    return describe(response)
-
-
-def execute(params, _check_mode):
-    # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    not_ready = ""
-    if params["ready"]:
-        not_ready = _failure_of(Probe(**params["ready"]))
-    problems = unmet(params)
-    return {
-        "changed": False,
-        "problems": sentences_of(problems),
-        "subjects": subjects_of(problems),
-        "not_ready": not_ready,
-    }
-
+from ..module_utils._operations.node_start_info import SPEC, execute
 
 if __name__ == "__main__":
-    run_module(execute, ARGUMENTS)
+    run_module(execute, **SPEC)

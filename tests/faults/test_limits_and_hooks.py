@@ -57,7 +57,7 @@ def test_a_limited_run_with_hooks_is_killed_and_resumed(fleet, product, core):
     old = nodes.version(other)
     nodes.sh(node, NO_CLOUD_FACTS)
     killed = nodes.start("--limit", node, **HOOKS)
-    kill_at(killed, step("influxdb.verify_service") if product == "influxdb" else step("cloudant_db.verify"))
+    kill_at(killed, step("influxdb.verify") if product == "influxdb" else step("cloudant_db.verify"))
     wait_for_workers(nodes)
     assert not killed.report["ok"]
 

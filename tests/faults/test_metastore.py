@@ -53,7 +53,7 @@ def test_a_killed_run_is_finished_and_its_rollback_needs_consent_to_lose_metadat
     settle(one)
     before = holdings(one)
     assert len(before[QUERIES[-2]][0]["values"]) == 1200
-    for moment in (SWAP, step("influxdb.verify_data")):
+    for moment in (SWAP, step("influxdb.verify")):
         kill_at(one.start(), moment)
         wait_for_workers(one)
     run = one.run()

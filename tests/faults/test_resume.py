@@ -15,7 +15,7 @@ from triggers import SWAP, Moment, kill_at, step
 OTHER_PHASES = [
     step("influxdb.test_start"),
     step("influxdb.record_baseline"),
-    step("influxdb.verify_data"),
+    step("influxdb.verify"),
     step("fleet.report_results"),
 ]
 """A task of each other phase after the plan. Before the plan, a run changes nothing."""

@@ -6,12 +6,12 @@ import pytest
 import test_cloudant_db as couchdb
 from conftest import packages
 from swaps import kill_run_in_swap
-from triggers import SOAK, after, kill_at, step
+from triggers import SOAK, kill_at, step
 
 OLD, NEW = "1.8.10", "1.12.4"
 CANCELS = {
     "swap": lambda two, run: kill_run_in_swap(two, run, step("influxdb.swap", "influx1")),
-    "verification": lambda _two, run: kill_at(run, after(step("influxdb.verify_service"))),
+    "verification": lambda _two, run: kill_at(run, step("influxdb.verify")),
     "soak": lambda _two, run: kill_at(run, *SOAK),
 }
 

@@ -41,7 +41,8 @@ def after(start: Moment) -> Moment:
 
 
 SWAP = step("influxdb.swap")
-NODE_FINISHED = after(step("fleet.record_success"))
+NODE_FINISHED = after(step("fleet.finish_phases"))
+"""Any hooks follow it."""
 SOAK = (NODE_FINISHED, step("fleet.wait_for_soak"))
 
 

@@ -20,9 +20,9 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion.observer import Influxdb2Observer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe import cluster_observer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe.observer import InfluxdbObserver
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import node_service
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import answers, baseline
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import Observer
-from ansible_collections.dbfleet.upgrade.plugins.modules import node_service
 from dbfleet_lab.clients import influxdb2_api
 from dbfleet_lab.clients.production_clients import Clients
 from dbfleet_lab.datasets import influxdb2_fixture, production

@@ -18,7 +18,7 @@ import pytest
 import requests
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients import comparison, rejections
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._observers import observer_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations.products.selection import observer_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import STATES, check_clients
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.clients import Move
 from dbfleet_lab.datasets import influxdb2_fixture

@@ -14,7 +14,7 @@ from migration import Migration, rows
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import backup
-from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_backup
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import influxdb_backup
 from dbfleet_lab.shell import wait_until
 
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.modules import node_service
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import node_service
 
 PLUGINS = "ansible_collections.dbfleet.upgrade.plugins"
 
@@ -19,7 +19,7 @@ PLUGINS = "ansible_collections.dbfleet.upgrade.plugins"
 def loaded_by(name):
     """Return the files of module_utils that importing one file loads, and their packages."""
     script = f"import sys, {PLUGINS}.{name}; print(*sys.modules)"
-    environment = {**os.environ, "PYTHONPATH": str(Path(node_service.__file__).parents[5])}
+    environment = {**os.environ, "PYTHONPATH": str(Path(node_service.__file__).parents[6])}
     names = subprocess.run(
         [sys.executable, "-c", script], env=environment, capture_output=True, text=True, check=True
     ).stdout
@@ -33,10 +33,11 @@ def loaded_by(name):
         (
             "node_swap",
             "_swap.run",
-            {"_couchdb", "_container", "_influxdb.conversion.conversion", "_influxdb.metastore"},
+            {"_couchdb", "_container", "_influxdb.conversion.conversion", "_influxdb.metastore", "_influxdb.formats"},
         ),
         ("influxdb_data_check", "_influxdb.verify.check", {"_service", "_packages", "_influxdb.observe"}),
         ("influxdb_data_verify", "_influxdb.verify.verify", {"_service", "_packages", "_influxdb.server"}),
+        ("fleet_calls_influxdb", "_operations.calls", {"_influxdb", "_swap", "_service", "_packages"}),
         ("influxdb_trial", "_influxdb.trial.control", {"_packages", "_influxdb.trial.worker"}),
     ],
 )

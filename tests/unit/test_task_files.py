@@ -14,6 +14,8 @@ import jinja2
 import yaml
 
 from ansible_collections.dbfleet.upgrade.plugins.action.fleet_step import STEPS
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry import PRODUCTS
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -88,6 +90,18 @@ def test_every_task_of_a_change_can_be_set_aside_and_replayed():
     resumable = {f"dbfleet.upgrade.{name}" for name in ("fleet_step", *routed)}
     without_effect = {f"ansible.builtin.{name}" for name in ("include_tasks", "import_tasks", "fail")}
     assert actions_from(files) - resumable == without_effect
+
+
+def test_a_role_that_carries_the_start_of_a_phase_begins_each_with_a_step_of_its_own():
+    """Any other task would run before the lock is checked, and a rescue section after it is found lost."""
+    carrying = [product for product in PRODUCTS if product.carries_phase_start]
+    assert carrying
+    for product in carrying:
+        assert issubclass(product.scope, ProductScope)
+        for phase in ("backup", "upgrade", "verify"):
+            first, *_others = yaml.safe_load((ROOT / "roles" / product.name / "tasks" / f"{phase}.yml").read_bytes())
+            assert set(first) - {"name", "no_log"} == {"dbfleet.upgrade.fleet_step"}
+            assert first["dbfleet.upgrade.fleet_step"]["step"].startswith(f"{product.name}.")
 
 
 def test_no_role_option_is_marked_no_log():

@@ -35,6 +35,7 @@ ARGUMENTS = {
         "options": {"phase": {"type": "str", "required": True}, "detail": {"type": "str", "default": ""}},
     },
     "locked": {"type": "bool", "default": False},
+    "once": {"type": "bool", "default": False},
     "write": {"type": "bool", "default": True},
 }  # type: Dict[str, Dict[str, Any]]
 

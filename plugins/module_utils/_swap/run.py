@@ -21,13 +21,13 @@ import os
 
 from .._errors import FleetError
 from .._host import change_record
-from .._host.activity import io_mebibytes
 from .._host.job import wait_until
 from .._host.store import make_dir
 from . import check, completion, steps
 from .backup import Backup
 from .context import Context
 from .data import NO_SNAPSHOTS
+from .following import follow
 from .journal import Journal, inherit_outages, new_record, result_of
 from .lease import Lease
 from .request import RESTORED, SWAPPED, UNCHANGED
@@ -43,14 +43,8 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-FOLLOW_PAUSE = 0.2
-"""Seconds between reads of a swap's record. They take CPU from the starting server."""
-
 HOLDER_SECONDS = 1.0
 """How long to wait for the description of the lock's holder, which is written just after the lock is taken."""
-
-EXIT_SECONDS = 5.0
-"""How long to wait for the process of a finished swap to exit, so that the next call finds the lock free."""
 
 
 class Call(object):
@@ -277,25 +271,10 @@ class Call(object):
     def _follow(self, run, wait):
         # type: (str, float) -> Dict[str, Any]
         """Wait until a run's swap finishes, its process dies or the time is up, and return its current result."""
-
-        def is_finished(record):
-            # type: (Dict[str, Any]) -> bool
-            return record.get("run") == run and record["finished"]
-
-        def has_ended():
-            # type: () -> bool
-            return self.store.lock.is_free() or is_finished(self.store.read())
-
-        wait_until(has_ended, wait, self.node.sleep, FOLLOW_PAUSE)
-        record = self.store.read()  # read after the lock check, because an exited process has written its final record
-        if is_finished(record):
-            wait_until(self.store.lock.is_free, EXIT_SECONDS, self.node.sleep)
-            return result_of(record)
-        if record.get("run") != run:  # that run has not saved a record
+        result = follow(self.store, run, wait, self.node.sleep)
+        if result is None:
             return dict(self._result_without_steps(outcome=""), finished=False, run=run, progress=0)
-        # I/O shows the progress of copies and conversions. Polling causes I/O too, but has its own timeouts.
-        progress = record.get("progress", 0) + io_mebibytes(record["pid"])
-        return dict(result_of(record), progress=progress)
+        return result
 
 
 def _continue_record(record, former, observed):

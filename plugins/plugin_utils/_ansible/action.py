@@ -8,9 +8,11 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import json
 import re
 import shlex
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from os.path import splitext
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
@@ -20,11 +22,15 @@ from ansible.utils.display import Display
 
 from ...module_utils._errors import FleetError, without_aliases
 from .._records import Result
-from .keepalive import SshSettings, has_our_defaults
+from .bundles import PREFIX
+from .keepalive import SshSettings, digest, has_our_defaults
+from .processes import temporary_directory
 from .silence import limit_waits
 
 READ_FILE = "LC_ALL=C base64 -- {path} >/dev/null && printf '<content>' && base64 -- {path} && printf '</content>'"
 """Prints an error, or a file between marks: a terminal mixes in what the login shell and sudo print."""
+ROUTE_OPTIONS = ("host", "port", "remote_user", "ssh_args", "ssh_common_args", "ssh_extra_args")
+"""The options of SSH that decide which account a connection reaches."""
 MISSING_FILE = re.compile(r"base64: .*No such file or directory")
 
 
@@ -74,6 +80,20 @@ class Base(ActionBase):
         result: Result = super().run(tmp, task_vars)
         return result
 
+    def _remote_expand_user(self, path: str, sudoable: bool = True, pathsep: str | None = None) -> str:
+        """Ask a host only once per playbook for its temporary directory. Ansible would do so in every task."""
+        if sudoable or self._connection.transport != "ssh":
+            return str(super()._remote_expand_user(path, sudoable, pathsep))
+        route = [str(self._connection.get_option(name)) for name in ROUTE_OPTIONS]
+        cache = temporary_directory() / f"dbfleet-home-{digest([*route, path])}"
+        with contextlib.suppress(OSError, ValueError):  # it is missing, or another worker is writing it
+            return str(json.loads(cache.read_bytes()))
+        expanded = str(super()._remote_expand_user(path, sudoable, pathsep))
+        if expanded.startswith("/"):
+            with contextlib.suppress(OSError):
+                cache.write_text(json.dumps(expanded), encoding="ascii")
+        return expanded
+
     @property
     def task(self) -> Any:
         return self._task
@@ -114,9 +134,22 @@ class Base(ActionBase):
         self._fixup_perms2((shell.tmpdir, path))
         return path
 
+    def may_be_staged(self, directory: str, sha256: str) -> bool:
+        """Return whether a directory of node_package has a package with a digest, or a rebuilt one."""
+        command = shlex.join(["grep", "-qsF", "-e", sha256, "-e", '"source": "rebuilt"', "--"])
+        return bool(self.shell(f"{command} {shlex.quote(directory)}/*.json")["rc"] == 0)
+
+    def upload_package(self, source: str) -> str:
+        """Like upload(), under a name that differs for each source: a step may upload two before it stages them."""
+        _stem, extension = splitext(source)
+        return self.upload(source, f"package-{digest(source)[:8]}{extension}")
+
 
 class Action(Base):
     """An action whose task fails on a FleetError."""
+
+    bundled_call: Callable[[str, Result], Result] | None = None
+    """Runs a module in a bundle. Only an action that a step calls has it."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
         result: Result = super().run(tmp, task_vars)
@@ -140,6 +173,8 @@ class Action(Base):
 
     def _call(self, module: str, arguments: Result) -> Result:
         """Return a module's result, also if it failed."""
+        if self.bundled_call and module.startswith(PREFIX):
+            return self.bundled_call(module, arguments)
         with hiding_file_content(self, module):
             return dict(self._execute_module(module_name=module, module_args=arguments, task_vars=self.task_vars))
 

@@ -13,6 +13,7 @@ Most are what Ansible gives every action plugin. The others are needed because A
     connect to a delegate from within an action               WorkerProcess._play_context, the VariableManager's names
     connect to other hosts with become, to renew their locks  the TaskExecutor's names, Display.set_queue, Task._uuid
     share one temporary directory among a step's modules      _make_tmp_path, _cleanup_remote_tmp
+    send a module with fewer SSH commands                     _is_become_unprivileged, _remote_expand_user, _transfer_data
     hide a file's content from the SSH plugin's -vvv output   _connection._play_context
     get the ssh command line with the user's options          Connection._build_command
     learn the entry point of a task's role                    Role._from_files
@@ -42,6 +43,7 @@ OF_ACTION = (
     "_connection.option_definitions",
     "_execute_module",
     "_fixup_perms2",
+    "_is_become_unprivileged",
     "_loader",
     "_low_level_execute_command",
     "_make_tmp_path",
@@ -49,6 +51,7 @@ OF_ACTION = (
     "_shared_loader_obj",
     "_task._uuid",
     "_templar.copy_with_new_env",
+    "_transfer_data",
     "_transfer_file",
 )
 OF_MODULES = (

@@ -7,6 +7,8 @@
 Each module runs through its usual action plugin, on a copy of the step's task. It therefore gets that task's
 connection, become, check mode and environment, and the module_defaults for its own name. The step's task is changed if
 any of its modules was, and shows their warnings and diffs. Text that is set as a fact is never evaluated as a template.
+
+Where bundles.py has a module for it, that runs in place of the one that the step or the action names.
 """
 
 from __future__ import annotations
@@ -14,8 +16,9 @@ from __future__ import annotations
 import copy
 import multiprocessing
 import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
+from functools import cached_property, partial
 from importlib.util import find_spec
 from typing import Any, NamedTuple
 
@@ -26,11 +29,16 @@ from ansible.plugins.loader import action_loader, connection_loader, module_load
 from ...module_utils._runtime import current
 from .._records import Facts, Result
 from .._records.container import Container
-from .action import Base, hiding_file_content, option_variables, templar_for
+from . import bundles
+from .action import Action, Base, hiding_file_content, option_variables, templar_for
+from .bundles import Call
+from .carrier import Carrier
 from .compatibility import ANSIBLE_CORE
+from .module_action import ModuleAction
 from .processes import playbook_alive, playbook_pid
 
 INTERPRETER = "discovered_interpreter_python"
+NORMAL_ACTION = "ansible.legacy.normal"
 
 
 class Target(NamedTuple):
@@ -48,6 +56,7 @@ class Executor:
         self._action = action
         self._variables = variables
         self._delegates: dict[str, Target] = {}
+        self._carrier = Carrier(self)
         self.result: Result = {"changed": False}
         """What the step's modules add to its task's result."""
         # An earlier step stores the interpreter as a variable, but Ansible looks for it in ansible_facts.
@@ -56,28 +65,44 @@ class Executor:
 
     def run(self, module: str, arguments: Facts, dry_run: bool, delegate: str | None) -> Result:
         """Return a module's result, also if it failed. A lost connection raises AnsibleConnectionFailure."""
-        if not playbook_alive():
-            raise AnsibleActionFail("ansible-playbook has exited")
-        task = copy.copy(self._action._task)
-        task.action = module
+        task = self._task_for(module, {**self._module_defaults(module), **arguments})
         task.check_mode = dry_run or task.check_mode
-        task.args = {**self._module_defaults(module), **arguments}
 
-        target = Target(self._action._connection, self._action._play_context, self._variables)
+        target = self._node
         if delegate:
             task.delegate_to = delegate
             task.become = False
+            task.environment = self._action._task.environment
             if delegate not in self._delegates:
                 self._delegates[delegate] = self._connect(task)
             target = self._delegates[delegate]
-        if not task.delegate_to:
-            task.environment = [*(task.environment or []), *self._runtime_environment()]
 
-        result = self._run_action(task, target)
+        if not delegate and self._carrier.has([module]) and not _has_own_action(module):
+            result = self._carrier.call(module, task.args, task.check_mode)
+        else:
+            result = self._run_action(task, target)
         if task.delegate_to:  # the delegate's Python is not the node's
             result.get("ansible_facts", {}).pop(INTERPRETER, None)
-        self._collect(result, dry_run)
-        return {"changed": False, "failed": result.get("rc", 0) != 0, **result}
+        return self._completed(result, dry_run)
+
+    def carry(self, earlier: Sequence[Call], call: Call) -> None:
+        """Run calls together with a later one, if a bundle has them all. Each call that has run gets its result."""
+        if self._carrier.has(each.module for each in (*earlier, call)):
+            with self._carrier.carrying(earlier):
+                call.result = self.run(call.module, call.arguments, call.dry_run, None)
+
+    def send(self, calls: Sequence[Call]) -> None:
+        """Run at least the first of some calls, without their actions. Each call that has run gets its result."""
+        self._carrier.send(calls)
+
+    def read_file(self, path: str) -> bytes:
+        return self._action.read_file(path)
+
+    def upload_package(self, source: str, directory: str, sha256: str) -> str:
+        """Copy a package into the step's temporary directory, and return its path; or "" if it may be staged already."""
+        if self._action.may_be_staged(directory, sha256):
+            return ""
+        return self._action.upload_package(source)
 
     def shell(self, command: str) -> Result:
         """Run a command without Python, also in check mode."""
@@ -109,10 +134,54 @@ class Executor:
             self._action.cleanup()
         self._action._cleanup_remote_tmp = False
 
-    def _run_action(self, task: Any, target: Target) -> Result:
-        """Run the action plugin of a task's module, and return its result."""
-        handler = action_loader.get(
-            _action_plugin_of(task.action),
+    # For the Carrier
+
+    def bundle_for(self, modules: Iterable[str]) -> str:
+        """Return the bundle that runs these modules on the step's node, or ""."""
+        if self._action._task.delegate_to:  # the delegate may have another product
+            return ""
+        return bundles.choose(modules, str(self._variables.get("fleet_role") or ""), self._direction)
+
+    def arguments_of(self, call: Call) -> Result:
+        """Return a queued call's arguments with its module's defaults."""
+        return {**self._module_defaults(call.module), **call.arguments}
+
+    def deliver(self, call: Call, result: Result) -> None:
+        """Give a queued call its result."""
+        call.result = self._completed(result, call.dry_run)
+
+    def run_module(self, module: str, arguments: Facts, dry_run: bool) -> Result:
+        """Run a module on the node, without any action of its own."""
+        task = self._task_for(module, arguments)
+        task.check_mode = dry_run or task.check_mode
+        return self._run_action(task, self._node, ModuleAction)
+
+    # Internals
+
+    @property
+    def _node(self) -> Target:
+        return Target(self._action._connection, self._action._play_context, self._variables)
+
+    def _task_for(self, module: str, arguments: Facts) -> Any:
+        """Return a copy of the step's task that calls a module."""
+        if not playbook_alive():
+            raise AnsibleActionFail("ansible-playbook has exited")
+        task = copy.copy(self._action._task)
+        task.action = module
+        task.args = dict(arguments)
+        if not task.delegate_to:
+            task.environment = [*(task.environment or []), *self._runtime_environment()]
+        return task
+
+    @cached_property
+    def _direction(self) -> str:
+        run = self._variables["hostvars"]["localhost"].get("fleet_run") or {}
+        return str(run.get("direction", ""))
+
+    def _run_action(self, task: Any, target: Target, create: Callable[..., Any] | None = None) -> Result:
+        """Run an action, by default that of the task's module, and return its result."""
+        create = create or partial(action_loader.get, _action_plugin_of(task.action))
+        handler = create(
             task=task,
             connection=target.connection,
             play_context=target.play_context,
@@ -124,6 +193,8 @@ class Executor:
             # Without pipelining, a directory for each module would cost three more round trips.
             # Pipelining is the user's choice: sudo may require a terminal, or log its input with a module's secrets.
             handler._make_tmp_path = self._action._make_tmp_path
+            if isinstance(handler, Action):
+                handler.bundled_call = partial(self._carrier.call, check_mode=task.check_mode)
         try:
             with hiding_file_content(handler, task.action):
                 return dict(handler.run(task_vars=target.variables))
@@ -139,8 +210,8 @@ class Executor:
             return []
         return [_as_data({current.VARIABLE: current.encode(container["selection"])})]
 
-    def _collect(self, result: Result, dry_run: bool) -> None:
-        """Move what belongs to the task out of a module's result."""
+    def _completed(self, result: Result, dry_run: bool) -> Result:
+        """Return a module's result as a step gets it, and move what belongs to the task out of it."""
         for key in ("warnings", "deprecations"):
             if messages := result.pop(key, None):
                 self.result.setdefault(key, []).extend(messages)
@@ -152,6 +223,7 @@ class Executor:
         for key in list(result):
             if key.startswith("_ansible_") or key in ("invocation", "exception"):
                 del result[key]
+        return {"changed": False, "failed": result.get("rc", 0) != 0, **result}
 
     def _module_defaults(self, module: str) -> Result:
         """Return the arguments that module_defaults gives a module. Its own entry outranks those of its groups."""
@@ -205,7 +277,12 @@ def _action_plugin_of(module: str) -> str:
         return routed
     if action_loader.has_plugin(module):
         return module
-    return "ansible.legacy.normal"
+    return NORMAL_ACTION
+
+
+def _has_own_action(module: str) -> bool:
+    # A step is set aside as a whole, so its modules do not need the action that does this for a task.
+    return _action_plugin_of(module) not in (NORMAL_ACTION, "dbfleet.upgrade.resumable")
 
 
 def _as_data(facts: Mapping[str, Any]) -> Result:

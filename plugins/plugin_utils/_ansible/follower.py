@@ -13,7 +13,8 @@ from __future__ import annotations
 
 import contextlib
 import time
-from typing import ClassVar
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any, ClassVar
 
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 
@@ -21,6 +22,7 @@ from ...module_utils._host.progress import Deadline
 from .._records import Result
 from . import console
 from .action import Action
+from .bundles import PREFIX
 from .heartbeat import WORKER
 from .keepalive import RECONNECT_TIMEOUT
 from .processes import playbook_alive
@@ -36,6 +38,14 @@ HEARTBEAT = 9.0
 def crashed(result: Result) -> bool:
     """Return whether the module ended without a result: it was killed, or found no Python."""
     return "module_stdout" in result
+
+
+def _secrets_in(arguments: Mapping[str, Any]) -> Iterator[str]:
+    for name, value in arguments.items():
+        if isinstance(value, Mapping):
+            yield from _secrets_in(value)
+        elif value and name in ("password", "token"):
+            yield str(value)
 
 
 class FollowingAction(Action):
@@ -61,6 +71,11 @@ class FollowingAction(Action):
     def _observe(self, result: Result) -> bool:
         """Record and display the progress, and return whether the work continues."""
         raise NotImplementedError
+
+    def _call_poll(self, operation: str, arguments: Result, options: Iterable[str]) -> Result:
+        """Poll through the small bundle, with some of the module's arguments. Requires bundled_call."""
+        selected = {name: arguments[name] for name in options if name in arguments}
+        return self._call(PREFIX + operation, {**selected, "secrets": list(_secrets_in(arguments))})
 
     def _timed_out(self, result: Result) -> Result:
         """Return the task's result at the deadline, given the module's last one."""
@@ -161,6 +176,11 @@ class ResumingAction(FollowingAction):
         self._state = state
         reconnect_timeout = float(self._task.args.get("reconnect_timeout", RECONNECT_TIMEOUT))
         return self._follow(reconnect_timeout)
+
+    @property
+    def is_resuming(self) -> bool:
+        """Whether an earlier call has begun the work."""
+        return bool(self._state.get("resume"))
 
     def _poll(self, reconnecting: bool) -> Result:
         result = self._call(self.module, {**self._task.args, **self._state})

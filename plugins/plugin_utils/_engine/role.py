@@ -33,6 +33,7 @@ FLEET = Role(
         pacing.wait_for_soak,
         pacing.start_wave,
         health.check_health,
+        health.release,
         inspection.connect,
         inspection.read_state,
         inspection.select_peers,

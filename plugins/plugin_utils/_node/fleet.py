@@ -27,6 +27,7 @@ from .._records.change import (
     EarlierUpgrade,
     Handback,
     HealthOptions,
+    JournalEntry,
     Outage,
     Outcome,
     ScheduledWork,
@@ -170,6 +171,7 @@ class Fleet(Scope):
     replay_dir = Fact("")  # on the controller, if the node's batch has other clusters
     finished_phases = Fact[list[str]]([])  # those that a replay leaves out
     phase_entered = Fact("")
+    unwritten_start = Fact[JournalEntry]({})  # its journal entry, until the phase's first step has queued it
     serving = Fact("")  # the version that a rollback leaves
     upgrade_fingerprint = Fact[Verification]({})
     failure = Fact[Outcome]({})
@@ -307,7 +309,16 @@ class Fleet(Scope):
 
     def back_up_files(self, paths: Iterable[str], attempt: str | None) -> None:
         """Copy files into the backup. Without an attempt, the copies of an interrupted change are kept."""
-        self.copies = self.host.call(NODE_COPIES, paths=list(paths), dest=f"{self.backup_dir}/files", attempt=attempt)
+        self.back_up_files_later(paths, attempt)
+        self.host.flush()
+
+    def back_up_files_later(self, paths: Iterable[str], attempt: str | None) -> None:
+        """The same, together with the step's next call."""
+
+        def keep(copies: Copies) -> None:
+            self.copies = copies
+
+        self.host.call_later(NODE_COPIES, keep, paths=list(paths), dest=f"{self.backup_dir}/files", attempt=attempt)
 
     def record_backup(
         self, kind: str, dump_bytes: int = 0, dump_files: int = 0, snapshot: SnapshotPlan | None = None

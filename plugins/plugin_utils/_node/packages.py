@@ -13,12 +13,12 @@ counted even if it fails. Stopping, starting and undoing are done on the node, b
 from __future__ import annotations
 
 import posixpath
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from .._records import Facts, Result
 from .._records.change import Swap
-from .._records.packages import DisplacedPackage, PackageInfo, RollbackPackage, StagedPackage, SwapPackage
+from .._records.packages import DisplacedPackage, InstallInfo, PackageInfo, RollbackPackage, StagedPackage, SwapPackage
 from .._steps.errors import ModuleError
 from .._steps.modules import NODE_INSTALL_INFO, NODE_PACKAGE, NODE_PACKAGE_INFO, NODE_SWAP
 from .._versions import is_ahead, same
@@ -71,9 +71,16 @@ def describe_target(fleet: Fleet, installed: str = "", version: str = "") -> Pac
 
 def find_rollback_package(fleet: Fleet, name: str, version: str) -> PackageInfo | StagedPackage:
     """Return the package that a rollback would use, with its source; or the error, with msg. Changes nothing."""
-    if fleet.packages["old"] and fleet.packages["old"].get("source") != "repository":
-        return fleet.packages["old"]
-    return fleet.host.dry_run.attempt(NODE_PACKAGE, **_options(fleet, name, version), sources=_old_sources(fleet))
+    return find_rollback_package_later(fleet, name, version)()
+
+
+def find_rollback_package_later(fleet: Fleet, name: str, version: str) -> Callable[[], PackageInfo | StagedPackage]:
+    """The same, together with the step's next call. Return a function that gives the package."""
+    given = fleet.packages["old"]
+    if given and given.get("source") != "repository":
+        return lambda: given
+    options = _options(fleet, name, version)
+    return fleet.host.dry_run.attempt_later(NODE_PACKAGE, **options, sources=_old_sources(fleet))
 
 
 def _old_sources(fleet: Fleet) -> list[str]:
@@ -86,15 +93,21 @@ def _old_sources(fleet: Fleet) -> list[str]:
     return ["cache", "installed"]
 
 
-def check_installation(
+def check_installation(fleet: Fleet, package: PackageInfo, **options: Any) -> None:
+    """Record what prevents the installation of a package, and which packages it displaces."""
+    record = check_installation_later(fleet, package, **options)
+    record()
+
+
+def check_installation_later(
     fleet: Fleet,
     package: PackageInfo,
     replaced: Sequence[str] = (),
     resumes: bool = False,
     succeeds: str = "",
     **options: Any,
-) -> None:
-    """Record what prevents the installation of a package, and which packages it displaces.
+) -> Callable[[], None]:
+    """The same, together with the step's next call. Return the function that records the result.
 
     replaced: the files that the change replaces besides the package's.
     resumes: the change was interrupted, so its leftovers must cause no findings.
@@ -102,10 +115,10 @@ def check_installation(
     options: directories, service and keep_unit of node_install_info.
     """
     if "relations" not in package:  # it could not be read
-        return
+        return lambda: None
     both_packages = (package, fleet.packages["old"])
     deb_members = [deb["deb_members"] for deb in both_packages if deb.get("deb_members")]
-    survey = fleet.host.attempt(
+    surveyed = fleet.host.attempt_later(
         NODE_INSTALL_INFO,
         name=package["name"],
         arch=package["arch"],
@@ -118,6 +131,10 @@ def check_installation(
         state_dir=fleet.state_dir,
         **options,
     )
+    return lambda: _record_installation(fleet, surveyed(), package, resumes, succeeds)
+
+
+def _record_installation(fleet: Fleet, survey: InstallInfo, package: PackageInfo, resumes: bool, succeeds: str) -> None:
     fleet.installation = survey
     if succeeds and "unmet" in survey:
         survey = without_package(survey, succeeds)
@@ -144,18 +161,29 @@ def stage_packages(fleet: Fleet, name: str, installed: str, sha256: str = "", ol
     if not fleet.has_finding("rollback-none"):
         stage_rollback_package(fleet, old_name or name, installed)
     fleet.displaced_packages = [_stage_displaced(fleet, package) for package in fleet.displaced]
+    fleet.host.flush()
     fleet.staged_detail = _describe_staged(fleet)
 
 
 def _stage_target(fleet: Fleet, name: str, planned_sha256: str) -> None:
+    """Stage the target. An uploaded file is staged together with the step's next call."""
+
+    def keep(staged: StagedPackage) -> None:
+        fleet.new_package = staged
+
     package = fleet.packages["new"]
+    sha256 = package.get("sha256", planned_sha256)
+    options = {**_options(fleet, name, fleet.target_version), "sha256": sha256 or None}
+    if package.get("path") and not fleet.runtime:
+        if uploaded := fleet.host.upload_package(package["path"], fleet.stage_dir, sha256):
+            fleet.host.call_later(NODE_PACKAGE, keep, **options, path=uploaded, sources=["file"])
+            return
     fleet.new_package = fleet.host.call(
         NODE_PACKAGE,
-        **_options(fleet, name, fleet.target_version),
+        **options,
         src=package.get("path"),
         image=fleet.image,
         sources=["repository"],
-        sha256=package.get("sha256", planned_sha256) or None,
         backup_id=fleet.plan_node.get("backup_id") if fleet.image else None,
     )
 

@@ -108,6 +108,8 @@ class Product(Role[S]):
     """Returns why the host's inventory entry does not identify one node, given its variables."""
     full_backup: FullBackup[S] | None = None
     """Without it, an upgrade refuses fleet_backup_dir."""
+    carries_phase_start: bool = False
+    """Whether each phase begins with a step outside any block. Its first call then writes the phase's journal entry."""
 
 
 def summary_of(facts: Facts) -> NodeSummary:

@@ -231,3 +231,21 @@ class Outcome(TypedDict, total=False):
     source: str  # the version before a change that an earlier run made, and this run only verified
     downtime: float | None  # seconds; None if unknown
     downtime_at_least: bool  # its start is unknown, or it has not ended
+
+
+class EndedPhase(TypedDict):
+    phase: str
+    detail: str
+
+
+class JournalEntry(TypedDict, total=False):
+    """The options of node_journal."""
+
+    state_dir: str
+    run_id: str
+    locked: bool
+    phase: str
+    state: str
+    detail: str
+    former: EndedPhase | None
+    data: dict[str, str]

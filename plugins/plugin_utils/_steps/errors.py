@@ -109,3 +109,9 @@ class ModuleError(FleetError):
         error = error_of(result)
         super().__init__(error.problem, error.expected, error.remedy)
         self.facts = dict(result)
+
+
+def require_success(result: Facts) -> None:
+    """Raise ModuleError if a module has failed."""
+    if result.get("failed"):
+        raise ModuleError(result)

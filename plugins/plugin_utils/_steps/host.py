@@ -9,17 +9,21 @@ from __future__ import annotations
 import base64
 import copy
 import json
+import re
+import shlex
 from collections import ChainMap
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, overload
 
 from ...module_utils._errors import FleetError
+from .._ansible.bundles import PREFIX, Call
 from .._ansible.executor import Executor
 from .._deprecated.facts import RELEASED_NAMES
 from .._records import Facts, HostVars, Result
 from .._records.node import Slurped
-from .errors import CRASHED, ModuleError, reason
+from .errors import CRASHED, reason, require_success
 from .modules import SLURP, Module, R
+from .queue import CallQueue
 
 MODULE_FACTS = ("discovered_interpreter_python", "fleet_timeline")
 """The only facts that a module can set. A step's facts outrank the inventory, and a node must not choose them."""
@@ -76,6 +80,7 @@ class Host:
         self.failed_task: Facts = variables.get("ansible_failed_task") or {}
         """In a rescue section: name, action and no_log."""
         self._modules = modules
+        self._queue = CallQueue(modules)
         self._dry_run = False
         self._delegate: str | None = None
 
@@ -122,15 +127,20 @@ class Host:
 
     def attempt(self, module: Module[R] | str, /, **arguments: Any) -> Facts:
         """Run a module and return its result, also if it failed."""
-        arguments = {name: value for name, value in arguments.items() if value is not None}
-        if isinstance(module, Module):
-            module = module.name
-        full_name = module if "." in module else f"dbfleet.upgrade.{module}"
-        result = self._modules.run(full_name, plain(arguments), self._dry_run, self._delegate)
+        result = self._queue.run(self._call_of(module, arguments), self._delegate)
+        self._receive(result)
+        return result
+
+    def _call_of(self, module: Module[R] | str, arguments: Facts) -> Call:
+        given = {name: value for name, value in arguments.items() if value is not None}
+        name = module.name if isinstance(module, Module) else module
+        full_name = name if "." in name else PREFIX + name
+        return Call(full_name, plain(given), self._dry_run)
+
+    def _receive(self, result: Result) -> None:
         if str(result.get("msg")).startswith(CRASHED):
             result["msg"] = reason(result)
         self._take_facts(result)
-        return result
 
     def _take_facts(self, result: Result) -> None:
         """Move the facts that a module may set from its result to the host."""
@@ -153,21 +163,96 @@ class Host:
     def call(self, module: Module[R] | str, /, **arguments: Any) -> Facts:
         """Run a module and return its result. Raises ModuleError if it failed."""
         result = self.attempt(module, **arguments)
-        if result.get("failed"):
-            raise ModuleError(result)
+        require_success(result)
         return result
+
+    @overload
+    def attempt_later(self, module: Module[R], /, **arguments: Any) -> Callable[[], R]:
+        pass
+
+    @overload
+    def attempt_later(self, module: str, /, **arguments: Any) -> Callable[[], Result]:
+        pass
+
+    def attempt_later(self, module: Module[R] | str, /, **arguments: Any) -> Callable[[], Facts]:
+        """Like attempt(), together with the step's next call. Return a function that gives the result."""
+        return self.queue(module, arguments)
+
+    def call_later(
+        self, module: Module[R] | str, then: Callable[[Any], None] | None = None, /, **arguments: Any
+    ) -> None:
+        """Like call(), together with the step's next call. then receives the result.
+
+        If the module fails, no later one runs, and their calls raise its ModuleError.
+        """
+
+        def conclude(result: Result) -> None:
+            require_success(result)
+            if then:
+                then(result)
+
+        self.queue(module, arguments, ["failed"], conclude)
+
+    def queue(
+        self,
+        module: Module[R] | str,
+        arguments: Facts,
+        stops_at: Sequence[str] = (),
+        conclude: Callable[[Result], None] | None = None,
+    ) -> Callable[[], Result]:
+        """Queue a call on the node itself, which runs without any action of its module. See queue.py.
+
+        If its result has a key of stops_at, conclude sees that before any later call runs.
+        """
+        call = self._call_of(module, arguments)
+        call.stops_at = stops_at
+
+        def receive(result: Result) -> None:
+            self._receive(result)
+            if conclude:
+                conclude(result)
+
+        def result() -> Result:
+            if call.result is None:
+                self.flush()
+            return call.result or {}
+
+        self._queue.add(call, receive)
+        return result
+
+    def flush(self) -> None:
+        """Run the queued calls now. Otherwise the end of the step does."""
+        self._queue.flush()
 
     def shell(self, command: str) -> Result:
         """Run a command on a node that may have no Python, also in check mode."""
+        self.flush()
         return self._modules.shell(command)
 
     def slurp(self, path: str) -> Slurped:
-        """Return a file as the module slurp does: with content, or with msg if it cannot be read."""
+        """Return a file as the module slurp does: with content, or with msg if it cannot be read.
+
+        It may overtake queued calls.
+        """
+        if self._can_use_shell(path):
+            try:
+                content = self._modules.read_file(path)
+                return {"changed": False, "failed": False, "content": base64.b64encode(content).decode("ascii")}
+            except FileNotFoundError:
+                return {"changed": False, "failed": True, "msg": f"file not found: {path}"}
+            except OSError:
+                pass  # the module says why
         return self.attempt(SLURP, src=path)
+
+    def _can_use_shell(self, path: str) -> bool:
+        """Return whether a command can take the place of a module, which would expand ~ and variables in a path."""
+        return not self._delegate and path.startswith("/") and "$" not in path
 
     def read(self, path: str) -> Slurped:
         """Return a file like slurp, but raise ModuleError if it cannot be read."""
-        return self.call(SLURP, src=path)
+        result = self.slurp(path)
+        require_success(result)
+        return result
 
     def stat(self, path: str, follow: bool = False) -> Result:
         """Return the result of the module stat, with the path as item."""
@@ -181,10 +266,30 @@ class Host:
         except ValueError as error:
             raise FleetError(f"{path} is not valid JSON: {error}") from error
 
+    def exists(self, path: str) -> bool:
+        """Return whether a path exists. It may overtake queued calls."""
+        if self._can_use_shell(path):
+            command = f"test -e {shlex.quote(path)} && echo path=present || echo path=absent"
+            if answer := re.search(r"path=(present|absent)", self._modules.shell(command)["stdout"]):
+                return answer[1] == "present"
+        return bool(self.stat(path)["stat"]["exists"])
+
+    def upload_package(self, source: str, directory: str, sha256: str) -> str:
+        """Return the option path with which a queued node_package stages a file, or "" if it may be staged already."""
+        return self._modules.upload_package(source, directory, sha256)
+
     def write_json(self, path: str, document: Any, preceded_by: Facts | None = None) -> None:
         """Write a JSON document into the state directory. preceded_by: others, by path, that the call writes first."""
         texts = {other_path: json.dumps(other) for other_path, other in (preceded_by or {}).items()}
         self.call("node_note", path=path, content=json.dumps(document), preceded_by=texts or None)
+
+    def remove_files(self, paths: Sequence[str]) -> None:
+        """Remove some of the collection's own files, without the cost of a module or a reported change."""
+        if all(map(self._can_use_shell, paths)) and not self.check_mode:
+            if self.shell(shlex.join(["rm", "-f", "--", *paths]))["rc"] == 0:
+                return
+        for path in paths:
+            self.remove(path)
 
     def remove(self, path: str) -> None:
         self.call("ansible.builtin.file", path=path, state="absent")

@@ -16,6 +16,7 @@ from typing import Any
 
 from ...module_utils._errors import MASK
 from .._ansible.action import Base
+from .._ansible.bundles import Call
 from .._ansible.executor import Executor
 from .._records import Facts, Result
 
@@ -89,6 +90,15 @@ class TracingExecutor(Executor):
             return result
         finally:
             self._show(f"{call} {outcome} in {time.monotonic() - started:.2f} s: {shown_arguments}")
+
+    def arguments_of(self, call: Call) -> Result:
+        self._show(f"{call.module} starts from the queue")
+        return super().arguments_of(call)
+
+    def deliver(self, call: Call, result: Result) -> None:
+        super().deliver(call, result)
+        if call.result and self._action.display.verbosity >= 3:
+            self._show(f"{call.module} {_outcome(call.result)}: {self._format_arguments(call.arguments)}")
 
     def _format_arguments(self, arguments: Facts) -> str:
         if self._action.task.no_log:

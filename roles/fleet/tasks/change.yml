@@ -2,15 +2,10 @@
 - name: Check that the earlier nodes succeeded
   dbfleet.upgrade.fleet_step: {step: fleet.enter}
 
-- name: Hold the node back if a peer is busy or unhealthy
-  ansible.builtin.include_tasks: peers.yml
-  when:
-    - fleet_outcome | length == 0
-    - fleet_peers | length > 0 or hostvars['localhost'].fleet_wave_timing.soak > 0
-
-- name: Run the hooks before the change
-  ansible.builtin.include_tasks: hooks_before.yml
-  when: fleet_hook_files | length > 0 and __fleet_started
+# One condition for both, because even a skipped task costs a process for each host.
+- name: Check the peers, and run the hooks before the change
+  ansible.builtin.include_tasks: before_change.yml
+  when: fleet_peers | length > 0 or hostvars['localhost'].fleet_wave_timing.soak > 0 or fleet_hook_files | length > 0
 
 - name: Change the node, whatever happens to other nodes
   block:

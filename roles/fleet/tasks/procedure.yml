@@ -14,45 +14,21 @@
           loop_control:
             loop_var: fleet_phase
           # On the block, every task of the phases would evaluate it again.
-          when: &is_upgrading __fleet_upgrades and __fleet_started and 'before_node' not in fleet_hooks_failed and not fleet_failure
+          when: __fleet_is_upgrading
 
-        - name: Require a complete comparison without differences
+        - name: Require a complete comparison without differences, and finish a node without hooks
           dbfleet.upgrade.fleet_step: {step: fleet.finish_phases}
-          when: *is_upgrading
+          when: __fleet_is_upgrading
 
       rescue:
         - name: Record the failure
           dbfleet.upgrade.fleet_step: {step: fleet.record_failure}
-          when: *is_upgrading
+          when: __fleet_is_upgrading
 
-    # A hook cannot be set aside, so a failed node goes before the others' hooks.
-    - name: Roll back the node after a failed phase
-      ansible.builtin.include_tasks: rollback_node.yml
-      when: not fleet_outcome and fleet_failure.phase | default('') in fleet_phases
-
-    - name: Finish the upgrade
-      when: *is_upgrading
-      block:
-        - name: Run the after_node hook
-          ansible.builtin.include_tasks: hook.yml
-          when: fleet_hook_files.after_node is defined and not fleet_waiting
-          vars:
-            fleet_hook: after_node
-
-        - name: Record that the node is finished, or waits for the user
-          dbfleet.upgrade.fleet_step: {step: fleet.record_success}
-
-      rescue:
-        - name: Record the failure
-          dbfleet.upgrade.fleet_step: {step: fleet.record_failure}
-
-    - name: Roll back the node
-      ansible.builtin.include_tasks: rollback_node.yml
-      when: fleet_outcome | length == 0
-
-    - name: Run the remaining hooks
-      ansible.builtin.include_tasks: hooks_final.yml
-      when: fleet_hook_files | length > 0 and __fleet_started
+    # One condition for all, because even a skipped task costs a process for each host.
+    - name: Roll back the node if that is due, and run the hooks after the change
+      ansible.builtin.include_tasks: conclusion.yml
+      when: not fleet_outcome or fleet_hook_files | length > 0
 
   rescue:
     - name: Handle a failure that the procedure has not recorded

@@ -5,9 +5,5 @@
 - name: Verify the data and the metadata against the snapshot
   dbfleet.upgrade.fleet_step: {step: influxdb2.verify_data}
 
-- name: Fail unless the data is verified
-  dbfleet.upgrade.fleet_step: {step: influxdb2.require_verified}
-  when: fleet_plan_node.state == 'upgrade'
-
 - name: Backfill the task runs that the restart has skipped
   dbfleet.upgrade.fleet_step: {step: influxdb2.make_up_tasks}

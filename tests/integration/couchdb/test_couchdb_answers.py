@@ -10,8 +10,8 @@ import time
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe.observer import CouchdbObserver
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import node_service
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import baseline
-from ansible_collections.dbfleet.upgrade.plugins.modules import node_service
 from dbfleet_lab.couch_binaries import NEW, OLD
 
 MAINTENANCE = "/_node/_local/_config/couchdb/maintenance_mode"

@@ -12,12 +12,12 @@ import pytest
 from couch_migration import Migration
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe import routes
-from ansible_collections.dbfleet.upgrade.plugins.modules import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import (
     cloudant_baseline,
-    cloudant_cluster_info,
     node_health_info,
     node_service,
 )
+from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_cluster_info
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.in_process import execute
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.clients import (
     broken_uses,

@@ -16,11 +16,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.trans
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare import view_samples
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import cluster, copies
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe import search
-from ansible_collections.dbfleet.upgrade.plugins.modules import (
-    cloudant_baseline,
-    cloudant_cluster_info,
-    cloudant_copies_info,
-)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import cloudant_baseline, cloudant_copies_info
+from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_cluster_info
 
 DESIGN = {"_id": "_design/app", "views": {"all": {"map": "function (d) { emit(d._id, 1); }"}}}
 

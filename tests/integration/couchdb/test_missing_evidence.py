@@ -24,8 +24,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.migrate i
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import security_sync
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe import jobs, search
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import cloudant_baseline
 from ansible_collections.dbfleet.upgrade.plugins.modules import (
-    cloudant_baseline,
     cloudant_cluster_info,
     cloudant_security_sync,
     cloudant_sync,

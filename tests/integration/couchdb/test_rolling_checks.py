@@ -16,12 +16,14 @@ from couch_modules import HOST, MAINTENANCE, call, call_cluster, shard_path
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.client import Client
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.swap_hooks import SingleNodeHooks
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal, new_record
-from ansible_collections.dbfleet.upgrade.plugins.modules import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import (
     cloudant_baseline,
-    cloudant_cluster_info,
     cloudant_config,
     cloudant_config_info,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal, new_record
+from ansible_collections.dbfleet.upgrade.plugins.modules import (
+    cloudant_cluster_info,
     cloudant_node_info,
     cloudant_security_sync,
     cloudant_sync,

@@ -23,8 +23,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.sole
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe import logins, peruser
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe.observer import CouchdbObserver
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import noted_difference
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import node_service
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import baseline
-from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_cluster_info, node_service
+from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_cluster_info
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.in_process import execute
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.health import of_cluster
 from dbfleet_lab.cache import Cache

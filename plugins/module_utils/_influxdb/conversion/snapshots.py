@@ -18,6 +18,7 @@ import os
 from ..._host.files import remove_entry
 from ..._host.store import make_dir, write_json
 from ..snapshot import snapshot
+from ..snapshot.options import FILES
 from ..swap.swap_snapshots import SwapSnapshots
 from . import shards
 from .conversion import Conversion
@@ -69,7 +70,7 @@ class ConvertedSnapshots(SwapSnapshots):
         # type: () -> Dict[str, str]
         """Return the parts of 2.x where the rollback has moved them. Each single file is in a directory of its own."""
         parts = self._conversion.aside()
-        for part in snapshot.FILES:
+        for part in FILES:
             parts[part] = os.path.join(parts[part], os.path.basename(self._conversion.new[part]))
         return parts
 

@@ -20,13 +20,12 @@ import contextlib
 import io
 import os
 import re
-import shutil
 import time
 
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
-from ..._host import execution, files, links
+from ..._host import execution, files, links, scratch
 from ..._host.account import has_access
 from ..._host.activity import StartProgress
 from ..._host.command import PATH
@@ -199,14 +198,11 @@ def unpacked(package, program):
 
     def unpack():
         # type: () -> str
-        staging.unpack(package, directory, program)
+        scratch.fill(directory, lambda: staging.unpack(package, directory, program))
         return directory + program
 
-    try:
-        with execution.runnable(runtime().program_of(package, unpack)) as path:
-            yield path
-    finally:
-        shutil.rmtree(directory, ignore_errors=True)
+    with scratch.sharing(), execution.runnable(runtime().program_of(package, unpack)) as path:
+        yield path
 
 
 class Exited(FleetError):

@@ -29,6 +29,7 @@ from ..formats.errors import Damaged
 from ..v2 import queues
 from . import placement, snapshot
 from .mirror import RESERVE, Mirror
+from .options import FILES
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -244,7 +245,7 @@ def free_suffix(dirs):
 def _content(part, path):
     # type: (str, str) -> List[str]
     """Return the paths that make up a part: a file with its journal, or the entries of a directory."""
-    if part in snapshot.FILES:
+    if part in FILES:
         # SQLite would apply a leftover journal to any file of that name.
         return [candidate for candidate in (path, path + "-journal") if os.path.lexists(candidate)]
     return [os.path.join(path, name) for name in list_dir(path) if name != "lost+found"]

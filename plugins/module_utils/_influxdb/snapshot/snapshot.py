@@ -33,6 +33,7 @@ from ..formats.shard import unless_removed
 from ..v2 import queues
 from . import placement
 from .mirror import MTIME_TOLERANCE, Mirror
+from .options import FILES
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
@@ -43,9 +44,6 @@ FORMAT = 1
 MANIFEST = "manifest.json"
 PARTS = ("wal", "data", "meta", queues.PART, "bolt", "sqlite")
 """In this order a snapshot of a running server holds every write that was acknowledged before it began."""
-FILES = ("bolt", "sqlite")
-"""The parts of InfluxDB 2 that are single files."""
-FILE_OPTIONS = {part + "_path": {"type": "path"} for part in FILES}  # type: Dict[str, Dict[str, Any]]
 LISTED_SUFFIXES = (("data", (tsm_file.SUFFIX, tombstones.SUFFIX)), ("wal", (wal.SUFFIX,)))
 """The parts that have shards, each with the suffixes of the files that the manifest lists."""
 

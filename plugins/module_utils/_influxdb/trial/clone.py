@@ -16,6 +16,7 @@ from ..._host.paths import move_matches_aside, os_path, path_text
 from ..formats.shards import is_skipped_link
 from ..snapshot import snapshot
 from ..snapshot.mirror import Mirror
+from ..snapshot.options import FILES
 from ..swap.swap_hooks import reindex_for
 from ..v2 import store
 from ..v2.downgrade import earlier_store, revert
@@ -33,7 +34,7 @@ def clone(source, target, unneeded, around_wal):
 
     unneeded: shards to leave out. around_wal: a context manager for the last pass over the WAL, or None.
     """
-    parts = [part for part in snapshot.parts_of(source) if part not in snapshot.FILES]
+    parts = [part for part in snapshot.parts_of(source) if part not in FILES]
     mirrors = {part: _mirror_of(part, source[part], target[part], unneeded) for part in parts}
     for part in parts:
         mirrors[part].sync(live=True)

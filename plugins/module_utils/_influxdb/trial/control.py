@@ -17,21 +17,20 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import os
-import time
 
 from ..._errors import FleetError, name_list
 from ..._host.files import remove_entry
 from ..._host.job import detach
 from ..._host.memory import node_memory
 from ..._host.paths import path_text
-from ..._host.store import make_dir, read_json, replace
+from ..._host.store import make_dir, replace
 from ..._runtime.current import runtime
 from ..conversion.options import OPTIONS as CONVERSION_OPTIONS
-from ..formats.shard import unless_removed
 from ..server import rehearsal
 from ..snapshot import snapshot
 from ..verify import catalog, job
 from . import resources
+from .following import follow
 from .statements import validate
 from .workspace import Workspace, wait_for_exit
 
@@ -74,8 +73,6 @@ ARGUMENTS.update(
     (name, spec) for name, spec in job.ARGUMENTS.items() if name not in ("backup_dir", "cluster", "checkpoint")
 )
 
-PAUSE = 0.05
-
 
 def trial(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
@@ -90,7 +87,9 @@ def trial(params, check_mode):
         return dict(_plan(params, workspace), changed=False)
 
     if not params["resume"]:
-        if params["replace"] and workspace.lock.holder().get("run_id") != params["run_id"]:
+        is_replaced = params["replace"] and workspace.lock.holder().get("run_id") != params["run_id"]
+        is_ending = os.path.exists(workspace.result) and not os.path.exists(workspace.lease)
+        if is_replaced or is_ending:
             workspace.cancel()
         if workspace.lock.is_free():
             _start(params, workspace)
@@ -100,7 +99,7 @@ def trial(params, check_mode):
             "Another trial is using {0}".format(path_text(workspace.path)),
             remedy="wait for it, or remove it with state=absent",
         )
-    return dict(_follow(params, workspace), changed=False)
+    return _follow(params, workspace)
 
 
 def _plan(params, workspace):
@@ -174,28 +173,12 @@ def _start(params, workspace):
 
 def _follow(params, workspace):
     # type: (Dict[str, Any], Workspace) -> Dict[str, Any]
-    """Renew the lease until the trial has a result, and return that; or return its progress after the interval."""
-    interval = params["interval"] or float("inf")
-    deadline = time.time() + interval
-    status = {}  # type: Dict[str, Any]
-    while not workspace.lock.is_free():
-        with unless_removed():
-            os.utime(workspace.lease, None)
-        result = read_json(workspace.result)
-        status = read_json(workspace.status)
-        if result:
-            return result
-        if time.time() > deadline:
-            return {
-                "resume": "trial-in-progress",
-                "phase": status.get("phase", "unpacking"),
-                "progress": status.get("progress", {}),
-            }
-        time.sleep(PAUSE)
-
-    # The lock is free, so the supervisor is gone.
-    wait_for_exit(status.get("pid"))
+    """Return the trial's result or its progress. Remove a trial whose supervisor is gone, and raise FleetError."""
+    result = follow(workspace, params["interval"])
+    if result:
+        return result
     # After a cancel there is no lock file, or that of the next trial. This call may have outlived its run.
     if workspace.lock.holder().get("run_id") == params["run_id"]:
+        wait_for_exit(workspace.server_pid())
         workspace.remove()
     raise FleetError("The trial was interrupted on the node and has been removed", remedy="run again")

@@ -2,15 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The files of a trial, in STATE_DIR/trial. The caller may stage the package and the configuration there too.
-
-lock          held by the supervisor and the worker
-lease         touched by each call of the module; the trial ends when it is old or gone
-status.json   the worker's progress and results
-result.json   written when the server and its data are gone
-package/      the unpacked package
-storage/      the snapshot and the server's directories; a symbolic link if hard links need another file system
-"""
+"""Creates and removes the files of a trial, which files.py lists."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -21,18 +13,18 @@ import os
 from ..._errors import FleetError
 from ..._host import execution, procfs
 from ..._host.files import remove_entry
-from ..._host.job import Lock, wait_until
-from ..._host.paths import list_dir, os_path, path_text
+from ..._host.job import wait_until
+from ..._host.paths import list_dir, path_text
 from ..._host.store import make_dir, read_json
 from ..formats.shard import unless_removed
 from ..snapshot import placement
+from .files import NAME, Files
 
 try:
     from typing import Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-NAME = "trial"
 EXIT_PAUSE = 0.02
 EXIT_SECONDS = 60
 """How long a killed process may take to disappear."""
@@ -50,19 +42,8 @@ def wait_for_exit(pid):
         wait_until(lambda: not procfs.alive(process), EXIT_SECONDS, pause=EXIT_PAUSE)
 
 
-class Workspace(object):
-    """The paths of the one trial that a state directory can have."""
-
-    def __init__(self, state_dir):
-        # type: (str) -> None
-        self.path = os.path.join(os.path.abspath(os_path(state_dir)), NAME)
-        self.lock = Lock(os.path.join(self.path, "lock"))
-        self.lease = os.path.join(self.path, "lease")
-        self.status = os.path.join(self.path, "status.json")
-        self.result = os.path.join(self.path, "result.json")
-        self.log = os.path.join(self.path, "supervisor.log")
-        self.package = os.path.join(self.path, "package")
-        self.storage = os.path.join(self.path, "storage")
+class Workspace(Files):
+    """The one trial that a state directory can have."""
 
     def server_pid(self):
         # type: () -> Optional[int]

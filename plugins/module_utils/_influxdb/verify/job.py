@@ -40,6 +40,7 @@ from ..formats.series_file import SERIES
 from ..formats.shard import is_tsi1, storage_files
 from ..formats.shards import DIRECTORY_OPTIONS
 from ..snapshot import snapshot
+from ..snapshot.options import FILE_OPTIONS
 from ..v2 import api2, store
 from . import catalog, rounds, tag_control, tag_index
 from .index_files import IndexFiles
@@ -62,7 +63,7 @@ ARGUMENTS = {
 ARGUMENTS.update(DIRECTORY_OPTIONS)
 ARGUMENTS.update(node_client.ARGUMENTS)
 ARGUMENTS.update(workers.ARGUMENTS)
-ARGUMENTS.update(snapshot.FILE_OPTIONS)
+ARGUMENTS.update(FILE_OPTIONS)
 
 EARLIER_RUN = "checkpoint:"
 """Begins the option resume if an interrupted run left that state."""

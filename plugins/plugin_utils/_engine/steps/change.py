@@ -4,7 +4,7 @@
 
 """The steps around a node's phases, its rollback and its hooks. They record its outcome.
 
-roles/fleet/tasks/procedure.yml runs them, and steers by fleet_outcome: the phases start only while it is empty, and a
+roles/fleet/tasks/procedure.yml and conclusion.yml run them, and steer by fleet_outcome: the phases start only while it is empty, and a
 node that still has none after them is rolled back. A node succeeds only if nothing objects after its last phase.
 A failure is left to the automatic rollback only if the node may have changed, fleet_rollback is auto, the role has not
 declared the node's state safe, and more is wrong than an incomplete comparison.
@@ -14,19 +14,22 @@ Ansible runs no rescue for a lost connection, so such a node gets no outcome her
 
 from __future__ import annotations
 
+from functools import partial
+
 from ....module_utils._errors import FleetError
 from ..._node import live_process, outage
 from ..._node.fleet import Fleet
 from ..._node.gates import fail_on, require_together, turn
+from ..._products.registry import BY_ROLE
 from ..._records import Facts
-from ..._records.change import Outcome
+from ..._records.change import EndedPhase, JournalEntry, Outcome
 from ..._steps.errors import hook_reason, reason
 from ..absence import Found
 from ..hooks import after_hook_failure, hooks_finished
 from ..outcome import failure, node_objection, rollback_outcome
 from . import pulse
 from .handback import hand_back, record_baseline
-from .journal import announce, journal, journal_failure
+from .journal import announce, announce_entry, journal, journal_failure, queue_entry
 from .locks import lock_gate
 from .rounds import join_batch
 
@@ -47,20 +50,40 @@ def enter(fleet: Fleet) -> None:
 
 def enter_phase(fleet: Fleet) -> None:
     """Record that the phase fleet_phase starts, which ends the one before it."""
-    previous_phase = None
+    previous_phase: EndedPhase | None = None
     if fleet.phase_entered:
         fail_on(_interruption(fleet))
         previous_phase = {"phase": fleet.phase_entered, "detail": fleet.phase_detail}
     fleet.phase_entered = fleet.variables["fleet_phase"]
     change = f"{fleet.plan_node['from']} to {fleet.plan_node['to']}"
-    journal_result = journal(fleet, fleet.phase_entered, "started", change, previous_phase)
-    if not previous_phase:
-        record_baseline(fleet)
-    if fleet.phase_entered in ("backup", "upgrade"):  # a long wait after the backup would outdate its health checks
-        _wait_for_package_manager(fleet, fleet.phase_entered, journal_result)
+    entry = announce_entry(fleet, fleet.phase_entered, "started", change, previous_phase)
+    product = BY_ROLE.get(fleet.role)
+    if product and product.carries_phase_start:
+        fleet.unwritten_start = entry
+    else:
+        _queue_start(fleet, entry)
+        fleet.host.flush()
     if fleet.phase_entered == "upgrade":
         fleet.expects_restart = True
         fleet.steps += ["package manager idle"]
+
+
+def queue_unwritten_start(fleet: Fleet) -> None:
+    """Let a step's first call carry the start of the phase, if enter_phase() has left that to it."""
+    if entry := fleet.unwritten_start:
+        fleet.unwritten_start = {}
+        _queue_start(fleet, entry)
+
+
+def _queue_start(fleet: Fleet, entry: JournalEntry) -> None:
+    """Queue what precedes a phase on the node: its journal entry, which checks the lock, and the first baseline."""
+    phase = entry["phase"]
+    wait = None
+    if phase in ("backup", "upgrade"):  # a long wait after the backup would outdate its health checks
+        wait = partial(_wait_for_package_manager, fleet, phase)
+    queue_entry(fleet, entry, wait)
+    if not entry["former"]:
+        record_baseline(fleet)
 
 
 def _interruption(fleet: Fleet) -> str:
@@ -77,10 +100,19 @@ def _wait_for_package_manager(fleet: Fleet, phase: str, journal_result: Facts) -
 
 
 def finish_phases(fleet: Fleet) -> None:
-    """End the last phase. It fails if the data, the service or the package has an objection."""
+    """End the last phase. It fails if the data, the service or the package has an objection.
+
+    Unless a hook or another node can still object, this also records the success.
+    """
     fail_on(_interruption(fleet))
     fail_on(node_objection(fleet.variables))
-    journal(fleet, fleet.phase_entered, "ok", fleet.phase_detail)
+    changes_alone = len(turn(fleet.run.plan, fleet.host.name)) == 1
+    if fleet.run.start["hooks"] or fleet.hook_files or not changes_alone:
+        journal(fleet, fleet.phase_entered, "ok", fleet.phase_detail)
+        return
+    queue_entry(fleet, announce_entry(fleet, fleet.phase_entered, "ok", fleet.phase_detail))
+    record_success(fleet)
+    fleet.host.flush()
 
 
 def record_success(fleet: Fleet) -> None:
@@ -109,6 +141,7 @@ def _require_hooks_succeeded(fleet: Fleet) -> None:
 
 def record_failure(fleet: Fleet) -> None:
     """Record why the upgrade failed. Leave the outcome empty if the node is to be rolled back."""
+    fleet.unwritten_start = {}  # the rollback must not write it after the failure
     result = fleet.variables["ansible_failed_result"]
     error = _interruption(fleet) or reason(result)
     failed = failure(fleet.variables, error)

@@ -21,7 +21,7 @@ from ..._node.checks import finding
 from ..._node.fleet import Fleet
 from ..._node.owners import owner_findings, owner_names
 from ..._records import Facts, Finding
-from ..._records.change import ChangedFile, Handback, HandbackResult
+from ..._records.change import ChangedFile, Handback
 from ..._records.container import Container
 from ..._steps.modules import NODE_HANDBACK
 from ..hooks import after_hook_failure
@@ -94,24 +94,21 @@ def _hold_finding(obstacle: _HoldObstacle, direction: str) -> Finding:
     )
 
 
-def _call_handback(fleet: Fleet, state: str, **options: bool) -> HandbackResult:
-    """Call node_handback for the packages, the service and the configuration files of the node's server."""
+def _handback_options(fleet: Fleet) -> Facts:
+    """Return the options of node_handback that name the packages, the service and the files of the node's server."""
     node = node_record(fleet)
     packages = (fleet.new_package, fleet.old_package, node["package"])
     names = [package["name"] for package in packages if package.get("name")]
     if fleet.node.get("path") == _JOIN:  # its record describes the former server
         names.append(fleet.packages["new"].get("name") or "influxdb-data")
     files = [node.get("config_path"), *_service_files(node["service"])]
-    return fleet.host.call(
-        NODE_HANDBACK,
-        state=state,
-        id=fleet.plan_node.get("backup_id"),
-        packages=list(dict.fromkeys(names)),
-        service=node["service"]["name"],
-        files=[path for path in files if path],
-        state_dir=fleet.state_dir,
-        **options,
-    )
+    return {
+        "id": fleet.plan_node.get("backup_id"),
+        "packages": list(dict.fromkeys(names)),
+        "service": node["service"]["name"],
+        "files": [path for path in files if path],
+        "state_dir": fleet.state_dir,
+    }
 
 
 def _service_files(service: Facts) -> list[str]:
@@ -124,11 +121,11 @@ def record_baseline(fleet: Fleet) -> None:
     """Record the node's package and files before a change. The baseline of an unfinished change is kept."""
     if not installs(fleet) or fleet.runtime:
         return
-    try:
-        _call_handback(fleet, "recorded", keep=bool(fleet.recovery.get("unfinished")))
-    except FleetError:
-        if fleet.direction == "upgrade":  # a failure, as on a full disk, must not prevent a rollback
-            raise
+    options = {"state": "recorded", **_handback_options(fleet), "keep": bool(fleet.recovery.get("unfinished"))}
+    if fleet.direction == "upgrade":
+        fleet.host.call_later(NODE_HANDBACK, **options)
+    else:  # a failure, as on a full disk, must not prevent a rollback
+        fleet.host.attempt(NODE_HANDBACK, **options)
 
 
 def hand_back(fleet: Fleet) -> None:
@@ -156,8 +153,10 @@ def _hand_back_package(fleet: Fleet, node: Facts, status: str) -> None:
     # A later run continues from this baseline, unless the change has ended or did not get past its backup.
     keeps_baseline = status not in _FINISHED and fleet.phase_entered != "backup"
     try:
-        result = _call_handback(fleet, "returned", hold=sets_hold, keep=keeps_baseline)
+        options = _handback_options(fleet)
+        result = fleet.host.call(NODE_HANDBACK, state="returned", **options, hold=sets_hold, keep=keeps_baseline)
     except (FleetError, AnsibleConnectionFailure) as error:
+        fleet.host.flush()  # the failure of a journal entry that the call has carried is not only reported
         result = {"handback": {"error": str(error)}, "hold_error": str(error) if sets_hold else ""}
 
     handback: Handback = {**result["handback"], "owners": owner_names(node)}

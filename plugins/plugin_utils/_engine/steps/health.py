@@ -24,6 +24,7 @@ from ..hooks import succeeded
 from . import relapse
 from .handback import node_record
 from .journal import announce, journal_failure
+from .locks import unlock
 from .stage import interruption_of_stage
 
 RETRY_SECONDS = 5
@@ -40,6 +41,14 @@ def check_health(fleet: Fleet) -> None:
     _check_unchanged_server(fleet)
     if fleet.outcome.get("status") == "done":
         _watch(fleet)
+
+
+def release(fleet: Fleet) -> None:
+    """End the run's work on a node. The lock is released last, because a failed check writes to the journal."""
+    try:
+        check_health(fleet)
+    finally:
+        unlock(fleet)
 
 
 def _watch_earlier_upgrade(fleet: Fleet) -> None:

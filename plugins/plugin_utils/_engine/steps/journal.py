@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from contextlib import suppress
 
 from ansible.errors import AnsibleConnectionFailure
@@ -13,7 +14,9 @@ from ansible.errors import AnsibleConnectionFailure
 from ....module_utils._errors import FleetError
 from ..._node.fleet import Fleet
 from ..._records import Facts
+from ..._records.change import EndedPhase, JournalEntry
 from ..._report import accepted_loss
+from ..._steps.errors import ModuleError
 from ..history import package_id
 from ..outcome import comparison
 from . import pulse
@@ -25,29 +28,67 @@ def announce(fleet: Fleet, phase: str, state: str, detail: str | None = None) ->
     fleet.host.call("node_journal", run_id=fleet.run.id, phase=phase, state=state, detail=detail, write=False)
 
 
-def journal(fleet: Fleet, phase: str, state: str, detail: str, former: Facts | None = None) -> Facts:
+def journal(fleet: Fleet, phase: str, state: str, detail: str, former: EndedPhase | None = None) -> Facts:
     """Record an event on the node too. former ends the previous phase in the same call. Fails if the lock is lost."""
-    event = {"phase": phase, "state": state, "detail": detail, "former": former, "data": _attempt(fleet, phase)}
+    entry = _entry(fleet, phase, state, detail, former)
+    result = fleet.host.attempt("node_journal", **entry)
+    _conclude(fleet, entry, result)
+    return result
+
+
+def announce_entry(fleet: Fleet, phase: str, state: str, detail: str, former: EndedPhase | None = None) -> JournalEntry:
+    """Do the controller's part of journal(), and return the entry for queue_entry()."""
+    entry = _entry(fleet, phase, state, detail, former)
+    fleet.host.call("node_journal", **entry, write=False)
+    return entry
+
+
+def queue_entry(fleet: Fleet, entry: JournalEntry, if_packages_locked: Callable[[Facts], None] | None = None) -> None:
+    """Write an entry with the step's next call, which does not run if the lock is lost.
+
+    if_packages_locked receives the module's result before that call, if the package manager is locked.
+    """
+
+    def conclude(result: Facts) -> None:
+        _conclude(fleet, entry, result)
+        if if_packages_locked and result.get("package_lock"):
+            if_packages_locked(result)
+
+    stops_at = ["failed", "package_lock"] if if_packages_locked else ["failed"]
+    fleet.host.queue("node_journal", {**entry, "once": True}, stops_at, conclude)
+
+
+def _entry(fleet: Fleet, phase: str, state: str, detail: str, former: EndedPhase | None) -> JournalEntry:
+    """Return the options of node_journal. A start also puts the node at risk."""
     if _has_accepted_loss(fleet):
         record = comparison(fleet.variables)
-        event["detail"] = accepted_loss.phase_detail(phase, state, detail, record)
+        detail = accepted_loss.phase_detail(phase, state, detail, record) or ""
         if former:
             former_detail = accepted_loss.phase_detail(former["phase"], "ok", former["detail"], record)
-            event["former"] = {**former, "detail": former_detail}
-    is_locked = bool(fleet.lock)
+            former = {"phase": former["phase"], "detail": former_detail or ""}
     if state == "started":
         pulse.hurry(fleet)
-    try:
-        result = fleet.host.call(
-            "node_journal", state_dir=fleet.state_dir, run_id=fleet.run.id, locked=is_locked, **event
-        )
-    except FleetError as error:
-        if error.facts.get("reason") == "lock-lost":
+    return {
+        "state_dir": fleet.state_dir,
+        "run_id": fleet.run.id,
+        "locked": bool(fleet.lock),
+        "phase": phase,
+        "state": state,
+        "detail": detail,
+        "former": former,
+        "data": _attempt(fleet, phase),
+    }
+
+
+def _conclude(fleet: Fleet, entry: JournalEntry, result: Facts) -> None:
+    """Raise ModuleError unless an entry was written."""
+    if result.get("failed"):
+        error = ModuleError(result)
+        if result.get("reason") == "lock-lost":
             record_loss(fleet, str(error))
-        raise
-    if state == "ok" and not fleet.hook_files:  # earlier phases end through former
+        raise error
+    if entry["state"] == "ok" and not fleet.hook_files:  # earlier phases end through former
         pulse.relax(fleet)
-    return result
 
 
 def _has_accepted_loss(fleet: Fleet) -> bool:
@@ -55,7 +96,7 @@ def _has_accepted_loss(fleet: Fleet) -> bool:
     return any(finding_id in fleet.accept for finding_id in blockers.intersection(accepted_loss.FINDINGS))
 
 
-def _attempt(fleet: Fleet, phase: str) -> Facts:
+def _attempt(fleet: Fleet, phase: str) -> dict[str, str]:
     """Return what history.py needs to recognize an upgrade in a later run."""
     entry = fleet.plan_node
     if phase == "verify" and fleet.earlier_upgrade and entry["state"] == "nothing":

@@ -285,3 +285,11 @@ class CloudantDb(ProductScope):
     def observe_data(self, state: str) -> None:
         """Record or compare the views and the unreplicated shards. The result becomes the fact baseline."""
         self.baseline = self.host.call("cloudant_baseline", state=state, **self.baseline_options)
+
+    def record_data_later(self) -> None:
+        """Record them together with the step's next call."""
+
+        def keep(baseline: Result) -> None:
+            self.baseline = baseline
+
+        self.host.call_later("cloudant_baseline", keep, state="recorded", **self.baseline_options)

@@ -32,7 +32,18 @@ def run(executor, original=PlaybookExecutor.run):
     from ansible_collections.dbfleet.upgrade.plugins.action.fleet_step import STEPS
     from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.role import FLEET
     STEPS["fleet.broken"] = (FLEET.scope, broken)
+    STEPS["fleet.queued"] = (FLEET.scope, queued)
     return original(executor)
+
+def queued(fleet):
+    note = lambda name: dict(path=sys.path[0] + "/" + name)
+    fleet.host.dry_run.call_later("node_note", **note("dry"))
+    fleet.host.call_later("node_note", **note("carried"))
+    fleet.host.call("node_journal", state_dir=sys.path[0] + "/state", run_id="r", phase="backup", state="ok")
+    assert fleet.host.exists(note("carried")["path"]) and not fleet.host.exists(note("dry")["path"])
+    assert fleet.host.read_json(note("carried")["path"]) == 1 and "content" not in fleet.host.slurp(note("dry")["path"])
+    fleet.host.call_later("node_note", path="/dev/null/impossible")
+    fleet.host.attempt("node_lock", state_dir=sys.path[0] + "/unreached", run_id="r")
 
 PlaybookExecutor.run = run
 PlaybookCLI.cli_executor(["ansible-playbook", *sys.argv[1:]])
@@ -80,3 +91,13 @@ def test_a_missing_name_stops_the_run_before_any_change(tmp_path, name):
     said = run(tmp_path, [STEP], alteration=f"del ansible.plugins.{name}")
     assert name.rpartition(".")[2] in said and "pip install 'ansible-core==2." in said
     assert not (tmp_path / "changed").exists()
+
+
+@pytest.mark.slow
+def test_queued_calls_share_a_module_and_keep_their_defaults_and_check_modes(tmp_path):
+    defaults = {"dbfleet.upgrade.node_note": {"content": "{{ 0 + 1 }} "}}
+    task = {"dbfleet.upgrade.fleet_step": {"step": "fleet.queued"}, "module_defaults": defaults}
+    said = run(tmp_path, [task], "-vvv")
+    assert re.findall(r"Using module file \S+/(\w+)\.py", said) == ["fleet_calls", "fleet_calls"]
+    assert (tmp_path / "state" / "journal.jsonl").exists()
+    assert "/dev/null" in said.rpartition("FAILED!")[2] and not (tmp_path / "unreached").exists()

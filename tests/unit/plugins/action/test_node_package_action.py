@@ -11,9 +11,11 @@ import pytest
 from ansible.plugins.action import ActionBase
 
 from ansible_collections.dbfleet.upgrade.plugins.action import node_package
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.keepalive import digest
 
 MISSING = {"failed": True, "reason": "no-rollback-package", "msg": "cannot be had"}
 KEPT = {"changed": False, "path": "/var/lib/dbfleet/stage/influxdb_1.4.3-1_amd64.deb"}
+UPLOADED = f"/tmp/task/package-{digest('/home/a.deb')[:8]}.deb"
 WANTED = {"name": "influxdb", "version": "1.4.3", "dest": "/var/lib/dbfleet/stage", "sha256": "6b"}
 
 
@@ -38,7 +40,7 @@ class Node(node_package.ActionModule):
         return self.answers.pop(0)
 
     def _low_level_execute_command(self, cmd: str) -> dict[str, Any]:
-        assert cmd == "ls /var/lib/dbfleet/stage/*.json"
+        assert cmd == """grep -qsF -e 6b -e '"source": "rebuilt"' -- /var/lib/dbfleet/stage/*.json"""
         return {"rc": 0 if self.has_packages else 2}
 
     def _make_tmp_path(self) -> None:
@@ -48,7 +50,7 @@ class Node(node_package.ActionModule):
         self.copied.append((local_path, remote_path))
 
     def _fixup_perms2(self, remote_paths: tuple[str, ...]) -> None:
-        assert remote_paths == ("/tmp/task", "/tmp/task/package.deb")
+        assert remote_paths == ("/tmp/task", UPLOADED)
 
 
 @pytest.fixture(autouse=True)
@@ -65,15 +67,15 @@ def test_a_package_that_the_node_has_is_not_copied() -> None:
 def test_a_missing_package_is_copied_and_verified() -> None:
     node = Node({**WANTED, "src": "/home/a.deb"}, MISSING, {**KEPT, "changed": True})
     assert node.run() == {**KEPT, "changed": True}
-    assert node.copied == [("/home/a.deb", "/tmp/task/package.deb")]
-    assert node.asked[1] == {**WANTED, "sources": ["file"], "path": "/tmp/task/package.deb"}
+    assert node.copied == [("/home/a.deb", UPLOADED)]
+    assert node.asked[1] == {**WANTED, "sources": ["file"], "path": UPLOADED}
 
 
 def test_an_empty_stage_skips_the_first_module_call() -> None:
     node = Node({**WANTED, "src": "/home/a.deb"}, KEPT)
     node.has_packages = False
     assert node.run() == KEPT
-    assert [one["path"] for one in node.asked] == ["/tmp/task/package.deb"]
+    assert [one["path"] for one in node.asked] == [UPLOADED]
 
 
 def test_without_src_the_node_uses_its_own_sources() -> None:

@@ -10,7 +10,9 @@ import json
 import subprocess
 import sys
 
-from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_config_info
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import cloudant_config_info
+
+MODULE = "ansible_collections.dbfleet.upgrade.plugins.modules.cloudant_config_info"
 
 
 def test_files_come_in_the_order_in_which_couchdb_reads_them(tmp_path):
@@ -46,8 +48,6 @@ def test_a_directory_without_configuration_has_no_files(tmp_path):
 
 def test_an_oversized_file_fails_without_a_traceback(tmp_path):
     (tmp_path / "local.ini").write_bytes(b";" * ((4 << 20) + 1))
-    process = subprocess.Popen(
-        [sys.executable, "-m", cloudant_config_info.__name__], stdin=subprocess.PIPE, stdout=subprocess.PIPE
-    )
+    process = subprocess.Popen([sys.executable, "-m", MODULE], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     output = process.communicate(json.dumps({"ANSIBLE_MODULE_ARGS": {"etc_dir": str(tmp_path)}}).encode())[0]
     assert "local.ini exceeds the limit of 4 MiB" in json.loads(output.decode())["msg"]

@@ -13,7 +13,7 @@ import threading
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_copies_info
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import cloudant_copies_info
 
 try:
     from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -108,7 +108,7 @@ def info(servers, **changes):
         "name": NAME,
         "sole": False,
     }
-    return cloudant_copies_info.info(dict(params, **changes))
+    return cloudant_copies_info.execute(dict(params, **changes), False)
 
 
 def test_a_node_is_recorded_from_both_its_ports(servers):

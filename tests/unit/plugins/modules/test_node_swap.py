@@ -12,9 +12,9 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Log
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import node_swap
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.node import node_from, probes_from, request_from
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import wanted_properties
-from ansible_collections.dbfleet.upgrade.plugins.modules import node_swap
 
 PACKAGE = {"path": "/stage/influxdb.deb", "name": "influxdb", "version": "1.4.3-1", "sha256": None}
 READY = {"url": "http://127.0.0.1:8086/ping", "version": "1.4.3", "header": "X-Influxdb-Version", "timeout": 5.0}
@@ -123,7 +123,7 @@ def test_each_call_without_a_run_is_a_run_of_its_own(tmp_path, monkeypatch):
     monkeypatch.setattr(node_swap, "Call", note)
     for _call in range(2):
         with pytest.raises(FleetError):
-            node_swap.swap(parameters(run=None, state_dir=str(tmp_path), wait=1.0), False)
+            node_swap.execute(parameters(run=None, state_dir=str(tmp_path), wait=1.0), False)
     assert runs[0] != runs[1] and all(runs)
 
 
@@ -137,5 +137,5 @@ def test_a_failed_swap_fails_and_still_reports_everything(tmp_path, monkeypatch)
 
     monkeypatch.setattr(node_swap, "Call", Failed)
     with pytest.raises(FleetError) as caught:
-        node_swap.swap(parameters(state_dir=str(tmp_path), wait=1.0), False)
+        node_swap.execute(parameters(state_dir=str(tmp_path), wait=1.0), False)
     assert str(caught.value) == "It stands there." and caught.value.facts["finished"] is True

@@ -108,7 +108,8 @@ def check_upgrade(db: CloudantDb) -> None:
     node = db.node
     files = db.config["files"]
     target = fleet.target_version
-    rollback_package = packages.find_rollback_package(fleet, db.package, node["version"])
+    find_rollback_package = packages.find_rollback_package_later(fleet, db.package, node["version"])
+    record_installation = packages.check_installation_later(fleet, db.candidate, service=node["service"]["name"])
     manager = fleet.node["package_manager"]
     package_check: Result = {}
     if manager in ("dpkg", "rpm"):
@@ -128,10 +129,10 @@ def check_upgrade(db: CloudantDb) -> None:
     if node["version"] != target:
         new_default_ini = db.candidate.get("defaults") or ""
     fleet.findings += edited_default_findings(package_check, db.etc_dir, files, new_default_ini)
-    fleet.findings += rollback_package_findings(rollback_package)
+    fleet.findings += rollback_package_findings(find_rollback_package())
     fleet.one_way_findings = formats.conversion_findings(node["version"], target)
     fleet.findings += fleet.one_way_findings
-    packages.check_installation(fleet, db.candidate, service=node["service"]["name"])
+    record_installation()
 
 
 def _package_check_gaps(result: Result, manager: str) -> list[Finding]:

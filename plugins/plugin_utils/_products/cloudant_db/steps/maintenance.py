@@ -26,6 +26,7 @@ from ...._node.gates import fail_on, poll, require_no_blockers
 from ...._records import Result
 from ...._records.change import Service
 from ...._steps.errors import ModuleError, error_of, reason
+from ...._steps.modules import NODE_SERVICE
 from ...._versions import same
 from ...cloudant.local import balancer_error
 from ..health import not_serving
@@ -116,6 +117,7 @@ def prepare_restart(db: CloudantDb) -> None:
         _record_baselines(db)
     if db.is_couchdb:
         prepare_config(db)
+    db.host.flush()
     if db.is_single and db.swap_begun and db.up_status == "maintenance_mode":
         # Release 0.4.0 left it so. The swap starts it again, and with it the replications whose logins it has refused.
         stop_server(db)
@@ -127,7 +129,11 @@ def _record_baselines(db: CloudantDb) -> None:
     serving_error = not_serving(db.response, db.replaced_version)
     if not serving_error:
         _record_service(db)
-    if _needs_data_baseline(db):
+    if not _needs_data_baseline(db):
+        return
+    if db.upgrading:
+        db.record_data_later()
+    else:  # a rollback may continue after a failure, which that of a queued call would prevent
         db.observe_data("recorded")
 
 
@@ -141,7 +147,11 @@ def _record_service(db: CloudantDb) -> None:
     lost_logins = [finding for finding in prediction.get("findings", ()) if finding["id"] == "logins-lost"]
     require_no_blockers(fleet, lost_logins)
     announced = prediction.get("announced", [])
-    db.observe_service("recorded", fleet.backup_dir, announced=announced, clients=db.survey_options)
+    options = {**db.service_options(fleet.backup_dir), "announced": announced, "clients": db.survey_options}
+    if db.upgrading:
+        db.host.call_later(NODE_SERVICE, state="recorded", **options)
+    else:
+        db.host.call(NODE_SERVICE, state="recorded", **options)
 
 
 def _needs_data_baseline(db: CloudantDb) -> bool:
@@ -330,8 +340,7 @@ def clear_records(db: CloudantDb) -> None:
     """Remove the baseline of the data and the maintenance record, unless the node is unverified."""
     if db.unverified:
         return
-    for name in BASELINE_FILES:
-        db.host.remove(f"{db.fleet.state_dir}/{name}")
+    db.host.remove_files([f"{db.fleet.state_dir}/{name}" for name in BASELINE_FILES])
     db.fleet.record_open("cloudant_db", {})
 
 

@@ -25,10 +25,11 @@ def stage(db: CloudantDb) -> None:
     FLAVOURS[db.flavour].stage(db)
 
 
-def back_up_files(db: CloudantDb) -> None:
-    """Require a healthy cluster, and back up the node's configuration and unit files. The data is not copied."""
+def back_up(db: CloudantDb) -> None:
+    """Require a healthy cluster, and back up the node's files and the cluster's state. The data is not copied."""
     fleet = db.fleet
     is_resumed = bool(db.node["resume"])
+    db.host.flush()  # the start of the phase may wait for the package manager
     # These checks are repeated, because in a large fleet preflight may have run hours ago.
     cluster = db.query_cluster(security=True)
     require_no_blockers(fleet, of_cluster(cluster, excused=own_name(db.node)))
@@ -38,19 +39,14 @@ def back_up_files(db: CloudantDb) -> None:
     mounted = [mount["source"] for mount in fleet.layout.mounts if is_below(mount["target"], db.server_etc_dir)]
     paths = [db.etc_dir, *mounted, *db.node["service"]["unit_files"]]
     # A resumed change keeps the copies and the record from before its interruption.
-    fleet.back_up_files(paths, attempt=None if is_resumed else fleet.run.id)
-    fleet.record_backup("configuration")
+    fleet.back_up_files_later(paths, attempt=None if is_resumed else fleet.run.id)
     if is_resumed:
         db.record = {}
     else:
         db.record = record(cluster)
-
-
-def record_cluster(db: CloudantDb) -> None:
-    """Write cluster.json into the backup, unless the change is resumed."""
-    fleet = db.fleet
-    if not db.node["resume"]:
         db.host.write_json(f"{fleet.backup_dir}/cluster.json", db.record)
+    db.host.flush()
+    fleet.record_backup("configuration")
     fleet.phase_detail = f"files copied: {fleet.backup['files']}; members, _security and disk formats recorded"
 
 
@@ -59,7 +55,7 @@ def load_state(db: CloudantDb) -> None:
     db.record = db.host.read_json(f"{db.fleet.backup_dir}/cluster.json")
     if db.is_couchdb:
         db.read_config()
-        db.swap_begun = db.host.stat(f"{db.fleet.backup_dir}/swap/before.json")["stat"]["exists"]
+        db.swap_begun = db.host.exists(f"{db.fleet.backup_dir}/swap/before.json")
 
 
 def prepare_upgrade(db: CloudantDb) -> None:

@@ -147,10 +147,19 @@ def _fingerprint(db: InfluxServer, baseline: Facts | None = None) -> Result:
 
 
 def save_baseline(db: InfluxServer) -> None:
-    """Write the baseline of a change. Fail if its fingerprint is incomplete, unless that is accepted."""
-    directory = db.fleet.backup_dir
+    """Take the fingerprint for a change, and write its baseline."""
+    write_baseline(db, take_fingerprint(db))
+
+
+def take_fingerprint(db: InfluxServer) -> Facts:
+    """Return the fingerprint for a baseline. Fail if it is incomplete, unless that is accepted."""
     fingerprint = _fingerprint(db)["fingerprint"]
     require_complete(db.fleet, fingerprint)
+    return fingerprint
+
+
+def write_baseline(db: InfluxServer, fingerprint: Facts) -> None:
+    directory = db.fleet.backup_dir
     checked = {}
     if db.uses_snapshot:
         checked[f"{directory}/checked.json"] = db.data_check["baseline"]

@@ -15,6 +15,7 @@ respond gets no check of its data. The new version itself first starts during st
 from __future__ import annotations
 
 import posixpath
+from collections.abc import Callable
 
 from .....module_utils._evidence import unknown
 from ...._node import packages
@@ -36,7 +37,7 @@ from . import data, preview
 from .clients import check_clients
 from .restart import compare_edited_config
 from .service import carry_back_config, compare_unverified_change
-from .trial import note_missing_trial, plan_trial
+from .trial import note_missing_trial, plan_trial, plan_trial_later
 
 COPY_SEARCH_DEPTH = 6
 
@@ -72,22 +73,20 @@ def _check_upgrade(db: InfluxDB) -> None:
     if is_fresh and not node["installed_over_raft"] and "conffiles" in db.candidate:
         dest = db.staged_config if db.host.check_mode else None
         merged = db.host.attempt("influxdb_config", **db.merge_options(dest))
-    node["rehearsal"] = {}
-    if is_fresh and node["service"]["active"] and not has_raft(node["version"]):
-        node["rehearsal"] = db.host.call("influxdb_rehearsal", **db.unit_options, config=node["config_path"])
-    rollback_package: PackageInfo | StagedPackage = StagedPackage()
-    if not node["resume"]:
-        rollback_package = packages.find_rollback_package(fleet, db.package, node["version"])
     node["tls_files"] = _stat_tls_files(db)
 
-    fleet.findings = node_findings(node, fleet.target_version, db.candidate, merged, rollback_package)
-    if fleet.has_finding("metastore-cluster"):
-        fleet.config = {}
-        return
-    fleet.config = config_summary(merged)
-    if is_fresh and db.convert_shards and node.get("shards", {}).get("b1"):
-        _check_converter(db)
-    packages.check_installation(
+    node["rehearsal"] = {}
+    if is_fresh and node["service"]["active"] and not has_raft(node["version"]):
+        db.host.call_later(
+            "influxdb_rehearsal",
+            lambda result: node.update({"rehearsal": result}),
+            **db.unit_options,
+            config=node["config_path"],
+        )
+    find_rollback_package: Callable[[], PackageInfo | StagedPackage] = StagedPackage
+    if not node["resume"]:
+        find_rollback_package = packages.find_rollback_package_later(fleet, db.package, node["version"])
+    record_installation = packages.check_installation_later(
         fleet,
         db.candidate,
         replaced=[node["config_path"]],
@@ -96,7 +95,17 @@ def _check_upgrade(db: InfluxDB) -> None:
         service=db.service,
         keep_unit=node.get("keeps_unit"),
     )
+    db.host.flush()
 
+    rollback_package = find_rollback_package()
+    fleet.findings = node_findings(node, fleet.target_version, db.candidate, merged, rollback_package)
+    if fleet.has_finding("metastore-cluster"):
+        fleet.config = {}
+        return
+    fleet.config = config_summary(merged)
+    if is_fresh and db.convert_shards and node.get("shards", {}).get("b1"):
+        _check_converter(db)
+    record_installation()
     if node["server"] and not node["resume"]:
         if can_inspect(fleet.findings):
             _check_data_and_plan_trial(db, node)
@@ -115,8 +124,9 @@ def _stat_tls_files(db: InfluxDB) -> list[Facts]:
 def _check_data_and_plan_trial(db: InfluxDB, node: InfluxNode) -> None:
     fleet = db.fleet
     refusal = trial_refusal(node, fleet.target_version, package={}, policy=db.trial)
+    record_plan = plan_trial_later(db, fleet.target_version)
     data.check_data(db, trial_follows=not refusal)
-    plan_trial(db, fleet.target_version)
+    record_plan()
     if not db.tries:  # the check may have left queries to a trial that then lacks memory or disk space
         fleet.findings += data.query_deferred(db)
 

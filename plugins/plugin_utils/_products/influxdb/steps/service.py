@@ -6,12 +6,15 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 from .....module_utils._errors import FleetError
 from ...._node.images import access_remedy
 from ...._records import Facts
+from ...._records.change import Service
 from ...._records.node import Change
+from ...._steps.errors import require_success
 from ...._steps.modules import NODE_SERVICE
 from ..node import has_raft
 from ..preflight import rehearsed
@@ -25,9 +28,19 @@ def observe_service(db: InfluxDB, state: str, backup_dir: str, **options: Any) -
 
     options replace those of service_options(). With clients=None, the clients are not observed.
     """
+    observe_service_later(db, state, backup_dir, **options)
+    db.host.flush()
+
+
+def observe_service_later(db: InfluxDB, state: str, backup_dir: str, **options: Any) -> None:
+    """The same, together with the step's next call."""
+
+    def keep(service: Service) -> None:
+        db.fleet.service = service
+
     options.setdefault("clients", None if state == "predicted" else db.fleet.client_options)
     all_options = {**service_options(db, state, backup_dir), **options}
-    db.fleet.service = db.host.call(NODE_SERVICE, **all_options)
+    db.host.call_later(NODE_SERVICE, keep, **all_options)
 
 
 def compare_unverified_change(db: InfluxDB) -> None:
@@ -91,21 +104,29 @@ def test_start(db: InfluxDB) -> None:
         version = fleet.plan_node["from"]
         package = fleet.old_package["path"]
     if not has_raft(version):
-        _require_start(db, version, package)
+        _require_start_later(db, version, package)
     if db.node["server"]:
         target = {"version": version, "package": package, "config": db.staged_config}
         announce_changes(db, target, db.merge["announced"])
+    db.host.flush()
 
 
-def _require_start(db: InfluxDB, version: str, package: str) -> None:
-    """Fail if a version does not start with the staged configuration. An upgrade also fails on a deprecation."""
-    result = db.host.call(
-        "influxdb_rehearsal",
+def _require_start_later(db: InfluxDB, version: str, package: str) -> None:
+    """Start a version with the staged configuration, together with the step's next call."""
+    options = {
         **db.unit_options,
-        package=package,
-        config=db.node["config_path"],
-        staged_config=db.staged_config,
+        "package": package,
+        "config": db.node["config_path"],
+        "staged_config": db.staged_config,
+    }
+    db.host.queue(
+        "influxdb_rehearsal", options, ["failed", "problem", "deprecated"], partial(_require_start, db, version)
     )
+
+
+def _require_start(db: InfluxDB, version: str, result: Facts) -> None:
+    """Fail if the version has not started. An upgrade also fails on a deprecation."""
+    require_success(result)
     problem = rehearsed(result)
     has_failed = not result.get("starts", True)
     if has_failed or (problem and db.fleet.direction == "upgrade"):

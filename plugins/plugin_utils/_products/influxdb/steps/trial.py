@@ -13,12 +13,14 @@ live server afterwards, unless the node is refused anyway. The baseline then kno
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection
+from functools import partial
 from typing import Any
 
+from .....module_utils._influxdb.trial import files
 from .....module_utils._version_rules.influxdb import V2
 from ...._node.checks import blocker_messages
-from ...._records import Facts, Result
+from ...._records import Facts, Finding, Result
 from ...._versions import release
 from ..scope import InfluxDB
 from ..trial import TRIAL_MISSING, missing_trial, trial_outcome, trial_refusal
@@ -26,7 +28,7 @@ from ..trial_queries import input_findings, not_run
 from .data import query_deferred
 
 POLL_SECONDS = 12
-"""Each poll costs the node up to a second of CPU."""
+"""Each poll costs the node up to half a second of CPU."""
 
 
 def trial_id(db: InfluxDB) -> str:
@@ -37,32 +39,36 @@ def trial_id(db: InfluxDB) -> str:
 
 def run_trial(db: InfluxDB, dry_run: bool = False, **options: Any) -> Result:
     """Return the result of influxdb_trial, or its error. A dry run checks only memory and disk space."""
-    fleet = db.fleet
     host = db.host.dry_run if dry_run else db.host
-    package_bytes = int(db.candidate.get("size") or 0) + int(db.candidate.get("installed_size") or 0)
-    options = {"config": db.staged_config, "verify_files": False, "replace": True, **options}
-    return host.attempt(
-        "influxdb_trial",
-        state_dir=fleet.state_dir,
-        run_id=trial_id(db),
+    return host.attempt("influxdb_trial", **{**_options(db), **options})
+
+
+def _options(db: InfluxDB) -> Facts:
+    """Return the options of influxdb_trial that do not depend on the version that is tried."""
+    fleet = db.fleet
+    return {
+        "state_dir": fleet.state_dir,
+        "run_id": trial_id(db),
         **db.data_options,
         **db.unit_options,
-        package_bytes=package_bytes,
-        process=db.node["service"]["pid"] or 0,
-        ready_timeout=db.ready_timeout,
-        reconnect_timeout=fleet.reconnect_timeout,
-        workers=fleet.workers,
-        bandwidth=fleet.bandwidth,
-        level=fleet.verify_level,
-        accept_damage="data-damaged" in fleet.accept,
-        full_census=db.trial_full_census,
-        queries=db.trial_queries,
-        usage=fleet.usage,
-        installed_package=_replaced_package(db),
-        running_config=db.node["config_path"],
-        force=db.trial == "always",
-        **options,
-    )
+        "package_bytes": int(db.candidate.get("size") or 0) + int(db.candidate.get("installed_size") or 0),
+        "process": db.node["service"]["pid"] or 0,
+        "ready_timeout": db.ready_timeout,
+        "reconnect_timeout": fleet.reconnect_timeout,
+        "workers": fleet.workers,
+        "bandwidth": fleet.bandwidth,
+        "level": fleet.verify_level,
+        "accept_damage": "data-damaged" in fleet.accept,
+        "full_census": db.trial_full_census,
+        "queries": db.trial_queries,
+        "usage": fleet.usage,
+        "installed_package": _replaced_package(db),
+        "running_config": db.node["config_path"],
+        "force": db.trial == "always",
+        "config": db.staged_config,
+        "verify_files": False,
+        "replace": True,
+    }
 
 
 def _replaced_package(db: InfluxDB) -> str | None:
@@ -75,13 +81,25 @@ def _replaced_package(db: InfluxDB) -> str | None:
 
 def plan_trial(db: InfluxDB, version: str) -> None:
     """Decide in the preflight whether a trial of a version will run."""
+    record_plan = plan_trial_later(db, version)
+    record_plan()
+
+
+def plan_trial_later(db: InfluxDB, version: str) -> Callable[[], None]:
+    """The same, together with the step's next call. Return the function that records the decision."""
     if errors := input_findings(db.trial_queries):
-        db.fleet.findings += errors
-        return
+        return partial(_add_findings, db, errors)
     if refusal := trial_refusal(db.node, version, package={}, policy=db.trial):
-        result = {"msg": refusal, "reason": "unsupported"}
-    else:
-        result = run_trial(db, dry_run=True)
+        return partial(_record_plan, db, version, {"msg": refusal, "reason": "unsupported"})
+    planned = db.host.dry_run.attempt_later("influxdb_trial", **_options(db))
+    return lambda: _record_plan(db, version, planned())
+
+
+def _add_findings(db: InfluxDB, findings: list[Finding]) -> None:
+    db.fleet.findings += findings
+
+
+def _record_plan(db: InfluxDB, version: str, result: Result) -> None:
     outcome = trial_outcome(result, version, db.fleet.accept, db.trial)
     db.tries = outcome["status"] == "ready"
     db.fleet.findings += outcome["findings"]
@@ -145,7 +163,7 @@ def try_restart(db: InfluxDB) -> None:
         interval=POLL_SECONDS,
     )
     outcome = trial_outcome(result, version, fleet.accept, db.trial)
-    db.host.call("influxdb_trial", state="absent", state_dir=fleet.state_dir)
+    _remove_trial(db, result)
 
     _report_outcome(db, outcome, result)
     # A shard whose loss is accepted must not fail the verification again.
@@ -154,6 +172,15 @@ def try_restart(db: InfluxDB) -> None:
     db.data_check = {**db.data_check, "baseline": {**baseline, "damaged": damaged, "served_shards": served_shards}}
     if deferred:
         _settle_deferred(db, result)
+
+
+def _remove_trial(db: InfluxDB, result: Result) -> None:
+    """Remove what a trial has left. One with a result has removed its clone, and removes the rest with its lease."""
+    state_dir = db.fleet.state_dir
+    if result.get("failed"):
+        db.host.call("influxdb_trial", state="absent", state_dir=state_dir)
+    else:
+        db.host.remove_files([f"{state_dir}/{files.NAME}/{files.LEASE}"])
 
 
 def _report_outcome(db: InfluxDB, outcome: Facts, result: Result) -> None:

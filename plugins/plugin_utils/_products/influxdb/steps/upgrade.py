@@ -4,7 +4,7 @@
 
 """Backs up a server, changes its version, and verifies it.
 
-The role runs these steps in this order, and the last three also after a rollback. An interrupted change keeps the
+The role runs these steps in this order, and the last one also after a rollback. An interrupted change keeps the
 backups and the baseline that it has, because its node may be half changed.
 
 A node whose state in the plan is not "upgrade" does not change in this run. It only has to report the expected version,
@@ -24,7 +24,7 @@ from ..node import has_raft, version_mismatch
 from ..scope import InfluxDB
 from ..verification import snapshot_option
 from . import data
-from .service import observe_service
+from .service import observe_service, observe_service_later
 
 RETRIED_REASONS = ("metastore-stale", "shards-unflushed")
 """The swap rolls back if the metadata changed after its backup, or if a b1 or bz1 shard has unflushed points.
@@ -37,13 +37,12 @@ def back_up_files(db: InfluxDB) -> None:
     """Copy the configuration, service files and meta directory, and decide which other backups are due."""
     fleet = db.fleet
     is_fresh = not db.node["resume"]  # an interrupted change keeps the backups that it has
-    attempt_id = None
+    attempt_id = f"{fleet.run.id}-{db.attempt}" if is_fresh else None
+    fleet.back_up_files(arguments.files_of_service(db.node), attempt_id)
     if is_fresh:
         server = db.query_server()  # in a large fleet, detection may have run hours ago
         if "version" in server:
             db.node = {**db.node, "server": server}
-        attempt_id = f"{fleet.run.id}-{db.attempt}"
-    fleet.back_up_files(arguments.files_of_service(db.node), attempt_id)
 
     is_raft = has_raft(fleet.plan_node["from"])
     runs_influxd_backup = is_fresh and _needs_influxd_backup(db.backup, is_raft)
@@ -76,13 +75,23 @@ def record_baseline(db: InfluxDB) -> None:
     if db.node["resume"]:
         snapshot = data.inspect_snapshots(db, fleet.backup_dir)["next"]
     else:
-        observe_service(db, "recorded", fleet.backup_dir)
-        data.save_baseline(db)
+        _save_baselines(db)
         snapshot = db.data_check.get("snapshot")
     if not db.uses_snapshot:
         snapshot = {}
     fleet.record_backup(db.backup, influxd_backup.get("bytes", 0), influxd_backup.get("files", 0), snapshot=snapshot)
     fleet.phase_detail = f"{db.backup} backup verified, files copied: {len(fleet.copies['files'])}"
+
+
+def _save_baselines(db: InfluxDB) -> None:
+    directory = db.fleet.backup_dir
+    if db.uses_snapshot:
+        fingerprint = data.take_fingerprint(db)
+        observe_service_later(db, "recorded", directory)
+    else:  # the queries for all data would fill the request log, in which the service's clients are found
+        observe_service(db, "recorded", directory)
+        fingerprint = data.take_fingerprint(db)
+    data.write_baseline(db, fingerprint)
 
 
 def locate_metastore_backup(db: InfluxDB) -> None:
@@ -136,19 +145,20 @@ def detected_server(db: InfluxDB) -> Facts:
     return db.node["server"] or {"msg": db.node["api"]["message"]}
 
 
-def verify_service(db: InfluxDB) -> None:
-    """Require the expected version, and compare the service of a node that has changed. Also concludes a rollback."""
+def verify(db: InfluxDB) -> None:
+    """Require the expected version. Compare the service and the data of a changed node. Also concludes a rollback."""
     fleet = db.fleet
     has_changed = fleet.plan_node["state"] == "upgrade"
     server = db.query_server() if has_changed else detected_server(db)
     expected_version = fleet.serving or fleet.plan_node["to"]  # a rollback sets serving
     fail_on(version_mismatch(server, expected_version))
     if has_changed:
-        observe_service(db, "compared", fleet.backup_dir)
+        observe_service_later(db, "compared", fleet.backup_dir)
+    verify_data(db)
 
 
 def verify_data(db: InfluxDB) -> None:
-    """Compare the data of a node that has changed, and set fleet_fingerprint. A difference does not fail this step."""
+    """Compare the data of a node that has changed, and set fleet_fingerprint. Fail on a difference or an unaccepted gap."""
     fleet = db.fleet
     if fleet.plan_node["state"] == "upgrade":
         comparison = data.compare(db, fleet.backup_dir)
@@ -161,8 +171,5 @@ def verify_data(db: InfluxDB) -> None:
     if sentence := fleet.fingerprint.get("sentence"):
         detail += f", {sentence}"
     fleet.phase_detail = detail
-
-
-def require_verified(db: InfluxDB) -> None:
-    """Fail if the data differs, was not compared, or has gaps that are not accepted."""
-    fail_on(objection(db.fleet.fingerprint))
+    if fleet.plan_node["state"] == "upgrade":
+        fail_on(objection(fleet.fingerprint))

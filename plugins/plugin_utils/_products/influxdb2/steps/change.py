@@ -14,6 +14,7 @@ is compared by the steps of the role influxdb.
 
 from __future__ import annotations
 
+import json
 import posixpath
 
 from .....module_utils._errors import FleetError, name_list
@@ -25,7 +26,7 @@ from ...._records.change import ServiceChange
 from ...influxdb import arguments
 from ...influxdb.node import version_mismatch
 from ...influxdb.steps.catch_up import catch_up
-from ...influxdb.steps.service import observe_service
+from ...influxdb.steps.service import observe_service, observe_service_later
 from ...influxdb.steps.upgrade import detected_server
 from ...influxdb.verification import paths_of
 from ..checks import CONFIG_PATH
@@ -52,13 +53,14 @@ def back_up(db: InfluxDB2) -> None:
     # The metadata of 2.x cannot be copied while it changes, so the swap saves that.
     if db.converts:
         paths.append(old["settings"]["meta_dir"])
-    fleet.back_up_files(paths, fleet.run.id if is_fresh else None)
+    fleet.back_up_files_later(paths, fleet.run.id if is_fresh else None)
     if is_fresh:
-        db.host.write_json(f"{fleet.backup_dir}/servers.json", db.servers)
-        observe_service(db, "recorded", fleet.backup_dir)
+        db.host.call_later("node_note", path=f"{fleet.backup_dir}/servers.json", content=json.dumps(db.servers))
+        observe_service_later(db, "recorded", fleet.backup_dir)
         checked = {f"{fleet.backup_dir}/checked.json": db.data_check["baseline"]}
         # fingerprint.json marks the change as unverified.
         db.host.write_json(f"{fleet.backup_dir}/fingerprint.json", {}, preceded_by=checked)
+    db.host.flush()
     fleet.record_backup("metadata", snapshot=db.data_check.get("snapshot", {}))
     fleet.phase_detail = f"backup verified, files copied: {fleet.backup['files']}"
 

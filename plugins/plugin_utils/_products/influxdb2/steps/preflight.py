@@ -29,7 +29,7 @@ from ...influxdb.preflight import resumable, rollback_source
 from ...influxdb.steps.clients import check_clients
 from ...influxdb.steps.restart import compare_edited_config
 from ...influxdb.steps.service import compare_unverified_change
-from ...influxdb.steps.trial import note_missing_trial, plan_trial
+from ...influxdb.steps.trial import note_missing_trial, plan_trial_later
 from ...influxdb.summaries import config_summary
 from ...influxdb.verification import paths_of
 from .. import checks, conversion, estimates, replications
@@ -105,8 +105,9 @@ def _check_upgrade(db: InfluxDB2) -> None:
     )
     if node["server"]:
         if can_inspect(fleet.findings):
+            record_plan = plan_trial_later(db, fleet.target_version)
             check_data(db)
-            plan_trial(db, fleet.target_version)
+            record_plan()
         check_clients(db, fleet.target_version, org=db.org, buckets=change_info.get("buckets", {}))
     if change_info:
         _check_access(db, change_info)

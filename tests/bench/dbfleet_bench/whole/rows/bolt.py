@@ -26,7 +26,7 @@ import ansible.module_utils.basic
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import api2, downgrade, startup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import catalog
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import clone
-from ansible_collections.dbfleet.upgrade.plugins.modules import node_swap
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import node_swap
 root, token = {root!r}, {token!r}
 dirs = dict(bolt=root + "/influxd.bolt", sqlite=root + "/influxd.sqlite", data=root + "/engine/data")
 params = dict(url={url!r}, token=token, bolt_path=dirs["bolt"], timeout=300, certificate=None, username=None, password=None)

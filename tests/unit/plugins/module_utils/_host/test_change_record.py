@@ -14,7 +14,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import change_record
-from ansible_collections.dbfleet.upgrade.plugins.modules.node_record import update
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations.node_record import execute as update
 
 FIRST, SECOND = "influxdb-1.3.9-1.4.3", "influxdb-1.4.3-1.8.10"
 

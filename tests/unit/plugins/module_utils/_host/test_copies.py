@@ -13,7 +13,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies
-from ansible_collections.dbfleet.upgrade.plugins.modules import node_copies
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import node_copies
 
 
 @pytest.fixture

@@ -17,7 +17,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import sentences_of, subjects_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import account, start_needs
-from ansible_collections.dbfleet.upgrade.plugins.modules.node_start_info import ARGUMENTS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations.node_start_info import ARGUMENTS
 
 NEEDS = dict({name: spec.get("default") for name, spec in ARGUMENTS.items()}, service="db", user="nobody")
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")

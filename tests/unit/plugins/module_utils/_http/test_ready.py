@@ -24,7 +24,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import
     wait_ready,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node_client import Api
-from ansible_collections.dbfleet.upgrade.plugins.modules import node_start_info
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import node_start_info
 
 FIXTURES = os.path.join(os.path.dirname(__file__), "..", "..", "..", "..", "fixtures", "ready")
 SERVER, OWN, ANOTHER = [os.path.join(FIXTURES, name) for name in ("server.pem", "certificate.pem", "another.pem")]

@@ -41,4 +41,5 @@ def test_a_timeout_holds_back_the_node_and_its_cluster(step, variables):
 def test_what_may_not_need_the_package_manager_does_not_wait(step, variables):
     fleet, modules = scripted(Fleet, RESULTS, **NODE, **variables)
     step(fleet)
-    assert modules.names == ["node_journal"]
+    assert set(modules.names) == {"node_journal"}
+    assert "note" not in [one["state"] for one in modules.arguments("node_journal")]

@@ -5,7 +5,7 @@
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.modules import node_lock
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import node_lock
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import pulse
 
 

@@ -9,6 +9,7 @@ from functools import cache
 import pytest
 import yaml
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import bundles
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps import contract
 
@@ -21,6 +22,7 @@ class Modules:
 
     def __init__(self, results):
         self.results, self.calls = results, []
+        self.together = []
 
     def run(self, module, arguments, dry_run, delegate):
         collection, _dot, name = module.rpartition(".")
@@ -32,6 +34,28 @@ class Modules:
             if errors:  # no step catches what pytest.fail raises
                 pytest.fail(f"{name}: {'; '.join(errors)}")
         return result
+
+    def carry(self, earlier, call):
+        calls = [*earlier, call]
+        modules = [each.module for each in calls]
+        if any(bundles.choose(modules, role, "upgrade") for role in ("influxdb", "cloudant_db")):
+            self.send(calls)
+
+    def send(self, calls):
+        """Run calls as a bundle does. together lists their names."""
+        self.together.append([])
+        for call in calls:
+            self.together[-1].append(call.module.rpartition(".")[2])
+            call.result = self.run(call.module, call.arguments, call.dry_run, None)
+            if any(call.result.get(key) for key in call.stops_at):
+                return
+
+    def read_file(self, _path):
+        raise OSError("the result of slurp is scripted")
+
+    def upload_package(self, _source, _directory, _sha256):
+        """Return the result "upload". Without one, the package may be staged already."""
+        return self.results.get("upload", "")
 
     def shell(self, command):
         return self.run("shell", {"command": command}, False, None)

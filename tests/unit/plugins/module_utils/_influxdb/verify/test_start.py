@@ -14,7 +14,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe, ProbeResult
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import bolt
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.snapshot import snapshot
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.snapshot import options, snapshot
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import start
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.formats.test_bolt import large
@@ -26,7 +26,7 @@ FIRST, LATER = bolt.encode(large(60, b"old"), 1), bolt.encode(large(60, b"new"),
 def taken(tmpdir):
     tmpdir.join("bolt").write_binary(FIRST)
     found = snapshot.Snapshot(str(tmpdir), 1)
-    found.manifest = {"dirs": {part: str(tmpdir / part) for part in snapshot.FILES}}
+    found.manifest = {"dirs": {part: str(tmpdir / part) for part in options.FILES}}
     return found
 
 

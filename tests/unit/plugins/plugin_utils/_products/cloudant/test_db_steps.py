@@ -72,7 +72,7 @@ def node(results, **variables):
     }
     return scripted(
         CloudantDb,
-        {"file": {}, "node_note": {}, "node_record": {}, "cloudant_config": {}, **results},
+        {"shell": {"rc": 0, "stdout": ""}, "node_note": {}, "node_record": {}, "cloudant_config": {}, **results},
         **{**usual, "cloudant_db_maintenance": {"id": "c1"}, **variables},
     )
 
@@ -168,7 +168,7 @@ def test_a_failed_rollback_reports_the_state_of_the_node(flavour, response, stat
     with pytest.raises(FleetError) as error:
         rollback.report_failure(db)
     assert str(error.value) == f"No start. {state}".strip()
-    assert (db.fleet.out_of_service, "file" in modules.names) == (bool(state), not state)
+    assert (db.fleet.out_of_service, "shell" in modules.names) == (bool(state), not state)
 
 
 @pytest.mark.parametrize("last_step", [rollback.report_failure, upgrade.fail_upgrade])
@@ -204,7 +204,7 @@ def test_differences_that_keep_a_node_out_of_service(upgrading, data, fails):
     else:
         rejoin.compare_node(db)
     maintenance.clear_records(db)
-    assert ("file" in modules.names) is not fails
+    assert ("shell" in modules.names) is not fails
 
 
 def objecting(id_):
@@ -425,8 +425,7 @@ def test_staging_tries_the_swap_unless_it_was_interrupted(resume, dry_runs):
 def test_a_resumed_backup_preserves_the_files_and_the_cluster_record(resume, attempt, records):
     results = {"cloudant_cluster_info": HEALTHY, "node_copies": {"bytes": 1, "files": [{"path": "local.ini"}]}}
     db, modules = node(results, cloudant_db_node={**NODE, "resume": resume, "service": {"unit_files": []}})
-    upgrade.back_up_files(db)
-    upgrade.record_cluster(db)
+    upgrade.back_up(db)
     assert modules.arguments("cloudant_cluster_info")[0]["security"]
     assert modules.arguments("node_copies")[0].get("attempt") == attempt
     assert [one["names"] for one in written(modules)] == records
@@ -437,7 +436,7 @@ def test_cloudant_refuses_the_backup_if_traffic_began_after_preflight():
     db, _modules = node({"cloudant_cluster_info": HEALTHY, "haproxy_info": now}, cloudant_db_flavour="cloudant")
     db.host.set(cloudant_db_balancers=[BALANCER], cloudant_db_balancer_pages=[before])
     with pytest.raises(FleetError, match="shows 2 requests from clients"):
-        upgrade.back_up_files(db)
+        upgrade.back_up(db)
 
 
 @pytest.mark.parametrize(("ini", "log_file"), [("[log]\nfile = /log/couch.log\n", "/log/couch.log"), ("", None)])

@@ -64,7 +64,7 @@ RESULTS = {
 
 def node(results=None, **variables):
     facts = {"influxdb_node": NODE, "fleet_target_version": "1.4.3", "influxdb_data_checked": CHECK}
-    return server({**RESULTS, **(results or {})}, **{**facts, **variables})
+    return server({"shell": {"rc": 0, "stdout": ""}, **RESULTS, **(results or {})}, **{**facts, **variables})
 
 
 @pytest.mark.parametrize(
@@ -110,8 +110,9 @@ def test_the_trial_runs_the_version_that_is_to_serve_and_is_removed(direction, p
     result = {"comparison": {}, "problem": "", "version": version, "seconds": 1, "served": served}
     db, modules = node({"influxdb_trial": result}, direction=direction, fleet_new_package={"path": "/new.deb"})
     trial.try_restart(db)
-    tried, removed = modules.arguments("influxdb_trial")
-    assert (tried["package"], "storage" in tried, removed["state"]) == (package, direction == "rollback", "absent")
+    [tried] = modules.arguments("influxdb_trial")
+    assert (tried["package"], "storage" in tried) == (package, direction == "rollback")
+    assert modules.arguments("shell")[0]["command"] == "rm -f -- /var/lib/dbfleet/trial/lease"
     assert [one["id"] for one in db.fleet.findings] == ["trial-loss"]
     assert db.data_check["baseline"]["damaged"] == ["db/rp/1", "db/rp/2"]
 
@@ -156,6 +157,13 @@ def try_deferred(shards, policies, differences=()):
     db.data_check = DEFERRING_CHECK
     trial.try_restart(db)
     return db, modules
+
+
+def test_a_trial_without_a_result_is_stopped_by_its_module():
+    results = {"influxdb_trial": [{"failed": True, "msg": "Killed"}, {"changed": True}]}
+    db, modules = node(results, fleet_new_package={"path": "/new.deb"})
+    trial.try_restart(db)
+    assert modules.arguments("influxdb_trial")[1]["state"] == "absent"
 
 
 def test_a_trial_that_passes_the_deferred_queries_spares_the_live_server():

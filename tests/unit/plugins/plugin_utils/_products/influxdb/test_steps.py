@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 import json
+from contextlib import nullcontext
 
 import pytest
 
@@ -73,7 +74,7 @@ def test_a_rollback_requires_the_old_version():
     db, _modules = server({"node_swap": SWAPPED, "influxdb_info": {"version": "1.4.3"}})
     rollback.restore(db)
     with pytest.raises(FleetError, match=r"reports version 1\.4\.3\. Expected: 1\.3\.9"):
-        upgrade.verify_service(db)
+        upgrade.verify(db)
 
 
 @pytest.mark.parametrize(
@@ -112,7 +113,8 @@ def test_a_change_is_marked_verified_only_if_data_and_service_are(differences, o
         {"influxdb_data_verify": {"needs_fingerprint": False, "comparison": comparison}},
         fleet_service={"objection": objection},
     )
-    upgrade.verify_data(db)
+    with pytest.raises(FleetError, match="lost") if differences else nullcontext():
+        upgrade.verify_data(db)
     notes = {one["path"]: json.loads(one["content"]) for one in modules.arguments("node_note")}
     assert (notes, db.fleet.fingerprint) == ({VERDICT: comparison} if marked else {}, comparison)
 

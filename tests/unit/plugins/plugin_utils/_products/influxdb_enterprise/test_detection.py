@@ -49,6 +49,7 @@ def test_the_configuration_is_read_unless_node_info_has_returned_it(monkeypatch,
         return {"node_info": info, "slurp": CONFIG}[name]
 
     monkeypatch.setattr(db.host, "call", call)
+    monkeypatch.setattr(db.host, "slurp", lambda path: call("slurp", src=path))
     detection.inspect_node(db)
     assert list(requests) == calls
     assert (db.node["kind"], db.node["address"]) == ("data", {"host": "a", "port": 9086})

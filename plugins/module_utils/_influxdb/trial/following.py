@@ -1,0 +1,57 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Waits for a trial that is running. This needs none of the trial's own code, so that polling is cheap."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import errno
+import os
+import time
+
+from ..._host.store import read_json
+
+try:
+    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
+
+    from .files import Files  # noqa: F401
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+PAUSE = 0.05
+
+
+def follow(files, interval):
+    # type: (Files, float) -> Optional[Dict[str, Any]]
+    """Renew the lease until the trial has a result, and return that; or return its progress after the interval.
+
+    Return None if the supervisor is gone.
+    """
+    deadline = time.time() + (interval or float("inf"))
+    while not files.lock.is_free():
+        _renew(files.lease)
+        result = read_json(files.result)
+        if result:
+            return dict(result, changed=False)
+        if time.time() > deadline:
+            status = read_json(files.status)
+            return {
+                "changed": False,
+                "resume": "trial-in-progress",
+                "phase": status.get("phase", "unpacking"),
+                "progress": status.get("progress", {}),
+            }
+        time.sleep(PAUSE)
+    return None
+
+
+def _renew(lease):
+    # type: (str) -> None
+    try:
+        os.utime(lease, None)
+    except OSError as error:
+        if error.errno != errno.ENOENT:  # otherwise the trial has been cancelled
+            raise

@@ -1,0 +1,90 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Runs several operations in one module call, for the modules fleet_calls*.
+
+Each behaves as its own module would: it has the same validation, result and masking. They share a process, so that
+their code is compiled once. The calls run in order, and end early at a result that has one of its call's stops_at.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import json
+import traceback
+from importlib import import_module
+
+from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.common.arg_spec import ModuleArgumentSpecValidator
+
+from .._errors import FleetError, without_aliases, without_secrets
+from .._host import scratch
+from .._host.store import native
+
+try:
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+# As a list with no_log, each of its words would count as a secret.
+ARGUMENTS = {"calls": {"type": "str", "required": True, "no_log": True}}
+
+
+def main():
+    # type: () -> None
+    module = AnsibleModule(ARGUMENTS, supports_check_mode=True)
+    calls = native(json.loads(module.params["calls"]))
+    module.log("Calls: " + ", ".join(call["module"] for call in calls))
+    with scratch.sharing():
+        responses = run_calls(calls, module.check_mode)
+    for response in responses:
+        for warning in response.pop("warnings", ()):
+            module.warn(warning)
+    module.no_log_values = set()  # each response is masked already
+    module.exit_json(changed=any(response.get("changed") for response in responses), responses=responses, invocation={})
+
+
+def run_calls(calls, check_mode):
+    # type: (List[Dict[str, Any]], bool) -> List[Dict[str, Any]]
+    """Return the results of the calls that have run."""
+    responses = []
+    for call in calls:
+        response = _response(call["module"], call["arguments"], check_mode or call["check_mode"])
+        responses.append(response)
+        if any(response.get(key) for key in call["stops_at"]):
+            break
+    return responses
+
+
+def _response(name, arguments, check_mode):
+    # type: (str, Dict[str, Any], bool) -> Dict[str, Any]
+    """Return the masked result of one operation, also if it fails."""
+    package, _dot, _own_name = __name__.rpartition(".")
+    operation = import_module(package + "." + name)  # type: Any
+    rules = dict(operation.SPEC)
+    supports_check_mode = rules.pop("supports_check_mode", True)
+    if check_mode and not supports_check_mode:
+        return {"changed": False, "skipped": True, "msg": "{0} does not support check mode".format(name)}
+
+    validation = ModuleArgumentSpecValidator(**rules).validate(arguments)
+    params = without_aliases(validation.validated_parameters, rules["argument_spec"])
+    if validation.error_messages:
+        result = {"failed": True, "msg": "Invalid arguments of {0}: {1}".format(name, validation.error_messages[0])}
+    else:
+        result = _result(operation, params, check_mode)
+    if validation._no_log_values:
+        result = without_secrets(result, {}, validation._no_log_values)
+        del result["invocation"]
+    return result
+
+
+def _result(operation, params, check_mode):
+    # type: (Any, Dict[str, Any], bool) -> Dict[str, Any]
+    try:
+        return dict(operation.execute(params, check_mode))
+    except FleetError as error:
+        return dict(error.facts, failed=True, **error.fields())
+    except Exception:  # The results of the earlier calls must not be lost. This is how Ansible reports a crash.
+        return {"failed": True, "msg": "MODULE FAILURE", "module_stdout": "", "module_stderr": traceback.format_exc()}

@@ -1,0 +1,52 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module cloudant_config, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from .._couchdb.config.own_settings import OwnSettings
+from .._errors import FleetError
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+ARGUMENTS = {
+    "state": {"type": "str", "choices": ["prepared", "settled"], "required": True},
+    "version": {"type": "str", "required": True},
+    "source": {"type": "str"},
+    "members": {"type": "list", "elements": "str", "default": []},
+    "maintenance": {"type": "bool", "default": True},
+    "etc_dir": {"type": "path", "default": "/opt/couchdb/etc"},
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+}
+SPEC = {"argument_spec": ARGUMENTS, "required_if": [("state", "prepared", ["source"])]}  # type: Dict[str, Any]
+
+
+def execute(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Prepare or settle the configuration for a version, and return the files that changed."""
+    should_write = not check_mode
+    try:
+        settings = OwnSettings(params["etc_dir"], params["state_dir"])
+        if params["state"] == "prepared":
+            changed_files = settings.prepare(
+                params["source"],
+                params["version"],
+                params["members"],
+                should_write,
+                in_maintenance=params["maintenance"],
+            )
+        else:
+            changed_files = settings.settle(params["version"], should_write)
+        return {"changed": bool(changed_files), "files": changed_files, "preserve": settings.preserved()}
+    except EnvironmentError as error:
+        raise FleetError(
+            "Cannot edit the configuration: {0}".format(error),
+            remedy="check etc_dir, its free space and its attributes",
+        )

@@ -1,0 +1,24 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module cloudant_copies_info, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from .._couchdb.api.client import connect_locally
+from .._couchdb.node.copies import ARGUMENTS, record
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+
+
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return {"changed": False, "copies": record(connect_locally(params), params)}

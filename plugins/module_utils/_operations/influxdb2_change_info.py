@@ -1,0 +1,56 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module influxdb2_change_info, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from .._influxdb.conversion import inspection, read_back
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+REQUIRED_PATH = {"type": "path", "required": True}
+REQUIRED_TEXT = {"type": "str", "required": True}
+SOURCE = dict(
+    meta_dir=REQUIRED_PATH,
+    data_dir=REQUIRED_PATH,
+    wal_dir=REQUIRED_PATH,
+    program=REQUIRED_PATH,
+    config=REQUIRED_PATH,
+    service=REQUIRED_TEXT,
+    url=REQUIRED_TEXT,
+    certificate={"type": "path"},
+    username={"type": "str"},
+    password={"type": "str", "no_log": True},
+    timeout={"type": "int", "default": 30},
+)
+CONNECTION = {"url": REQUIRED_TEXT, "certificate": {"type": "path"}, "timeout": {"type": "int", "default": 30}}
+ARGUMENTS = dict(
+    bolt_path=REQUIRED_PATH,
+    sqlite_path=REQUIRED_PATH,
+    data_dir=REQUIRED_PATH,
+    wal_dir=REQUIRED_PATH,
+    backup_dir={"type": "path"},
+    restore={"type": "bool", "default": False},
+    token={"type": "str", "no_log": True},
+    period={"type": "int", "default": 604800},
+    read_back={"type": "dict", "options": CONNECTION},
+    source={"type": "dict", "options": SOURCE},
+)
+SPEC = {"argument_spec": ARGUMENTS, "required_one_of": [("source", "backup_dir")]}  # type: Dict[str, Any]
+
+
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Inspect the source of a conversion, read a conversion back, or else report what a rollback would lose."""
+    if params["source"]:
+        return dict(inspection.before_conversion(params), changed=False)
+    if params["read_back"]:
+        return {"changed": False, "differences": read_back.of_conversion(params)}
+    return dict(inspection.rollback_losses(params), changed=False)

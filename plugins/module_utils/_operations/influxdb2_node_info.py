@@ -1,0 +1,73 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module influxdb2_node_info, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import time
+
+from .. import _node_info
+from .._host.command import run_command
+from .._host.run_state import wait_for_swap
+from .._influxdb.conversion import inspection
+from .._packages import installed
+from .._runtime.current import runtime
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+PACKAGE = "influxdb2"
+ARGUMENTS = {
+    "previous_package": {"type": "str", "default": "influxdb"},
+    "program": {"type": "path", "default": "/usr/bin/influxd"},
+    "service": {"type": "str", "default": "influxdb"},
+    "token": {"type": "str", "no_log": True},
+    "timeout": {"type": "int", "default": 30},
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "wait": {"type": "int", "default": 0},
+}
+SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+
+
+def _is_v2_installed():
+    # type: () -> bool
+    """Return whether the selected container's image, or else the host, has InfluxDB 2."""
+    image_package = runtime().selection.get("package")
+    if image_package:
+        return image_package == PACKAGE
+    return installed.package(PACKAGE, run_command)["installed"]
+
+
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Return the node's facts and recorded changes, and the server's facts if InfluxDB 2 is installed."""
+    # Wait first, because a running swap may replace the package.
+    wait_for_swap(params["state_dir"], params["wait"], time.sleep)
+    is_v2 = _is_v2_installed()
+    node_options = dict(
+        params,
+        wait=0,
+        environment_prefix="",
+        others=[],
+        files=[],
+        package=PACKAGE if is_v2 else params["previous_package"],
+        program=os.path.basename(params["program"]),
+    )  # type: Dict[str, Any]
+    node = _node_info.inspect_node(node_options, os.geteuid())["node"]
+    result = {
+        "changed": False,
+        "node": node,
+        "changes": inspection.changes(params["state_dir"], node["state"]["backups"]),
+        "custom_start_files": inspection.custom_start_files(node["service"], node["package"]),
+        "v2": {},
+    }
+    if is_v2:
+        result["v2"] = inspection.describe_server(params, node["service"])
+    return result

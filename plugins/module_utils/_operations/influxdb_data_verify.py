@@ -1,0 +1,25 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module influxdb_data_verify, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from .._influxdb.verify import job
+from .._influxdb.verify.verify import Verification
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SPEC = {"argument_spec": job.ARGUMENTS}  # type: Dict[str, Any]
+
+
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    job.lower_io_priority()
+    return Verification(params).run()

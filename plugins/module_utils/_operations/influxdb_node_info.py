@@ -1,0 +1,60 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module influxdb_node_info, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from .. import _node_info as node
+from .._errors import FleetError
+from .._influxdb.formats.shards import DIRECTORY_OPTIONS, survey
+from .._influxdb.server.reverted import reverted_settings
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+ARGUMENTS = dict(
+    DIRECTORY_OPTIONS,
+    package={"type": "str", "default": "influxdb"},
+    program={"type": "str", "default": "influxd"},
+    service={"type": "str", "default": "influxdb"},
+    files={"type": "list", "elements": "path", "default": []},
+    state_dir={"type": "path", "default": "/var/lib/dbfleet"},
+    wait={"type": "int", "default": 0},
+)
+SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+
+
+def inspect_node(options, uid):
+    # type: (Dict[str, Any], int) -> Dict[str, Any]
+    """Return the node's facts, the requested files, and a scan of InfluxDB's directories."""
+    facts = node.inspect_node(dict(options, environment_prefix="INFLUXDB_", others=[]), uid)
+    facts["node"]["reverted"] = reverted_settings(options["state_dir"])
+    return {
+        "changed": False,
+        "node": facts["node"],
+        "files": facts["files"],
+        "folders": scan_directories(options, facts["node"]["service"]),
+    }
+
+
+def scan_directories(options, service):
+    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    """Return the result of influxdb_shard_info, or {} if it fails."""
+    directories = {name: options[name] for name in list(DIRECTORY_OPTIONS) + ["state_dir"]}  # type: Dict[str, Any]
+    try:
+        return survey(dict(directories, user=service["user"], group=None, process=service["pid"]))
+    except FleetError:
+        return {}
+
+
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return inspect_node(params, os.geteuid())

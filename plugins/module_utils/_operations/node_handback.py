@@ -1,0 +1,33 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module node_handback, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from .._owners import handback
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+ARGUMENTS = {
+    "state": {"type": "str", "choices": ["recorded", "returned"], "required": True},
+    "id": {"type": "str", "default": ""},
+    "packages": {"type": "list", "elements": "str", "required": True},
+    "service": {"type": "str", "required": True},
+    "files": {"type": "list", "elements": "str", "default": []},
+    "keep": {"type": "bool", "default": False},
+    "hold": {"type": "bool", "default": False},
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+}
+SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+
+
+def execute(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return handback.execute(params, check_mode)

@@ -1,0 +1,45 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module node_health_info, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from .._http.ready import Probe
+from .._service.baseline import check_clients
+from .._swap import health
+from .products.selection import observer_of
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+CLIENTS = {
+    "backup_dir": {"type": "path", "required": True},
+    "period": {"type": "int", "required": True},
+    "username": {"type": "str"},
+    "password": {"type": "str", "no_log": True},
+    "token": {"type": "str", "no_log": True},
+}
+ARGUMENTS = {
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "service": {"type": "str", "default": ""},
+    "ready": {"type": "dict"},
+    "period": {"type": "float"},
+    "clients": {"type": "dict", "options": CLIENTS},
+}  # type: Dict[str, Dict[str, Any]]
+SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+
+
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    probe = Probe(**params["ready"]) if params["ready"] else None
+    result = health.check(params["state_dir"], params["service"], probe, params["period"])
+    has_failed_probe = probe and result["problem"]
+    if params["clients"] and not has_failed_probe:
+        result["clients"] = check_clients(params["clients"], observer_of)
+    return dict(result, changed=False)

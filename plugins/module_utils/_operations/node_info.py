@@ -1,0 +1,36 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module node_info, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from .. import _node_info as node
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+PRODUCT = {name: {"type": "str", "required": True} for name in ("package", "program", "service")}
+ARGUMENTS = dict(
+    PRODUCT,
+    environment_prefix={"type": "str", "default": ""},
+    others={"type": "list", "elements": "dict", "options": PRODUCT, "default": []},
+    files={"type": "list", "elements": "path", "default": []},
+    state_dir={"type": "path", "default": "/var/lib/dbfleet"},
+    survey={"type": "bool", "default": True},
+    wait={"type": "int", "default": 0},
+)
+SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+
+
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    facts = node.inspect_node(params, os.geteuid())
+    return dict(facts, changed=False)

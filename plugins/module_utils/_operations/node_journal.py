@@ -1,0 +1,70 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module node_journal, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import time
+
+from .._host import journal, lock
+from .._packages.lock import of_host
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SPEC = {"argument_spec": journal.ARGUMENTS}  # type: Dict[str, Any]
+
+
+def write(options, now, check_mode):
+    # type: (Dict[str, Any], float, bool) -> Dict[str, Any]
+    """Append a phase's entry to the journal, after the entry that closes the former phase if there is one."""
+    if check_mode or not options["write"]:
+        return {"changed": options["write"]}
+
+    state_dir = options["state_dir"]
+    run_id = options["run_id"]
+    is_phase_start = options["state"] == "started"
+    current_entry = journal.entry(run_id, options["phase"], options["state"], options["detail"], options["data"], now)
+    # The work behind the entry may have begun. It must be followed, and may itself hold the package manager's lock.
+    if options.get("once") and _is_last(state_dir, current_entry):
+        return {"changed": False, "entry": current_entry}
+    if is_phase_start or options["locked"]:
+        lock.require_held(state_dir, run_id, must_exist=options["locked"])
+
+    entries = []
+    former = options["former"]
+    if former:
+        entries.append(journal.entry(run_id, former["phase"], "ok", former["detail"], {}, now))
+    entries.append(current_entry)
+
+    lock.private_dir(state_dir)
+    for entry in entries:
+        journal.append(os.path.join(state_dir, journal.NAME), entry)
+
+    result = {}  # type: Dict[str, Any]
+    if is_phase_start:
+        holder = of_host().holder()
+        if holder:
+            result["package_lock"] = holder
+    return dict(result, changed=True, entry=current_entry)
+
+
+def _is_last(state_dir, entry):
+    # type: (str, Dict[str, Any]) -> bool
+    """Return whether the journal ends with the same event."""
+    entries = journal.read_journal(os.path.join(state_dir, journal.NAME))
+    if not entries:
+        return False
+    return all(entries[-1].get(key) == entry[key] for key in ("run_id", "phase", "event", "status"))
+
+
+def execute(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return write(params, time.time(), check_mode)

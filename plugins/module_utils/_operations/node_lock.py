@@ -1,0 +1,48 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module node_lock, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import time
+
+from .._errors import FleetError
+from .._host import lock as locks
+from .._host import outstanding
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SPEC = {"argument_spec": locks.ARGUMENTS}  # type: Dict[str, Any]
+
+
+def lock(options, now, check_mode):
+    # type: (Dict[str, Any], float, bool) -> Dict[str, Any]
+    """Acquire or release the node's lock for this run."""
+    state_dir = options["state_dir"]
+    claim = {key: options[key] for key in ("run_id", "target", "path", "controller", "user")}
+    if options["state"] == "free":
+        return locks.release(state_dir, claim, check_mode)
+    if options.get("pulse"):
+        claim["pulse"] = options["pulse"]
+    left_out = outstanding.left_out(state_dir)
+    try:
+        result = locks.acquire(state_dir, claim, now, options["takeover_from"], options["break_lock"], check_mode)
+    except FleetError as error:
+        holder = error.facts.get("held_by")
+        if holder:
+            is_at_work = outstanding.is_at_work(state_dir, holder["run_id"])
+            error.facts.update(left_out=left_out, at_risk=is_at_work or bool(left_out))
+        raise
+    return dict(result, left_out=left_out, at_risk=bool(left_out))
+
+
+def execute(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return lock(params, time.time(), check_mode)

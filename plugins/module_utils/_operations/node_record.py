@@ -1,0 +1,44 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module node_record, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import copy
+
+from .._host import change_record
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+ARGUMENTS = {
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "open": {"type": "dict", "default": {}},
+    "adopted": {"type": "dict", "default": {}},
+}
+SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+
+
+def execute(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Set or clear the open change of each given role, and store the adopted version of each given change."""
+    record = change_record.read(params["state_dir"])
+    before = copy.deepcopy(record)
+    for role, details in params["open"].items():
+        record["open"].pop(role, None)
+        if details:
+            record["open"][role] = details
+    for change in record["changes"]:
+        if change["id"] in params["adopted"]:
+            change["adopted"] = params["adopted"][change["id"]]
+
+    changed = record != before
+    if changed and not check_mode:
+        change_record.save(params["state_dir"], record)
+    return {"changed": changed}

@@ -1,0 +1,63 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What node_service and node_swap need for InfluxDB. See selection.py."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+try:
+    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def observer_of(product):
+    # type: (str) -> Any
+    if product in ("influxdb_data", "influxdb_meta"):
+        from ..._influxdb.observe.cluster_observer import DataNodeObserver, MetaNodeObserver
+
+        return DataNodeObserver if product == "influxdb_data" else MetaNodeObserver
+    if product == "influxdb2":
+        from ..._influxdb.conversion.observer import Influxdb2Observer
+
+        return Influxdb2Observer
+    if product == "influxdb_join":
+        from ..._influxdb.join.observer import JoinObserver
+
+        return JoinObserver
+    from ..._influxdb.observe.observer import InfluxdbObserver
+
+    return InfluxdbObserver
+
+
+def data_changes(parameters, store, node):
+    # type: (Dict[str, Any], Any, Any) -> List[Any]
+    """Return a swap's changes to the shards and the metastore."""
+    from ..._influxdb.swap import data_changes as changes
+
+    return changes.data_changes(parameters, store.backup_dir, node.run_command, node.now)
+
+
+def snapshots(parameters, store, node):
+    # type: (Dict[str, Any], Any, Any) -> Tuple[List[Any], Any]
+    """Return the data changes that belong to a swap's snapshots, and the snapshots."""
+    backup_dir = os.path.dirname(store.backup_dir)
+    if parameters["conversion"]:
+        from ..._influxdb.conversion import snapshots as converted_snapshots
+
+        return converted_snapshots.from_options(parameters, backup_dir, node.probe)
+    from ..._influxdb.swap import swap_snapshots
+
+    return swap_snapshots.from_options(parameters, backup_dir, node.probe)
+
+
+def swap_hooks(parameters, store, node):
+    # type: (Dict[str, Any], Any, Any) -> Any
+    from ..._influxdb.swap import swap_hooks as hooks
+
+    return hooks.swap_hooks(parameters, store.backup_dir, node.run_command)

@@ -1,0 +1,41 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Returns what another call of node_swap would, for a swap that this run has started.
+
+A swap that was killed needs node_swap itself, which resumes it. The result is then only needs_module.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import time
+
+from .._swap.following import follow, unless_failed
+from .._swap.journal import Store
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+ARGUMENTS = {
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "id": {"type": "str", "required": True},
+    "run": {"type": "str", "required": True},
+    "wait": {"type": "float", "default": 20},
+    "secrets": {"type": "list", "elements": "str", "default": [], "no_log": True},  # to be masked in the result
+}
+SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+
+
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    store = Store(params["state_dir"], params["id"])
+    was_running = not store.lock.is_free()
+    result = follow(store, params["run"], params["wait"], time.sleep)
+    if result and (was_running or result["finished"]):
+        return unless_failed(result)
+    return {"changed": False, "needs_module": True}
