@@ -89,7 +89,7 @@ replicated:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._operations.cloudant_baseline import SPEC, execute
+from ..module_utils._operations.cloudant_baseline import SPEC, SUPPORTS_CHECK_MODE, execute
 
 if __name__ == "__main__":
-    run_module(execute, **SPEC)
+    run_module(execute, supports_check_mode=SUPPORTS_CHECK_MODE, **SPEC)

@@ -63,13 +63,11 @@ def _response(name, arguments, check_mode):
     """Return the masked result of one operation, also if it fails."""
     package, _dot, _own_name = __name__.rpartition(".")
     operation = import_module(package + "." + name)  # type: Any
-    rules = dict(operation.SPEC)
-    supports_check_mode = rules.pop("supports_check_mode", True)
-    if check_mode and not supports_check_mode:
+    if check_mode and not getattr(operation, "SUPPORTS_CHECK_MODE", True):
         return {"changed": False, "skipped": True, "msg": "{0} does not support check mode".format(name)}
 
-    validation = ModuleArgumentSpecValidator(**rules).validate(arguments)
-    params = without_aliases(validation.validated_parameters, rules["argument_spec"])
+    validation = ModuleArgumentSpecValidator(**operation.SPEC).validate(arguments)
+    params = without_aliases(validation.validated_parameters, operation.SPEC["argument_spec"])
     if validation.error_messages:
         result = {"failed": True, "msg": "Invalid arguments of {0}: {1}".format(name, validation.error_messages[0])}
     else:

@@ -24,7 +24,8 @@ ARGUMENTS = dict(
     home={"type": "path"},
     views={"type": "bool", "default": True},
 )
-SPEC = {"argument_spec": ARGUMENTS, "supports_check_mode": False}  # type: Dict[str, Any]
+SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SUPPORTS_CHECK_MODE = False
 
 
 def execute(params, _check_mode):

@@ -43,7 +43,7 @@ def test_requests_for_a_database_of_two_shards(new, tmp_path, monkeypatch):
     assert call_cluster(cloudant_cluster_info, [new])["databases"] == one_by_one
     params = {name: option.get("default") for name, option in copies.ARGUMENTS.items()}
     params.update(port=new.port, username=new.user, password=new.password, sample=True)
-    assert len(cloudant_copies_info.info(params)["copies"]["shards"]) == 1
+    assert len(cloudant_copies_info.execute(params, False)["copies"]["shards"]) == 1
     assert search.find(client.connect_locally(params), ["plain"]) == {}
     for state in ("recorded", "compared"):
         call(cloudant_baseline, new, state=state, state_dir=str(tmp_path), home=str(new.directory))

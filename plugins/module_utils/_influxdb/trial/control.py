@@ -177,8 +177,13 @@ def _follow(params, workspace):
     result = follow(workspace, params["interval"])
     if result:
         return result
-    # After a cancel there is no lock file, or that of the next trial. This call may have outlived its run.
-    if workspace.lock.holder().get("run_id") == params["run_id"]:
-        wait_for_exit(workspace.server_pid())
+
+    def is_ours():
+        # type: () -> bool
+        """After a cancel there is no lock file, or that of the next trial. This call may have outlived its run."""
+        return bool(workspace.lock.holder().get("run_id") == params["run_id"])
+
+    wait_for_exit(workspace.server_pid() if is_ours() else None)
+    if is_ours():  # again, because the next trial can begin during that wait
         workspace.remove()
     raise FleetError("The trial was interrupted on the node and has been removed", remedy="run again")
