@@ -236,8 +236,8 @@ class Host:
         """
         if self._can_use_shell(path):
             try:
-                content = self._modules.read_file(path)
-                return {"changed": False, "failed": False, "content": base64.b64encode(content).decode("ascii")}
+                content = base64.b64encode(self._modules.read_file(path)).decode("ascii")
+                return {"changed": False, "failed": False, "content": content, "source": path}
             except FileNotFoundError:
                 return {"changed": False, "failed": True, "msg": f"file not found: {path}"}
             except OSError:

@@ -42,6 +42,8 @@ def queued(fleet):
     fleet.host.call("node_journal", state_dir=sys.path[0] + "/state", run_id="r", phase="backup", state="ok")
     assert fleet.host.exists(note("carried")["path"]) and not fleet.host.exists(note("dry")["path"])
     assert fleet.host.read_json(note("carried")["path"]) == 1 and "content" not in fleet.host.slurp(note("dry")["path"])
+    by_module = fleet.host.call("ansible.builtin.slurp", src=note("carried")["path"])
+    assert all(fleet.host.slurp(by_module["source"])[key] == by_module[key] for key in ("source", "content"))
     fleet.host.call_later("node_note", path="/dev/null/impossible")
     fleet.host.attempt("node_lock", state_dir=sys.path[0] + "/unreached", run_id="r")
 
@@ -98,6 +100,6 @@ def test_queued_calls_share_a_module_and_keep_their_defaults_and_check_modes(tmp
     defaults = {"dbfleet.upgrade.node_note": {"content": "{{ 0 + 1 }} "}}
     task = {"dbfleet.upgrade.fleet_step": {"step": "fleet.queued"}, "module_defaults": defaults}
     said = run(tmp_path, [task], "-vvv")
-    assert re.findall(r"Using module file \S+/(\w+)\.py", said) == ["fleet_calls", "fleet_calls"]
+    assert re.findall(r"Using module file \S+/(\w+)\.py", said) == ["fleet_calls", "slurp", "fleet_calls"]
     assert (tmp_path / "state" / "journal.jsonl").exists()
     assert "/dev/null" in said.rpartition("FAILED!")[2] and not (tmp_path / "unreached").exists()
