@@ -16,7 +16,6 @@ import json
 import traceback
 from importlib import import_module
 
-from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.common.arg_spec import ModuleArgumentSpecValidator
 
 from .._errors import FleetError, without_aliases, without_secrets
@@ -34,6 +33,8 @@ ARGUMENTS = {"calls": {"type": "str", "required": True, "no_log": True}}
 
 def main():
     # type: () -> None
+    from ansible.module_utils.basic import AnsibleModule
+
     module = AnsibleModule(ARGUMENTS, supports_check_mode=True)
     calls = native(json.loads(module.params["calls"]))
     module.log("Calls: " + ", ".join(call["module"] for call in calls))
