@@ -4,8 +4,8 @@
 
 """Chooses the module that runs several of a step's calls at once: a *bundle* of the operations behind other modules.
 
-Ansible packs each module anew in every run, at about a second per MB, and our modules share most of their code. So a
-change uses only two: a small one for records and polls, and one for its product.
+Ansible builds each module's payload in every run, at about a second per MB, and our modules share most of their code.
+So a change uses only two: a small one for records and polls, and one for its product.
 """
 
 from __future__ import annotations

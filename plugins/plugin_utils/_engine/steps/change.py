@@ -4,8 +4,9 @@
 
 """The steps around a node's phases, its rollback and its hooks. They record its outcome.
 
-roles/fleet/tasks/procedure.yml and conclusion.yml run them, and steer by fleet_outcome: the phases start only while it is empty, and a
-node that still has none after them is rolled back. A node succeeds only if nothing objects after its last phase.
+roles/fleet/tasks/procedure.yml and conclusion.yml run them, and steer by fleet_outcome: the phases start only while it
+is empty, and a node that still has none after them is rolled back.
+A node succeeds only if nothing objects after its last phase.
 A failure is left to the automatic rollback only if the node may have changed, fleet_rollback is auto, the role has not
 declared the node's state safe, and more is wrong than an incomplete comparison.
 

@@ -156,7 +156,7 @@ def _hand_back_package(fleet: Fleet, node: Facts, status: str) -> None:
         options = _handback_options(fleet)
         result = fleet.host.call(NODE_HANDBACK, state="returned", **options, hold=sets_hold, keep=keeps_baseline)
     except (FleetError, AnsibleConnectionFailure) as error:
-        fleet.host.flush()  # the failure of a journal entry that the call has carried is not only reported
+        fleet.host.flush()  # raises the error of a journal entry that this call has carried
         result = {"handback": {"error": str(error)}, "hold_error": str(error) if sets_hold else ""}
 
     handback: Handback = {**result["handback"], "owners": owner_names(node)}
