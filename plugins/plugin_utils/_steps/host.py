@@ -9,7 +9,6 @@ from __future__ import annotations
 import base64
 import copy
 import json
-import re
 import shlex
 from collections import ChainMap
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -267,11 +266,15 @@ class Host:
             raise FleetError(f"{path} is not valid JSON: {error}") from error
 
     def exists(self, path: str) -> bool:
-        """Return whether a path exists. It may overtake queued calls."""
+        """Return whether a small file exists. Raises ModuleError if that is unknown. It may overtake queued calls."""
         if self._can_use_shell(path):
-            command = f"test -e {shlex.quote(path)} && echo path=present || echo path=absent"
-            if answer := re.search(r"path=(present|absent)", self._modules.shell(command)["stdout"]):
-                return answer[1] == "present"
+            try:
+                self._modules.read_file(path)
+                return True
+            except FileNotFoundError:
+                return False
+            except OSError:
+                pass  # the module says why
         return bool(self.stat(path)["stat"]["exists"])
 
     def upload_package(self, source: str, directory: str, sha256: str) -> str:

@@ -43,6 +43,7 @@ def queued(fleet):
     assert fleet.host.exists(note("carried")["path"]) and not fleet.host.exists(note("dry")["path"])
     assert fleet.host.read_json(note("carried")["path"]) == 1 and "content" not in fleet.host.slurp(note("dry")["path"])
     by_module = fleet.host.call("ansible.builtin.slurp", src=note("carried")["path"])
+    assert fleet.host.exists(note("carried")["path"]) and not fleet.host.exists(note("dry")["path"])
     assert all(fleet.host.slurp(by_module["source"])[key] == by_module[key] for key in ("source", "content"))
     fleet.host.call_later("node_note", path="/dev/null/impossible")
     fleet.host.attempt("node_lock", state_dir=sys.path[0] + "/unreached", run_id="r")

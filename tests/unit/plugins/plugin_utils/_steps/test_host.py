@@ -53,6 +53,13 @@ def test_call_raises_the_result_of_a_failed_module_and_attempt_returns_it():
     assert error.value.facts == failure
 
 
+def test_a_file_that_cannot_be_examined_does_not_count_as_absent():
+    fleet, modules = scripted(Fleet, {"stat": {"failed": True, "msg": "Input/output error"}})
+    with pytest.raises(ModuleError, match="Input/output error"):
+        fleet.host.exists("/state/before.json")
+    assert modules.names == ["stat"]
+
+
 def test_none_is_omitted_and_views_do_not_change_the_host():
     fleet, modules = scripted(Fleet, {"m": {}})
     fleet.host.via("bastion").dry_run.call("other.collection.m", a=None, b=0)
