@@ -32,11 +32,14 @@ def write(options, now, check_mode):
     run_id = options["run_id"]
     is_phase_start = options["state"] == "started"
     current_entry = journal.entry(run_id, options["phase"], options["state"], options["detail"], options["data"], now)
-    # The work behind the entry may have begun. It must be followed, and may itself hold the package manager's lock.
-    if options.get("once") and _is_last(state_dir, current_entry):
+    is_repeated = options.get("once") and _is_last(state_dir, current_entry)
+    # The phase's work may have begun. It must be followed, and may itself hold the package manager's lock.
+    if is_repeated and is_phase_start:
         return {"changed": False, "entry": current_entry}
     if is_phase_start or options["locked"]:
         lock.require_held(state_dir, run_id, must_exist=options["locked"])
+    if is_repeated:
+        return {"changed": False, "entry": current_entry}
 
     entries = []
     former = options["former"]
