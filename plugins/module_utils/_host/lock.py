@@ -17,6 +17,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import errno
 import io
 import json
 import os
@@ -84,6 +85,10 @@ def read(state_dir):
     try:
         with io.open(path, encoding="utf-8") as stream:
             lock = json.load(stream)
+    except EnvironmentError as error:
+        if error.errno == errno.ENOENT:  # it has just been released
+            return None
+        raise
     except ValueError:
         lock = None
     if isinstance(lock, dict) and "run_id" in lock:

@@ -34,6 +34,11 @@ def folder(tmp_path):
     return str(tmp_path / "a" / "state")
 
 
+def test_a_lock_that_is_released_while_it_is_read_is_free(folder, monkeypatch):
+    monkeypatch.setattr(lock.os.path, "exists", lambda _path: True)
+    assert lock.read(folder) is None
+
+
 def test_a_free_node_is_locked(folder):
     result = lock.acquire(folder, claim(), 100.0)
     assert (result["changed"], result["resumed"], result["former"]) == (True, False, None)
