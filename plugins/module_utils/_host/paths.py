@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import contextlib
 import errno
 import glob
 import os
@@ -20,7 +21,7 @@ from .._errors import FleetError
 from . import links
 
 try:
-    from typing import Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -62,6 +63,17 @@ def status(path, follow):
         if error.errno == errno.ENOENT and not os.path.islink(path):
             return None
         raise unreadable(path, error)
+
+
+@contextlib.contextmanager
+def unless_removed():
+    # type: () -> Iterator[None]
+    """Skip the rest of a block if another process has just removed a file that it uses."""
+    try:
+        yield
+    except EnvironmentError as error:
+        if error.errno != errno.ENOENT:
+            raise
 
 
 def unreadable(path, error):

@@ -20,9 +20,8 @@ import time
 from ..._errors import FleetError
 from ..._host import links
 from ..._host.job import wait_until
-from ..._host.paths import free_space, path_text
+from ..._host.paths import free_space, path_text, unless_removed
 from ..formats import bolt, wal
-from ..formats.shard import unless_removed
 from ..formats.tsm_file import chunks
 from ..snapshot.mirror import copy_sparsely
 from ..trial.resources import disk_reserve

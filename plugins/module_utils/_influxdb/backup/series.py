@@ -16,9 +16,8 @@ __metaclass__ = type
 
 import os
 
-from ..._host.paths import list_dir
+from ..._host.paths import list_dir, unless_removed
 from ..formats import series_file
-from ..formats.shard import unless_removed
 from ..snapshot.mirror import CHUNK_BYTES, IGNORED, ZEROS
 from . import files
 

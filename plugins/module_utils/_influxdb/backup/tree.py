@@ -24,9 +24,8 @@ import stat
 from ..._host.files import remove_entry
 from ..._host.job import monotonic, wait_until
 from ..._host.links import DESCRIPTORS
-from ..._host.paths import list_dir, os_path, status
+from ..._host.paths import list_dir, os_path, status, unless_removed
 from ..._host.procfs import read_text
-from ..formats.shard import unless_removed
 from ..snapshot import mirror
 from . import files
 

@@ -25,12 +25,12 @@ import stat
 
 from ..._evidence import Remark
 from ..._host import procfs
-from ..._host.paths import list_dir, path_text
+from ..._host.paths import list_dir, path_text, unless_removed
 from ..._runtime.current import runtime
 from ..api.metadata import INTERNAL
 from . import column, keys, series_file, tsm_file, wal
 from .errors import Damaged, parsing
-from .shard import INDEX_DIRECTORY, names, unless_removed
+from .shard import INDEX_DIRECTORY, names
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

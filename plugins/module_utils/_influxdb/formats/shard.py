@@ -21,7 +21,7 @@ import os
 import re
 
 from ..._errors import FleetError
-from ..._host.paths import list_dir, matches, path_text, status
+from ..._host.paths import list_dir, matches, path_text, status, unless_removed
 from . import tombstones, tsm_file, wal
 from .errors import Damaged
 from .sorting import Cursor, Sorter, merged
@@ -110,17 +110,6 @@ def storage_files(dirs, path):
 def wal_bytes(dirs, path):
     # type: (Dict[str, str], str) -> int
     return sum(info.st_size for file_path, info in storage_files(dirs, path) if file_path.endswith(wal.SUFFIX))
-
-
-@contextlib.contextmanager
-def unless_removed():
-    # type: () -> Iterator[None]
-    """Skip the rest of a block if the server has just removed a file that it uses."""
-    try:
-        yield
-    except EnvironmentError as error:
-        if error.errno != errno.ENOENT:
-            raise
 
 
 class Shard(object):

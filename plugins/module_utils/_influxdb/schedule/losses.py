@@ -22,7 +22,7 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError, problem_of
 from ..._host.files import remove_file
-from ..._host.paths import matches, os_path, path_text, status
+from ..._host.paths import matches, os_path, path_text, status, unless_removed
 from ..._host.store import read_json
 from ..api.timestamps import BILLION, parse_time
 from ..formats import shard, tombstones, tsm_file, wal
@@ -134,10 +134,10 @@ class Losses(object):
         for path in segments:
             size_at_stop = self._size_at_stop(shard_path, path)
             position = self._positions.get(path, 0)
-            with shard.unless_removed(), io.open(path, "rb") as stream:
+            with unless_removed(), io.open(path, "rb") as stream:
                 self._positions[path] = delete_log.read_segment(stream, position, size_at_stop, deletes)
         for path in _modified(data_dir, tombstones.SUFFIX, self._outage.stopped):
-            with shard.unless_removed():
+            with unless_removed():
                 self._read_tombstones(path, shard_path, deletes)
         return deletes
 

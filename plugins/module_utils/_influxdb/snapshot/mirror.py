@@ -27,9 +27,8 @@ import time
 from ..._errors import FleetError
 from ..._host import links
 from ..._host.files import remove_entry
-from ..._host.paths import free_space, list_dir, path_text
+from ..._host.paths import free_space, list_dir, path_text, unless_removed
 from ..formats import tombstones, tsm_file, wal
-from ..formats.shard import unless_removed
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)

@@ -19,9 +19,8 @@ import collections
 import os
 
 from ..._host import procfs
-from ..._host.paths import free_space, path_text
+from ..._host.paths import free_space, path_text, unless_removed
 from ..._runtime.current import runtime
-from ..formats.shard import unless_removed
 from ..v2.queues import with_queues
 from .mirror import IMMUTABLE, RESERVE, STAT_BLOCK_BYTES
 

@@ -25,11 +25,10 @@ import time
 from ..._errors import FleetError
 from ..._host import links
 from ..._host.files import remove_entry
-from ..._host.paths import list_dir, os_path, path_text
+from ..._host.paths import list_dir, os_path, path_text, unless_removed
 from ..._host.store import make_dir, read_json, write_json
 from ..api.timestamps import BILLION, format_time
 from ..formats import integrity, tombstones, tsm_file, wal
-from ..formats.shard import unless_removed
 from ..v2 import queues
 from . import placement
 from .mirror import MTIME_TOLERANCE, Mirror

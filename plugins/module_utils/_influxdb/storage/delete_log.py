@@ -27,7 +27,7 @@ import time
 
 from ..._errors import FleetError
 from ..._host.job import wait_until
-from ..._host.paths import os_path, path_text, status
+from ..._host.paths import os_path, path_text, status, unless_removed
 from ..._host.store import native
 from ..formats import keys, shard, tombstones, wal
 from ..formats.errors import parsing
@@ -151,7 +151,7 @@ class Recorder(object):
         # type: () -> None
         _soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-        with shard.unless_removed():
+        with unless_removed():
             # A later attempt may have put its own log at the path.
             while os.path.getsize(self._path) == self._size and time.time() < self._manifest["taken"] + LIFETIME:
                 begun = time.time()
@@ -208,7 +208,7 @@ class DeleteLog(object):
 
     def _read(self):
         # type: () -> None
-        with shard.unless_removed(), io.open(self._path, "rb") as log:
+        with unless_removed(), io.open(self._path, "rb") as log:
             log.seek(self._position)
             for line in log:
                 if not line.endswith(b"\n"):

@@ -17,8 +17,8 @@ import os
 import struct
 
 from ..._errors import FleetError
-from ..._host.paths import list_dir, move_aside, path_text
-from ..formats.shard import find, unless_removed
+from ..._host.paths import list_dir, move_aside, path_text, unless_removed
+from ..formats.shard import find
 
 try:
     from typing import List  # noqa: F401 (read by type comments)

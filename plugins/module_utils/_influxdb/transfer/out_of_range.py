@@ -21,10 +21,10 @@ import contextlib
 from itertools import chain
 
 from ..._errors import FleetError
-from ..._host.paths import path_text
+from ..._host.paths import path_text, unless_removed
 from ..formats import column, index, tsm_file, wal
 from ..formats.errors import Damaged
-from ..formats.shard import ATTEMPTS, storage_files, unless_removed
+from ..formats.shard import ATTEMPTS, storage_files
 from .extents import HOUR, Extent  # noqa: F401 (read by type comments)
 
 try:

@@ -8,10 +8,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import errno
 import os
 import time
 
+from ..._host.paths import unless_removed
 from ..._host.store import read_json
 
 try:
@@ -32,7 +32,8 @@ def follow(files, interval):
     """
     deadline = time.time() + (interval or float("inf"))
     while not files.lock.is_free():
-        _renew(files.lease)
+        with unless_removed():  # the trial has been cancelled
+            os.utime(files.lease, None)
         result = read_json(files.result)
         if result:
             return dict(result, changed=False)
@@ -46,12 +47,3 @@ def follow(files, interval):
             }
         time.sleep(PAUSE)
     return None
-
-
-def _renew(lease):
-    # type: (str) -> None
-    try:
-        os.utime(lease, None)
-    except OSError as error:
-        if error.errno != errno.ENOENT:  # otherwise the trial has been cancelled
-            raise

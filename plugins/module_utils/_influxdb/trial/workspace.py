@@ -14,9 +14,8 @@ from ..._errors import FleetError
 from ..._host import execution, procfs
 from ..._host.files import remove_entry
 from ..._host.job import wait_until
-from ..._host.paths import list_dir, path_text
+from ..._host.paths import list_dir, path_text, unless_removed
 from ..._host.store import make_dir, read_json
-from ..formats.shard import unless_removed
 from ..snapshot import placement
 from .files import NAME, Files
 

@@ -19,8 +19,7 @@ import struct
 
 from ..._errors import name_list
 from ..._host import files, links
-from ..._host.paths import list_dir, move_aside
-from ..formats.shard import unless_removed
+from ..._host.paths import list_dir, move_aside, unless_removed
 from . import store
 
 try:

@@ -21,10 +21,10 @@ import itertools
 import os
 
 from ..._host.job import Lock, wait_until
-from ..._host.paths import path_text
+from ..._host.paths import path_text, unless_removed
 from ..._host.store import read_json
 from ..formats import tombstones, wal
-from ..formats.shard import names, unless_removed
+from ..formats.shard import names
 from ..formats.sorting import Cursor, Sorter
 
 try:

@@ -21,7 +21,7 @@ import functools
 import os
 
 from ..._evidence import Remark, sentences_of, subjects_of
-from ..._host.paths import list_dir, os_path, path_text
+from ..._host.paths import list_dir, os_path, path_text, unless_removed
 from ..formats import integrity, tsm_file
 from ..formats import shard as shards
 from ..formats.errors import Damaged
@@ -91,7 +91,7 @@ class Check(job.Job):
         directory = self.live_directory(task.path)
         # The TSM files come first, because a task that pauses reads the WAL again. The task remembers each of them.
         for name in shards.names(directory, tsm_file.SUFFIX):
-            with shards.unless_removed(), contextlib.closing(tsm_file.TsmFile(os.path.join(directory, name))) as source:
+            with unless_removed(), contextlib.closing(tsm_file.TsmFile(os.path.join(directory, name))) as source:
                 task.examine(source, self.whole)
 
         search = {}  # type: Dict[str, Any]

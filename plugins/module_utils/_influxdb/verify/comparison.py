@@ -27,11 +27,11 @@ import os
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ..._host.paths import os_path, path_text, status
+from ..._host.paths import os_path, path_text, status, unless_removed
 from ..api.timestamps import format_time
 from ..formats import column, integrity, keys, tsm_file, wal
 from ..formats.errors import Damaged
-from ..formats.shard import Shard, storage_files, unless_removed
+from ..formats.shard import Shard, storage_files
 from ..formats.sorting import Cursor
 from ..snapshot.snapshot import file_path, is_same_file
 from .activity import Activity, Changes, Period  # noqa: F401 (read by type comments)

@@ -20,9 +20,9 @@ import json
 import os
 import zlib
 
-from ..._host.paths import list_dir, os_path
+from ..._host.paths import list_dir, os_path, unless_removed
 from ..formats import series_file
-from ..formats.shard import INDEX_DIRECTORY, unless_removed
+from ..formats.shard import INDEX_DIRECTORY
 from ..formats.tsm_file import CHUNK, chunks
 
 try:

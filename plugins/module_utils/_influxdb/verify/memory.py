@@ -26,14 +26,14 @@ import zlib
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._host import procfs
-from ..._host.paths import list_dir, os_path, path_text, status
+from ..._host.paths import list_dir, os_path, path_text, status, unless_removed
 from ..._runtime.current import runtime
 from ..._version_rules.influxdb import SHARD_STATISTICS
 from ..api.query import QueryFailed, repeated
 from ..api.timestamps import BILLION, parse_time
 from ..formats.protobuf import varint
 from ..formats.series_file import SERIES
-from ..formats.shard import INDEX_DIRECTORY, unless_removed
+from ..formats.shard import INDEX_DIRECTORY
 from ..formats.shards import is_skipped_link
 
 try:

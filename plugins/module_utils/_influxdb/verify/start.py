@@ -33,12 +33,12 @@ import time
 from ..._errors import FleetError
 from ..._host.files import remove_entry
 from ..._host.job import Lock, detach
-from ..._host.paths import os_path, status
+from ..._host.paths import os_path, status, unless_removed
 from ..._host.store import make_dir, replace, write_json
 from ..._http.ready import STARTING
 from ..._runtime.current import runtime
 from ..formats import bolt, integrity, meta_file, tombstones, tsm_file, wal
-from ..formats.shard import ATTEMPTS, names, unless_removed
+from ..formats.shard import ATTEMPTS, names
 from ..formats.shards import CLIENT_FILE
 from ..snapshot import mirror
 from ..snapshot.snapshot import VERDICTS, Snapshot, is_same_file
