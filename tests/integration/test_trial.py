@@ -200,6 +200,13 @@ def test_the_last_poll_of_a_canceled_run_leaves_the_trial_of_the_retry(trial, mo
     assert "resume" in trial.call(run_id="retry", resume="yes", interval=0.01)
 
 
+def test_a_trial_that_is_about_to_remove_itself_gives_no_result_to_the_next_one(trial, monkeypatch):
+    monkeypatch.setattr(supervisor, "PAUSE", 1)
+    assert "comparison" in trial.run()
+    (trial.path / "lease").unlink()
+    assert "comparison" in trial.run(run_id="next")
+
+
 def test_a_state_directory_on_another_file_system_still_gets_hard_links(trial, server):
     others = [path for path in ("/var/tmp", "/dev/shm") if os.stat(path).st_dev != server.data_dir.stat().st_dev]
     if not others or shutil.disk_usage(others[0]).free < 2 * resources.LARGEST_DISK_RESERVE:
