@@ -96,6 +96,13 @@ def killed_installation(one: Local, node: str, *package: str) -> Iterator[None]:
     assert killer.wait(10) == 0  # the run has ended, so nothing is left to wait for
 
 
+def test_a_single_node_keeps_its_unreplicated_shards(local: Callable[..., Local]) -> None:
+    one = local("--nodes", "1")
+    before = one.documents()
+    done(one, one.run())
+    assert one.documents() == before
+
+
 def test_traffic_is_seen_before_anything_is_changed(local: Callable[..., Local]) -> None:
     one = local("--nodes", "3", "--balancers", "1")
     inventory = yaml.safe_load(one.inventory.read_text(encoding="utf-8"))

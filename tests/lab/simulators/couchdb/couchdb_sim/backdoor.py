@@ -48,6 +48,9 @@ class _Backdoor:
             self._only("GET")
             rows = [self._row(doc["_id"], doc) for doc in file.local_documents()]
             return 200, {"total_rows": None, "offset": None, "rows": rows}
+        if rest == ["_security"]:
+            self._only("GET")
+            return 200, file.security or {}
         if rest == ["_changes"]:
             self._only("GET")
             return 200, self._changes(file)
