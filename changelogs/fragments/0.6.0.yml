@@ -78,7 +78,7 @@ bugfixes:
   - The InfluxDB trial of a canceled run can no longer prevent or remove the trial of a prompt retry.
   - A run warns if it cannot keep the previous report.
   - A host that was set up with the target version no longer counts as a finished canary.
-  - Interrupted nodes are resumed before others start.
+  - Interrupted nodes are resumed before others start. The plan also names those whose data is still to be verified.
   - A retry or a later run continues the soak time, and watches the canaries of earlier runs.
   - "``fleet_rollback_run`` also undoes an interrupted upgrade that the named run has verified and reported as done."
   - A query that has failed in the trial is still reported if a later one ends the trial.

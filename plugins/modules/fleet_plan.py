@@ -50,7 +50,7 @@ options:
       - C(moved) (boolean) is true if the node's data was already migrated. C(hooks) maps hook names to task files,
         and C(hook_sha256) to the SHA-256 of those files.
       - C(upgraded) (boolean) is true if an earlier run brought the node to its target, and C(interrupted) if one only began that.
-        C(hooks_pending) (boolean) is true if its hooks have not finished.
+        C(hooks_pending) (boolean) is true if its hooks have not finished, and C(unverified) if its data is still to be verified.
       - C(excluded) (string) is a reason to leave the node unchanged, without stopping the run.
       - C(reachable) (boolean, required), and C(reason) (string) why it is not.
     type: list

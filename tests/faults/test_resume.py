@@ -63,6 +63,14 @@ def test_a_killed_controller(fleet: Callable[..., Fleet], moments: list[Moment])
     assert writer.lost() == []
 
 
+def test_the_plan_names_a_node_that_was_left_unverified(fleet: Callable[..., Fleet]) -> None:
+    one = fleet("--nodes", "1")
+    kill_at(one.start(), step("influxdb.verify"))
+    again = one.run()
+    done_and_whole(one, again, swaps=1)
+    assert "An earlier run has left work to finish on influx1." in again.report["plan"]["notes"]
+
+
 @pytest.mark.parametrize("swap_step", [SwapStep("install"), SwapStep("stop")])
 def test_a_run_resumes_its_killed_swap(fleet: Callable[..., Fleet], swap_step: SwapStep) -> None:
     one = fleet("--nodes", "1")

@@ -105,6 +105,7 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
         "upgraded": bool(earlier.get("has_succeeded")),
         "interrupted": bool(facts.get("fleet_is_interrupted")),
         "hooks_pending": bool(facts.get("fleet_hooks_pending")),
+        "unverified": _awaits_verification(facts),
         "moved": bool(node.get("moved")),
         "name": host,
         "machine": machine_id,
@@ -119,6 +120,14 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
         "reachable": is_reachable,
         "reason": unreachable_reason,
     }
+
+
+def _awaits_verification(facts: Facts) -> bool:
+    """Return whether an earlier run has brought the node to its target, but has not verified its data."""
+    if not facts.get("fleet_earlier_upgrade"):
+        return False
+    record: Facts = facts.get(f"{facts.get('fleet_role')}_node") or {}
+    return bool(record.get("state", {}).get("unproved"))
 
 
 def footprint(facts: Facts, direction: str = "upgrade") -> list[str]:

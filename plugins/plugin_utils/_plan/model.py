@@ -209,6 +209,12 @@ class Node:
     upgraded: bool = False  # by an earlier run, to its target
     is_interrupted: bool = False
     has_pending_hooks: bool = False
+    is_unverified: bool = False  # the data, after an earlier run's upgrade
+
+    @property
+    def has_work_left(self) -> bool:
+        """Whether this run finishes something that an earlier one has begun."""
+        return self.is_interrupted or self.has_pending_hooks or self.is_unverified
 
 
 def _read_hooks(node: Reader) -> tuple[Hook, ...]:
@@ -268,6 +274,7 @@ def read_node(entry: Any) -> Node:
         upgraded=data.flag("upgraded", default=False),
         is_interrupted=data.flag("interrupted", default=False) or bool(data.part("unfinished")),
         has_pending_hooks=data.flag("hooks_pending", default=False),
+        is_unverified=data.flag("unverified", default=False),
         reachable=data.flag("reachable"),
         reason=data.text("reason"),
     )

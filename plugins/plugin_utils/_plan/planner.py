@@ -270,7 +270,7 @@ def _notes(
     notes: list[str] = []
     if options.direction == FORWARD:
         notes += _path_notes(planned, paths)
-        if unfinished := [node.name for node in nodes if node.is_interrupted or node.has_pending_hooks]:
+        if unfinished := [node.name for node in nodes if node.has_work_left]:
             notes.append(f"An earlier run has left work to finish on {names(unfinished)}.")
     if options.direction != RECOVER:
         notes += unknowns(planned, findings, paths)

@@ -56,6 +56,7 @@ class PlannerNode(TypedDict, total=False):
     upgraded: bool
     interrupted: bool
     hooks_pending: bool
+    unverified: bool
 
 
 class PlannerOptions(TypedDict, total=False):
