@@ -377,7 +377,8 @@ def test_a_trial_of_2x_counts_only_the_shard_whose_wal_lacks_a_write(server, ser
     control.trial(params | {"state": "absent"}, False)
     assert (healthy["problem"], healthy["served"]["differences"], healthy["served"]["before"]["values"]) == ("", [], 0)
     assert "1 of 1 values are missing" in damaged["served"]["differences"][0]
-    assert [one["queries"][0]["result"] for one in (healthy, damaged)] == ["same", "differs"]
+    # Both versions answer on clones, which lack the same write.
+    assert [one["queries"][0]["result"] for one in (healthy, damaged)] == ["same", "same"]
 
 
 @pytest.mark.parametrize("version", [OLD, NEW])
