@@ -131,10 +131,6 @@ def wait_until_past(run, *moments):
     run.wait_until(str(moments), lambda: has_reached(run, *moments))
 
 
-def finished(node):
-    return after(step("fleet.record_success", node))
-
-
 def named_nodes(out_of_service):
     """Return the nodes for which a report or a status gives a recovery command."""
     return {
@@ -160,7 +156,7 @@ def canceled(site, clients):
     site.delay_start(*COUCH_CANARIES)
     with site.job(fleet_soak_time=60) as run:
         for node in INFLUX_CANARIES:
-            wait_until_past(run, finished(node))
+            wait_until_past(run, after(step("fleet.finish_phases", node)))
         run.wait_until("the members start", lambda: site.are_starting(*COUCH_CANARIES))
         os.killpg(run.process.pid, signal.SIGTERM)
     wait_for_workers(site.jobs)
@@ -197,7 +193,7 @@ def troubled(site, clients):
         wait_for(run, step("influxdb.preflight", FROZEN))
         with frozen(site.influx, FROZEN):
             wait_until_past(run, after(step("fleet.record_rollback", BAD)))
-            wait_until_past(run, finished("db2"))
+            wait_until_past(run, after(step("fleet.record_success", "db2")))
             run.wait_until("the slow servers start", lambda: site.are_starting(*slow))
             meanwhile = (site.influx.version(BAD), site.balanced.version("db2"), site.modes("db2"))
             site.finish_start(*slow)
