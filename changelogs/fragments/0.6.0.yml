@@ -95,6 +95,7 @@ bugfixes:
   - influxdb_migrate_data - also waits for the migrated points to be written if the migration ends between two polls.
   - influxdb_cluster_member, influxdb_cluster_shard - recognize a member by its IP address or another name. ``state=absent`` now acts on
     its IP address, and refuses an unlisted name.
+  - InfluxDB cluster - a future-dated point in a truncated shard no longer counts as a difference between the replicas of the new shard.
   - influxdb_cluster_member - refuses a join across machines while a node calls itself localhost.
   - InfluxDB cluster and maintenance modules - a failure after a change, or after a request without a response, reports ``changed``.
   - The example playbooks for InfluxDB 0.7 and 0.11 no longer stop the server if their package or configuration is missing.

@@ -218,6 +218,22 @@ def test_healthy_replicas_are_equal_under_writes_and_authentication(cluster):
     assert "msg" not in call(cluster, "member", force=True, **gone)
 
 
+def test_future_points_in_truncated_shards_are_no_difference(cluster):
+    first, *_others = cluster.add_nodes(3)
+    create(cluster, 2)
+    moments = [time.time_ns() + days * 86400 * 10**9 for days in (14, 28)]
+    for moment in moments:
+        first.write("db", [f"forecast,n={n} v=1 {moment}" for n in range(9)])
+    assert "msg" not in call(cluster, "truncate", delay=0, accept=["future-points"])
+    time.sleep(1)
+    # The owners rotate with each new group. In this order, at least one gets other owners than the group that it replaces.
+    for moment in reversed(moments):
+        first.write("db", [f"forecast,n={n} v=2 {moment + 1}" for n in range(9)])
+    result = call(cluster, "rebalance", compare=True)
+    assert "msg" not in result
+    assert result["comparison"]["after"]["values"] >= 72
+
+
 def test_meta_nodes_are_removed_only_while_the_others_keep_a_majority(cluster):
     def meta(port, state="absent", **options):
         result = call(cluster, "member", kind="meta", address=f"{cluster.host}:{port}", state=state, **options)

@@ -168,11 +168,29 @@ class Comparison(object):
             missing = {pair: values & missing[pair] for pair, values in missing_again.items()}
 
         template = u"Shard {0.shard} of {1}: {0.other} lacks values that {0.holder} has, such as {2} {3} at {4}"
-        for pair, values in missing.items():
+        for pair, candidates in missing.items():
+            values = candidates - self._in_truncated_shards(window, pair, candidates)
             if values:
                 moment, key, column, _value = min(values)
                 sentence = template.format(pair, window.selection.database, key, column, format_time(moment))
                 self.lacks[pair] = to_native(sentence)
+
+    def _in_truncated_shards(self, window, pair, values):
+        # type: (_Scan, Pair, Set[Value]) -> Set[Value]
+        """Return the values that are in another shard of the holder, because they were written before its truncation."""
+        values_by_witness = collections.defaultdict(set)  # type: Dict[str, Set[Value]]
+        for value in values:
+            moment, key, _column, _content = value
+            for address in window.routing.owners_before_truncation(key, moment, pair.holder, pair.shard):
+                values_by_witness[address].add(value)
+
+        found = set()  # type: Set[Value]
+        for address, expected in values_by_witness.items():
+            try:
+                found |= expected.intersection(window.read_values(address, self._nodes.reader(address)))
+            except FleetError:  # the values stay missing
+                continue
+        return found
 
     def _read_missing(self, window, pairs, witnesses):
         # type: (_Scan, List[Pair], List[Pair]) -> Dict[Pair, Set[Value]]

@@ -6,7 +6,8 @@
 
 This repeats the server's choice: the point's time selects a shard group, and the hash of its series key selects a shard
 within that group. After a truncation, several groups overlap. Each then takes the times before its own truncation, and
-only a point that none of those takes on this node is looked for after a truncation.
+only a point that none of those takes on this node is looked for after a truncation. So a node that owns both the old
+shard and the new one cannot show where a future-dated point is; an owner of only the old one can.
 
 A JSON response does not show the bytes of a key that is not UTF-8, so such a series can be routed only in a group of
 one shard.
@@ -23,7 +24,7 @@ from ..api.timestamps import parse_time
 from .local_reader import bounds
 
 try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 
     Shard = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
@@ -99,15 +100,37 @@ class Routing(object):
         hashed = series_hash(key)
         spans = []
         for start, end, group in self._spans:
-            if hashed is not None:
-                shard = group[hashed % len(group)]
-            elif len(group) == 1:
-                shard = group[0]
-            else:
-                continue
-            if any(owner["address"] == address for owner in shard["owners"]):
+            shard = _shard_of(hashed, group)
+            if shard and any(owner["address"] == address for owner in shard["owners"]):
                 spans.append((start, end, shard["id"]))
         return spans
+
+    def owners_before_truncation(self, key, moment, address, shard_id):
+        # type: (str, int, str, int) -> Set[str]
+        """Return the other nodes that have a node's point only if it is in a truncated shard, and not in shard_id."""
+        old_owners = set()  # type: Set[str]
+        new_owners = {address}
+        hashed = series_hash(key)
+        for start, end, group in self._spans:
+            shard = _shard_of(hashed, group)
+            if not shard or not start <= moment < end:
+                continue
+            owners = {owner["address"] for owner in shard["owners"]}
+            if shard["id"] == shard_id:
+                new_owners |= owners
+            elif shard["truncated"] and address in owners:
+                old_owners |= owners
+        return old_owners - new_owners
+
+
+def _shard_of(hashed, group):
+    # type: (Optional[int], List[Shard]) -> Optional[Shard]
+    """Return a group's shard for the hash of a series, or None if that is unknown."""
+    if hashed is not None:
+        return group[hashed % len(group)]
+    if len(group) == 1:
+        return group[0]
+    return None
 
 
 def _overlap(shard, other):

@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster import replicas
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster.routing import (
     Routing,
@@ -111,6 +112,34 @@ def test_after_a_truncation_the_new_group_comes_first():
         (20, 50, 1),
         (50, 50, 2),
     ]
+
+
+@pytest.mark.parametrize(
+    "old_owners, seconds, expected",
+    [
+        ("ac", {"a": [30], "b": [], "c": [30]}, []),
+        ("ac", {"a": [30], "b": [], "c": []}, ["Shard 2 of app: b"]),
+        ("ac", {"a": [30, 40], "b": [], "c": [30]}, ["Shard 2 of app: b"]),
+        ("a", {"a": [30], "b": [], "c": [30]}, ["Shard 2 of app: b"]),
+        ("ab", {"a": [30], "b": []}, ["Shard 2 of app: b"]),
+    ],
+)
+def test_a_future_point_of_a_truncated_shard_is_not_missed_in_the_new_one(old_owners, seconds, expected):
+    shards = [shard(1, old_owners, truncated=20), shard(2, "ab", group=2, start=20)]
+    assert lacking(Nodes(EVEN, **seconds), shards) == expected
+
+
+def test_a_value_stays_missing_if_the_owner_of_the_truncated_shard_cannot_be_read():
+    class WithoutC(Nodes):
+        def reader(self, address):
+            if address == "c":
+                raise FleetError("down")
+            return Nodes.reader(self, address)
+
+    shards = [shard(1, "ac", truncated=20), shard(2, "ab", group=2, start=20)]
+    pair = replicas.Pair(2, "a", "b")
+    comparison = replicas.Comparison(WithoutC(EVEN, a=[30], b=[]), shards, lambda _seconds: None).run([pair])
+    assert (list(comparison.lacks), comparison.unread) == ([pair], {})
 
 
 def test_a_series_key_is_escaped_and_sorted_and_has_no_empty_tags():
