@@ -4,8 +4,9 @@
 
 """Detects an influxd that uses a meta directory.
 
-A process counts unless it is of 2.x, or its environment or the configuration file on its command line names another
-directory. A lock on raft.db counts too, whoever holds it. A server that starts after the check goes unnoticed.
+A process counts unless it is of 2.x, runs a command such as backup, or its environment or the configuration file on its
+command line names another directory. A lock on raft.db counts too, whoever holds it. A server that starts after the
+check goes unnoticed.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -27,6 +28,8 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 VARIABLE = "INFLUXDB_META_DIR"
+OTHER_COMMANDS = ("backup", "config", "help", "upgrade", "version")
+"""The commands of influxd that neither serve from a meta directory nor write to it."""
 SECTION = re.compile(r"^\s*\[meta\][^\n]*\n(.*?)(?=^\s*\[|\Z)", re.MULTILINE | re.DOTALL)
 SETTING = re.compile(r"^\s*dir\s*=\s*(?:\"([^\"]*)\"|'([^']*)')", re.MULTILINE)
 
@@ -59,6 +62,9 @@ def users_of(meta, proc="/proc"):
 def may_use(process, meta, proc="/proc"):
     # type: (Dict[str, Any], str, str) -> bool
     """Return whether a process is configured for a meta directory, or its own is unknown."""
+    args = process["args"]
+    if len(args) > 1 and args[1] in OTHER_COMMANDS:
+        return False
     # Paths are resolved as the process sees them, because it may run in a container.
     root = "{0}/{1}/root".format(proc, process["pid"])
     if not os.path.isdir(root):
@@ -66,7 +72,7 @@ def may_use(process, meta, proc="/proc"):
     environ = procfs.environment(process["pid"], VARIABLE, proc) or {}
     directory = environ.get(VARIABLE)
     if not directory:
-        config = procfs.read_text(root + config_in(process["args"]))
+        config = procfs.read_text(root + config_in(args))
         directory = meta_dir_in(config)
     if directory is None:
         return not _is_2_x(process["pid"], proc)

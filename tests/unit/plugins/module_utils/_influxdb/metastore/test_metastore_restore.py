@@ -295,6 +295,18 @@ def test_a_running_server_with_an_unknown_directory(site):
     assert "77 (/usr/bin/influxd -config /nosuch/influxdb.conf)" in message
 
 
+@pytest.mark.parametrize("command", [b"backup", b"upgrade", b"version"])
+def test_a_command_that_does_not_serve_is_no_running_server(site, command):
+    process(site, [b"/usr/bin/influxd", command])
+    assert run(site, Program())["changed"]
+
+
+@pytest.mark.parametrize("command", [b"run", b"restore"])
+def test_a_command_that_writes_the_metastore_counts_as_running(site, command):
+    process(site, [b"/usr/bin/influxd", command])
+    assert "is running on" in refused(site)
+
+
 def test_a_running_2_x_is_another_server(site, tmp_path):
     process(site, [b"/usr/bin/influxd"])
     assert "is running on" in refused(site)
