@@ -287,12 +287,15 @@ class TestRealServers:
     def test_2_x_shows_discarded_samples_and_a_writer_that_it_locks_out(self, start, tmp_path, monkeypatch):
         monkeypatch.setattr(comparison, "RECONNECT", 1)
         old = start()
+        before = {}
+
+        def sees_both_streams():
+            # The survey that was tested is kept, because a busy machine can make a writer overdue in the next one.
+            before.update(call(old, "surveyed")["usage"])
+            return sum(comparison.is_stream(use, before["time"]) for use in before["uses"]) > 1
+
         with repeating(lambda: (prometheus(old), post(old))):
-            wait_until(
-                "a stream is seen",
-                lambda: sum(bool(one["pause"]) for one in call(old, "surveyed")["usage"]["uses"]) > 1,
-            )
-            before = call(old, "surveyed")["usage"]
+            wait_until("both streams are seen", sees_both_streams)
         (tmp_path / "index.html").write_text("<html></html>")
         with influxd2.Influxd2(tmp_path / "v2", "2.9.1", {"assets-path": str(tmp_path)}) as new:
             influxdb2_fixture.set_up(new.client())
