@@ -96,6 +96,7 @@ class Comparison(object):
         self._sleep = sleep
         self._period = period
         self._readers = {}  # type: Dict[str, LocalReader]
+        self._failed_old_owners = set()  # type: Set[str]
 
     def run(self, pairs):
         # type: (List[Pair]) -> Comparison
@@ -168,29 +169,45 @@ class Comparison(object):
             missing = {pair: values & missing[pair] for pair, values in missing_again.items()}
 
         template = u"Shard {0.shard} of {1}: {0.other} lacks values that {0.holder} has, such as {2} {3} at {4}"
+        in_truncated_shards = self._in_truncated_shards(window, missing)
         for pair, candidates in missing.items():
-            values = candidates - self._in_truncated_shards(window, pair, candidates)
+            values = candidates - in_truncated_shards[pair]
             if values:
                 moment, key, column, _value = min(values)
                 sentence = template.format(pair, window.selection.database, key, column, format_time(moment))
                 self.lacks[pair] = to_native(sentence)
 
-    def _in_truncated_shards(self, window, pair, values):
-        # type: (_Scan, Pair, Set[Value]) -> Set[Value]
-        """Return the values that are in another shard of the holder, because they were written before its truncation."""
-        values_by_witness = collections.defaultdict(set)  # type: Dict[str, Set[Value]]
-        for value in values:
-            moment, key, _column, _content = value
-            for address in window.routing.owners_before_truncation(key, moment, pair.holder, pair.shard):
-                values_by_witness[address].add(value)
+    def _in_truncated_shards(self, window, missing):
+        # type: (_Scan, Dict[Pair, Set[Value]]) -> Dict[Pair, Set[Value]]
+        """Return the missing values that are in another shard of their holder: they were written before its truncation."""
+        questions_by_owner = collections.defaultdict(list)  # type: Dict[str, List[Tuple[Pair, Value]]]
+        for pair, values in missing.items():
+            for value in values:
+                moment, key, _column, _content = value
+                for address in window.routing.owners_before_truncation(key, moment, pair.holder, pair.shard):
+                    questions_by_owner[address].append((pair, value))
 
-        found = set()  # type: Set[Value]
-        for address, expected in values_by_witness.items():
-            try:
-                found |= expected.intersection(window.read_values(address, self._nodes.reader(address)))
-            except FleetError:  # the values stay missing
-                continue
+        found = collections.defaultdict(set)  # type: Dict[Pair, Set[Value]]
+        for address, questions in questions_by_owner.items():
+            on_owner = self._read_old_owner(window, address)
+            for pair, value in questions:
+                if value in on_owner:
+                    found[pair].add(value)
         return found
+
+    def _read_old_owner(self, window, address):
+        # type: (_Scan, str) -> Dict[Value, Optional[int]]
+        """Return the values of an owner of a truncated shard, or none once it has failed.
+
+        Its failure is not reported as unread, because the node may belong to no pair. The values stay missing.
+        """
+        if address in self.unread or address in self._failed_old_owners:
+            return {}
+        try:
+            return window.read_values(address, self._reader(address))
+        except FleetError:
+            self._failed_old_owners.add(address)
+            return {}
 
     def _read_missing(self, window, pairs, witnesses):
         # type: (_Scan, List[Pair], List[Pair]) -> Dict[Pair, Set[Value]]
@@ -214,12 +231,16 @@ class Comparison(object):
         results = {}
         for address in sorted(addresses.difference(self.unread)):
             try:
-                if address not in self._readers:
-                    self._readers[address] = self._nodes.reader(address)
-                results[address] = read(address, self._readers[address])
+                results[address] = read(address, self._reader(address))
             except FleetError as error:
                 self.unread[address] = "{0} cannot be read: {1}".format(address, error)
         return results
+
+    def _reader(self, address):
+        # type: (str) -> LocalReader
+        if address not in self._readers:
+            self._readers[address] = self._nodes.reader(address)
+        return self._readers[address]
 
 
 def _digests_differ(pair, summaries):

@@ -93,6 +93,7 @@ class Routing(object):
             # A truncated group keeps the future-dated points that it had.
             after_truncation.append(_GroupSpan(cut, end, group))
         self._spans = before_truncation + after_truncation
+        self._has_truncation = any(span.group[0]["truncated"] for span in self._spans)
 
     def spans(self, key, address):
         # type: (str, str) -> List[Tuple[int, int, int]]
@@ -108,6 +109,8 @@ class Routing(object):
     def owners_before_truncation(self, key, moment, address, shard_id):
         # type: (str, int, str, int) -> Set[str]
         """Return the other nodes that have a node's point only if it is in a truncated shard, and not in shard_id."""
+        if not self._has_truncation:  # saves the hash, which is slow
+            return set()
         old_owners = set()  # type: Set[str]
         new_owners = {address}
         hashed = series_hash(key)

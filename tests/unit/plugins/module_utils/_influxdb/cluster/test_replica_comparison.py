@@ -129,17 +129,54 @@ def test_a_future_point_of_a_truncated_shard_is_not_missed_in_the_new_one(old_ow
     assert lacking(Nodes(EVEN, **seconds), shards) == expected
 
 
-def test_a_value_stays_missing_if_the_owner_of_the_truncated_shard_cannot_be_read():
-    class WithoutC(Nodes):
-        def reader(self, address):
-            if address == "c":
-                raise FleetError("down")
-            return Nodes.reader(self, address)
+class WatchedOldOwner(Nodes):
+    """The node c counts its connections and reads, and fails in each read if it is frozen."""
 
-    shards = [shard(1, "ac", truncated=20), shard(2, "ab", group=2, start=20)]
-    pair = replicas.Pair(2, "a", "b")
-    comparison = replicas.Comparison(WithoutC(EVEN, a=[30], b=[]), shards, lambda _seconds: None).run([pair])
-    assert (list(comparison.lacks), comparison.unread) == ([pair], {})
+    is_frozen = False
+    connections = 0
+    reads = 0
+
+    def reader(self, address):
+        reader = Nodes.reader(self, address)
+        if address != "c":
+            return reader
+        self.connections += 1
+        read_series = reader.series
+
+        def series(part, columns):
+            self.reads += 1
+            if self.is_frozen:
+                raise FleetError("timed out")
+            return read_series(part, columns)
+
+        reader.series = series
+        return reader
+
+
+def compare_new_shards(nodes):
+    """Compare two shards whose groups have each replaced a truncated one. Return the pairs and the comparison."""
+    shards = [
+        shard(1, "ac", truncated=20),
+        shard(2, "abd", group=2, start=20, end=40),
+        shard(3, "abd", group=3, start=40),
+    ]
+    pairs = [replicas.Pair(shard_id, "a", other) for shard_id in (2, 3) for other in "bd"]
+    return pairs, replicas.Comparison(nodes, shards, lambda _seconds: None).run(pairs)
+
+
+def test_the_owner_of_a_truncated_shard_is_read_once_per_window():
+    nodes = WatchedOldOwner(EVEN, a=[30, 45], b=[], c=[30, 45], d=[])
+    _pairs, comparison = compare_new_shards(nodes)
+    assert comparison.lacks == {}
+    assert (nodes.connections, nodes.reads) == (1, 2)
+
+
+def test_a_frozen_owner_of_a_truncated_shard_is_asked_once_and_the_values_stay_missing():
+    nodes = WatchedOldOwner(EVEN, a=[30, 45], b=[], c=[30, 45], d=[])
+    nodes.is_frozen = True
+    pairs, comparison = compare_new_shards(nodes)
+    assert (sorted(comparison.lacks), comparison.unread) == (pairs, {})
+    assert nodes.reads == 1
 
 
 def test_a_series_key_is_escaped_and_sorted_and_has_no_empty_tags():
