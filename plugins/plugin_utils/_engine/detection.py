@@ -22,7 +22,7 @@ from ...module_utils._verdict import accepted_ids
 from .._inputs.values import target_version
 from .._node.changes import is_over, path_of, read_note
 from .._node.inventory import cluster_of
-from .._node.product import Routine, recorded_change
+from .._node.product import Routine, recorded_change, role_record
 from .._plan.paths import PATHS
 from .._products.registry import BY_ROLE
 from .._records import Facts, Finding, HostVars
@@ -126,8 +126,8 @@ def _awaits_verification(facts: Facts) -> bool:
     """Return whether an earlier run has brought the node to its target, but has not verified its data."""
     if not facts.get("fleet_earlier_upgrade"):
         return False
-    record: Facts = facts.get(f"{facts.get('fleet_role')}_node") or {}
-    return bool(record.get("state", {}).get("unproved"))
+    state: Facts = role_record(facts).get("state", {})
+    return bool(state.get("unproved"))
 
 
 def footprint(facts: Facts, direction: str = "upgrade") -> list[str]:

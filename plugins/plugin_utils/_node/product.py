@@ -128,6 +128,14 @@ def _is_at_least(text: str, first: Release) -> bool:
     return version is not None and version.release >= first
 
 
+def role_record(facts: Facts) -> Facts:
+    """Return the record of the node that its role has detected, or {}."""
+    role = facts.get("fleet_role")
+    if role == "influxdb_to_enterprise":  # it lets the role influxdb detect its source
+        role = "influxdb"
+    return facts.get(f"{role}_node") or {}
+
+
 def recorded_change(facts: Facts) -> Facts:
     """Return the change that a rollback would undo, or {}."""
     recovery: Recovery = facts.get("fleet_kept") or {}

@@ -20,6 +20,7 @@ from ....module_utils._errors import FleetError
 from ..._node.checks import finding
 from ..._node.fleet import Fleet
 from ..._node.owners import owner_findings, owner_names
+from ..._node.product import role_record
 from ..._records import Facts, Finding
 from ..._records.change import ChangedFile, Handback
 from ..._records.container import Container
@@ -43,8 +44,7 @@ def node_record(fleet: Fleet) -> Facts:
     """Return the role's record of the node, or {} if it has none."""
     if not fleet.node:
         return {}
-    role = "influxdb" if fleet.role == "influxdb_to_enterprise" else fleet.role
-    return fleet.variables.get(f"{role}_node", {})
+    return role_record(fleet.variables)
 
 
 def installs(fleet: Fleet) -> bool:
