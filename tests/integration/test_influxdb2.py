@@ -11,6 +11,7 @@ from contextlib import closing
 
 import pytest
 from change import Change
+from trial import lose_wal_in_new_version
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import Account
@@ -372,6 +373,11 @@ def test_a_trial_of_2x_counts_only_the_shard_whose_wal_lacks_a_write(server, ser
         server.query("CREATE DATABASE db")
     live.write(database, "m v=1 1")
     healthy = control.trial(params | {"run_id": "1"}, False)
+    if not converts:
+        with monkeypatch.context() as only_here:
+            lose_wal_in_new_version(only_here)
+            lost = control.trial(params | {"run_id": "lost"}, False)
+        assert lost["queries"][0]["result"] == "differs"
     max(live.wal_dir.glob("*/*/*/*.wal"), key=os.path.getmtime).write_bytes(b"")
     damaged = control.trial(params | {"run_id": "2"}, False)
     control.trial(params | {"state": "absent"}, False)
