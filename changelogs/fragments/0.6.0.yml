@@ -104,6 +104,7 @@ bugfixes:
   - A newly saved plan approves a blocker by all of its databases, shards or clients, including those that its message only counts.
   - influxdb_metastore_restore - no longer reports success for a backup of 1.x that it did not restore, and warns about a missing backup.
   - influxdb_metastore_restore - refuses to migrate a cluster member or a server with b1 or bz1 shards, which hid data.
+  - influxdb_metastore_restore - a command such as ``influxd backup`` on the host no longer counts as a running server.
   - influxdb_metastore_restore - a killed migration is no longer undone once the new version has changed the metastore.
 breaking_changes:
   - By default, one node of each product goes first, and its failure stops the upgrade. So does a failure in the first of growing
