@@ -93,7 +93,7 @@ class Transport(object):
 
     def _request(self, method, url, body, anonymous, headers, stream):
         # type: (str, str, Any, bool, Optional[Dict[str, str]], bool) -> Response
-        with http_session.request_errors(self._url, SERVER):
+        with http_session.request_errors(_base_of(url), SERVER):
             if anonymous:
                 return self._send(self._anonymous_session, method, url, body, headers, stream)
             if not self._uses_cookie():
@@ -161,6 +161,13 @@ class Transport(object):
         session.verify = http_session.verification(self._params)
         session.headers.update({"Accept": "application/json", "Content-Type": "application/json"})
         return session
+
+
+def _base_of(url):
+    # type: (str) -> str
+    """Return a URL without its path. The port can be the node-local one."""
+    scheme, _empty, address = url.split("/")[:3]
+    return "{0}//{1}".format(scheme, address)
 
 
 def http_error(url, request, response):

@@ -493,6 +493,12 @@ def test_certificates_are_verified(monkeypatch, changes, expected):
     assert [settings["verify"] for _request, settings in network.sent] == [expected, expected]
 
 
+def test_a_closed_node_local_port_is_named(monkeypatch):
+    transport, _pauses = transport_over(monkeypatch, Network(REFUSED))
+    with pytest.raises(FleetError, match=r"^http://db:5986 does not respond"):
+        transport.request("GET", "http://db:5986/_dbs/_all_docs")
+
+
 def test_reading_is_tried_again_when_the_connection_fails(monkeypatch):
     network = Network(REFUSED, REFUSED, GOOD)
     transport, pauses = transport_over(monkeypatch, network)
