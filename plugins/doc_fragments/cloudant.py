@@ -44,7 +44,7 @@ options:
     description:
       - Retries of a read, half a second apart, after a connection error or a transient
         status (409, 500, 502, 503 or 504). CouchDB can return 409 while it opens a shard.
-      - Writes and timeouts are not retried.
+      - These retries do not apply to writes and timeouts.
     type: int
     default: 2
 """

@@ -19,6 +19,7 @@ description:
   - The node is the first of O(nodes). If it is in maintenance mode and the other replicas agree, their object is written to its shards.
   - Otherwise the module starts CouchDB's own repair, which needs a majority of the replicas.
   - A node older than CouchDB 3.0 can be compared only while it is in service.
+  - A read that times out is repeated for 90 seconds, as long as its node responds to C(/_up).
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
   - dbfleet.upgrade.cloudant.client
@@ -72,11 +73,13 @@ import time
 from ..module_utils._couchdb.api.client import CLUSTER_ARGUMENTS, connect
 from ..module_utils._couchdb.node.node import own_name
 from ..module_utils._couchdb.node.security_sync import SecuritySync
+from ..module_utils._couchdb.node.stalled_logins import PatientClient
 from ..module_utils._errors import FleetError, name_list, run_module
+from ..module_utils._host.job import monotonic
 from ..module_utils._http.connection import targets
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -90,7 +93,9 @@ SPEC = {"argument_spec": dict(CLUSTER_ARGUMENTS, **ARGUMENTS)}
 def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     """Synchronize the security objects among the members. Fails first if the nodes option omits a member."""
-    clients = [connect(target) for target in targets(params, "nodes")]
+    clients = []  # type: List[Any]
+    for target in targets(params, "nodes"):
+        clients.append(PatientClient(connect(target), monotonic, time.sleep))
     names = []
     for client, node in zip(clients, params["nodes"]):
         detected_name = own_name(client, node["host"])

@@ -73,6 +73,7 @@ options:
     default: 2.0
 notes:
   - Nodes are queried in parallel. A poll takes two requests per replica, one more per lagging replica, and about six per node.
+  - A request that times out is repeated for 90 seconds, as long as its node responds to C(/_up).
   - Before 3.0, shards are exposed only on O(node_local_port), which listens on loopback by default. Use
     M(dbfleet.upgrade.cloudant_copies_info) there.
   - If CouchDB loses a request between two nodes, that replica pair stalls until the request times out after ten minutes.

@@ -12,9 +12,12 @@ from concurrent.futures import ThreadPoolExecutor
 from threading import Event
 
 import pytest
+import requests
 from couch_modules import HOST, MAINTENANCE, call, call_cluster, shard_path
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.client import Client
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.transport import Transport
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import stalled_logins
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.swap_hooks import SingleNodeHooks
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import (
     cloudant_baseline,
@@ -216,6 +219,31 @@ def test_missed_security_change_is_applied_before_the_node_serves(nodes):
     result = call_cluster(cloudant_security_sync, nodes)
     assert (result["updated"], result["differences"], nodes[0].get(own)) == (["shop"], [], revoked)
     assert not call_cluster(cloudant_security_sync, nodes)["changed"]
+
+
+def test_a_node_catches_up_although_each_request_first_times_out(nodes, monkeypatch):
+    nodes[1].put("/shop?q=1")
+    nodes[0].put(MAINTENANCE, "true")
+    nodes[1].put("/shop/missed", {})
+    nodes[1].put(shard_path(nodes[1], "shop") + "/_security", {})
+    nodes[2].put(shard_path(nodes[2], "shop") + "/_security", {})
+    send = Transport._send_once
+    lost = set()
+
+    def lose_first_response(transport, session, method, url, *rest):
+        has_login = session is not transport._anonymous_session
+        if has_login and method != "PUT" and url not in lost:
+            lost.add(url)
+            raise requests.exceptions.ReadTimeout("Read timed out")
+        return send(transport, session, method, url, *rest)
+
+    monkeypatch.setattr(Transport, "_send_once", lose_first_response)
+    monkeypatch.setattr(stalled_logins, "PAUSE", 0)
+    assert call_cluster(cloudant_sync, nodes, node=nodes[0].name, interval=0.2, wait=60)["in_sync"]
+    assert any("_local_docs" in url for url in lost)
+    lost.clear()
+    assert call_cluster(cloudant_security_sync, nodes)["differences"] == []
+    assert any(url.endswith("/_security") for url in lost)
 
 
 @pytest.fixture

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Waits while a frozen member stalls the logins of healthy ones.
+"""Waits while a member is up but leaves requests unanswered, as when a frozen one stalls the logins of healthy ones.
 
 Each request of an administrator reads two replicas of _users (chttpd_auth_cache.erl). If one of three is in maintenance
 mode and another is frozen, that read waits on every member until Erlang drops the frozen one. Anonymous requests are
@@ -25,21 +25,46 @@ except ImportError:  # Python 2.7 on the node has no typing
 DROP_LIMIT = 90
 """Seconds to wait. With the default net_ticktime, Erlang drops a frozen member after 45 to 75."""
 PAUSE = 1
+REPEATABLE = (
+    "all_dbs",
+    "config",
+    "membership",
+    "node_name",
+    "security",
+    "set_config",
+    "shard_checkpoints",
+    "shard_info",
+    "shard_last_seq",
+    "shard_maps",
+    "shards",
+    "sync_shards",
+    "system",
+)
+"""The client's methods that are cheap for the server, and safe to repeat."""
 
 
 class PatientClient(object):
-    """The part of a client that sets maintenance mode. Each of these requests is safe to repeat."""
+    """A client for work on a node that is out of service, where one lost response must not end the run."""
 
     def __init__(self, client, clock, sleep):
         # type: (Any, Callable[[], float], Callable[[float], Any]) -> None
         self._client = client
         self._clock = clock
         self._sleep = sleep
-        self.url = client.url
-        self.node_name = partial(self._repeat, client.node_name)
-        self.membership = partial(self._repeat, client.membership)
-        self.config = partial(self._repeat, client.config)
-        self.set_config = partial(self._repeat, client.set_config)
+
+    def __getattr__(self, name):
+        # type: (str) -> Any
+        attribute = getattr(self._client, name)
+        if name in REPEATABLE:
+            return partial(self._repeat, attribute)
+        return attribute
+
+    def node_local(self, method, *arguments, **options):
+        # type: (str, Any, Any) -> Any
+        """Repeat only reads. A write that has timed out could still replace a later one."""
+        if method == "GET":
+            return self._repeat(self._client.node_local, method, *arguments, **options)
+        return self._client.node_local(method, *arguments, **options)
 
     def _repeat(self, request, *arguments, **options):
         # type: (Callable[..., Any], Any, Any) -> Any
@@ -48,10 +73,20 @@ class PatientClient(object):
             try:
                 return request(*arguments, **options)
             except FleetError as error:
-                if error.facts.get("reason") != "unreachable" or not self._client.responds():
+                if not self._is_stall(error):
                     raise
             self._sleep(PAUSE)
-        raise stalled(self.url)
+        raise stalled(self._client.url)
+
+    def _is_stall(self, error):
+        # type: (FleetError) -> bool
+        """Return whether a request got no response although its server is up."""
+        if error.facts.get("reason") != "unreachable":
+            return False
+        # Before 3.0, shards are read on another port, which may just be closed.
+        if not error.problem.startswith(self._client.url + " "):
+            return False
+        return bool(self._client.responds())
 
 
 def stalled(url):

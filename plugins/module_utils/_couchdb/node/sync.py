@@ -32,6 +32,7 @@ from ..._http import connection
 from ..api.client import CLUSTER_ARGUMENTS, NODE_LOCAL_ARGUMENTS
 from .cluster import member_problems
 from .replicas import Node, pair_of, sequence
+from .stalled_logins import PatientClient
 
 try:
     from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
@@ -449,7 +450,7 @@ def compare(params, connect, check_mode, clock, sleep):
     start = clock()
     if not params["nodes"]:
         raise FleetError("No nodes are given", "the address of every member", "set nodes", reason="members")
-    nodes = [_node(params, address, connect) for address in params["nodes"]]
+    nodes = [_node(params, address, connect, clock, sleep) for address in params["nodes"]]
     begun_round = params.get("round") or {}
     pool = ThreadPool(min(len(nodes), MAX_THREADS))
     try:
@@ -479,7 +480,8 @@ def _time_limit(params, check_mode):
     return min(params["wait"], params["limit"])
 
 
-def _node(params, address, connect):
-    # type: (Json, Json, Callable[[Json], Any]) -> Node
+def _node(params, address, connect, clock, sleep):
+    # type: (Json, Json, Callable[[Json], Any], Callable[[], float], Callable[[float], Any]) -> Node
     target = connection.target(params, address)
-    return Node(connect(target), target["host"], target["port"], address["name"])
+    client = PatientClient(connect(target), clock, sleep)
+    return Node(client, target["host"], target["port"], address["name"])

@@ -636,8 +636,8 @@ def test_only_databases_without_a_complete_ring_are_named(monkeypatch):
 
 
 def test_a_request_that_is_cut_off_counts_as_a_change(monkeypatch):
-    def cut_off(*_arguments):
-        raise FleetError("timed out", reason="unreachable")
+    def cut_off(client, *_arguments):
+        raise FleetError(client.url + " does not respond: timed out", reason="unreachable")
 
     monkeypatch.setattr(Client, "set_config", cut_off)
     with pytest.raises(FleetError) as caught:
