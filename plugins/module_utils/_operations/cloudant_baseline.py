@@ -8,9 +8,13 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import time
+
 from .._couchdb.api.client import connect_locally
 from .._couchdb.node.baseline import Baseline
 from .._couchdb.node.copies import ON_NODE_ARGUMENTS
+from .._couchdb.node.stalled_logins import PatientClient
+from .._host.job import monotonic
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -30,7 +34,8 @@ SUPPORTS_CHECK_MODE = False
 
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    baseline = Baseline(connect_locally(params), params)
+    client = connect_locally(params)
+    baseline = Baseline(client, params, shard_client=PatientClient(client, monotonic, time.sleep))
     if params["state"] == "recorded":
         return baseline.record()
     return baseline.compare()

@@ -50,9 +50,11 @@ class Baseline(object):
     samples: the number of lines in the file of the views. Version 0.3.0 did not write it.
     """
 
-    def __init__(self, client, params):
-        # type: (Any, Json) -> None
+    def __init__(self, client, params, shard_client=None):
+        # type: (Any, Json, Any) -> None
+        """shard_client replaces the client for the state of the shards, which is cheap to read, unlike a view."""
         self._client = client
+        self._shard_client = shard_client or client
         self._params = params
         self._shards_file = os.path.join(params["state_dir"], "maintenance_copies.json")
         self._views_file = os.path.join(params["state_dir"], "maintenance_views.jsonl")
@@ -157,13 +159,13 @@ class Baseline(object):
         if _is_same_map(before, now):
             missing_shards = set(before["shards"]) - set(now["shards"])
             if missing_shards:
-                remapped = SoleShards(self._client, self._params).remapped_since(before)
+                remapped = SoleShards(self._shard_client, self._params).remapped_since(before)
         return shard_differences(before, now, remapped)
 
     def _read_shards(self, known):
         # type: (Json) -> Json
         """Return a new recording. Shards whose files are unchanged since the known one are not queried."""
-        recording = SoleShards(self._client, self._params).read(known)
+        recording = SoleShards(self._shard_client, self._params).read(known)
         return native(recording)  # the same string type as in a saved recording, also on Python 2
 
     def _samples(self):

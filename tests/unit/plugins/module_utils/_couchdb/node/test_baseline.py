@@ -12,8 +12,11 @@ import json
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import stalled_logins
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.baseline import Baseline, shard_differences
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import unreachable
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import cloudant_baseline
 
 NAME = "couchdb@one"
 SHARD = "shards/00-ff/shop.1"
@@ -157,3 +160,29 @@ def test_views_without_all_their_samples_are_not_compared(server, tmp_path, monk
     (tmp_path / "maintenance_views.jsonl").write_bytes(text)
     result = Baseline(server, {"name": NAME, "state_dir": str(tmp_path), "views": True}).compare()
     assert (not result["not_compared"]) is is_compared
+
+
+class StallingServer(Server):
+    """Lets every second request for a shard time out."""
+
+    url = "http://127.0.0.1:5984"
+    requests = 0
+
+    def responds(self):
+        return True
+
+    def node_local(self, *arguments):
+        self.requests += 1
+        if self.requests % 2:
+            raise unreachable(self.url, "timed out", "CouchDB")
+        return Server.node_local(self, *arguments)
+
+
+def test_the_module_repeats_a_stalled_read_of_a_shard(tmp_path, monkeypatch):
+    server = StallingServer()
+    monkeypatch.setattr(cloudant_baseline, "connect_locally", lambda _params: server)
+    monkeypatch.setattr(stalled_logins, "PAUSE", 0)
+    params = {"name": NAME, "state_dir": str(tmp_path), "views": False}
+    cloudant_baseline.execute(dict(params, state="recorded"), False)
+    result = cloudant_baseline.execute(dict(params, state="compared"), False)
+    assert (result["differences"], result["after"]["documents"]) == ([], 5)
