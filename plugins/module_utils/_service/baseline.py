@@ -227,10 +227,11 @@ def compare(observer_class, params, check_mode):
     observer = observer_class(params, baseline["observation"])
     reads = answers.Comparison(_recorded_answers(baseline).get("reads", []))
     begun = time.time()
-    deadline = begun + observer.patience
     container = _container_observer(observer)
     first_observation = _observe(observer, container)
     result = _judge(observer, container, baseline, first_observation, reads)
+    # Counted from here, because one request that times out takes longer than the patience.
+    deadline = time.time() + observer.patience
     while result["objection"] and time.time() < deadline:
         time.sleep(PAUSE)
         later = _judge(observer, container, baseline, _observe(observer, container), reads)

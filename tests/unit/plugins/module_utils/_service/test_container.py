@@ -276,3 +276,23 @@ def test_a_look_that_misses_a_kind_does_not_clear_its_difference(node, monkeypat
     monkeypatch.setattr(baseline, "PAUSE", 0)
     node.record(Flaky)
     assert node.finding_ids(Flaky, accept=["verification-partial"]) == ["jobs-stopped"]
+
+
+def test_a_look_that_outlasts_the_patience_is_repeated(node, monkeypatch):
+    looks = []
+
+    class Stalling(Product):
+        patience = 10
+
+        def observe(self):
+            observation = Product.observe(self)
+            if not looks:
+                del observation["jobs"]
+            looks.append(observation)
+            return observation
+
+    node.record()
+    clock = collections.namedtuple("Clock", ["time", "sleep"])(lambda: 30 * len(looks), lambda _seconds: None)
+    monkeypatch.setattr(baseline, "time", clock)
+    assert node.finding_ids(Stalling) == []
+    assert len(looks) == 2
