@@ -39,6 +39,13 @@ def pytest_configure(config):
         config.pluginmanager.register(Record(config.option))
 
 
+def pytest_itemcollected(item):
+    """Mark a test that is skipped without the vendors' packages, because "make real" selects by that mark."""
+    for skip in item.iter_markers("skipif"):
+        if skip.kwargs["reason"].endswith(" in DBFLEET_LAB_PACKAGES"):
+            item.add_marker("vendor")
+
+
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config, items):
     chosen = items[config.option.shard]

@@ -10,7 +10,7 @@ import pytest
 from conftest import packages
 from test_nightly_rollout import NEW, OLD, needs_influxdb
 
-pytestmark = [pytest.mark.vendor, needs_influxdb]
+pytestmark = needs_influxdb
 
 WRITE = "curl -s -A agent/1 localhost:8086/write?db=db -d"
 CRASH = "systemctl kill -s KILL influxdb; sleep 2; until systemctl -q is-active influxdb; do sleep 1; done; sleep 2"

@@ -13,7 +13,7 @@ from test_couchdb_service import LAST, logs_in, passed, sign_up, start, upgrade
 
 SOURCE = "2.3.1"
 ACCEPTED = ["clients-unchecked"]  # the lab logs no requests
-pytestmark = [pytest.mark.vendor, needs(SOURCE, LAST)]
+pytestmark = needs(SOURCE, LAST)
 
 
 def test_a_single_node_goes_straight_to_the_newest_version(fleet: Start) -> None:

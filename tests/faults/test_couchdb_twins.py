@@ -25,7 +25,7 @@ from dbfleet_lab.clients import pouchdb
 from dbfleet_lab.clients.couchdb_api import PORT
 from dbfleet_lab.shell import wait_until
 
-pytestmark = [pytest.mark.vendor, needs(LAST)]
+pytestmark = needs(LAST)
 
 USERS = [f"user{number}" for number in range(8)]
 DATABASE_OF = {user: f"team{number // 2}" for number, user in enumerate(USERS)}

@@ -80,7 +80,6 @@ def test_a_variable_for_2x_is_named_before_the_conversion(fleet):
     verified(one.run())
 
 
-@pytest.mark.vendor
 @pytest.mark.skipif(
     "1.12.4" not in vendor_packages.versions("influxdb"),
     reason="needs the real package of 1.12.4 in DBFLEET_LAB_PACKAGES",

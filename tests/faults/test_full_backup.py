@@ -116,7 +116,6 @@ def test_a_backup_leaves_the_other_playbooks_as_they_are(fleet):
     assert len(backups(one)[0]) == 2
 
 
-@pytest.mark.vendor
 @needs("2.3.1", "3.5.2")
 def test_a_one_way_upgrade_takes_a_backup_that_cleanup_removes(fleet):
     one = fleet("--product", "couchdb", "--version", "2.3.1", "--nodes", "1", "--balancers", "0", kind=Cluster)

@@ -70,7 +70,6 @@ def count(influx: Influx, database: str) -> int:
     return sum(len(series["values"]) for series in influx.query("SELECT * FROM room", db=database))
 
 
-@pytest.mark.vendor
 @needs_real_servers
 def test_the_chain_from_1_to_the_latest_2_and_back(fleet: Callable[..., Fleet]) -> None:
     one = start(fleet, V1)
@@ -122,7 +121,6 @@ def test_the_chain_from_1_to_the_latest_2_and_back(fleet: Callable[..., Fleet]) 
     assert collector.lost() == []
 
 
-@pytest.mark.vendor
 @needs_real_servers
 def test_a_deleted_field_does_not_return_and_hide_a_tag(fleet: Callable[..., Fleet]) -> None:
     """2.x does not log the name of a deleted measurement, and its service never stops cleanly."""

@@ -21,7 +21,7 @@ from dbfleet_lab.containers import keys
 from dbfleet_lab.packaging.influxdb2_packages import NEW
 from dbfleet_lab.provisioning.influxdb import CONFIG, STORAGE, TLS_FOLDER
 
-pytestmark = [pytest.mark.vendor, needs_real_servers]
+pytestmark = needs_real_servers
 
 HOUR = 3600 * 10**9
 DAY = 24 * HOUR

@@ -16,7 +16,15 @@ import pytest
 import test_archives as archives
 import yaml
 from runs import Run
-from test_influxdb_to_enterprise import ADMIN, Cluster, Server, load_production, production_server, real_server
+from test_influxdb_to_enterprise import (
+    ADMIN,
+    Cluster,
+    Server,
+    load_production,
+    needs_real_cluster,
+    production_server,
+    real_server,
+)
 from triggers import kill_at, step
 
 from dbfleet_lab.cache import Cache
@@ -65,6 +73,7 @@ def verified(run: Run, status: str = "done") -> None:
     assert not run.exposed(LICENSE)
 
 
+@needs_real_cluster
 def test_production_data_joins_and_rolls_back(fleet: Callable[..., Any]) -> None:
     server, model = production_server(fleet)
     files, before = prepare(server), copy.deepcopy(model)
@@ -123,6 +132,7 @@ def enlarged_cluster(server: Server) -> Cluster:
     return replace(server.cluster, inventory=path, count=100, variables=server.variables)
 
 
+@needs_real_cluster
 @pytest.mark.skipif("DBFLEET_BINARIES" not in os.environ, reason="needs real servers in DBFLEET_BINARIES")
 @pytest.mark.parametrize("install", INSTALLS)
 def test_an_archive_replaces_each_kind_of_install_and_rolls_back(fleet, tmp_path, install) -> None:

@@ -187,10 +187,14 @@ def test_a_damaged_shard_stops_the_source_only_if_accepted(server: Server) -> No
 ENABLE_AUTH = "echo INFLUXDB_HTTP_AUTH_ENABLED=true >> /etc/default/influxdb; systemctl restart influxdb"
 
 
+needs_real_cluster = pytest.mark.skipif(
+    "1.2.0" not in vendor_packages.versions("influxdb-data"),
+    reason="needs real packages of InfluxDB Cluster in DBFLEET_LAB_PACKAGES",
+)
+
+
 def real_server(fleet: Callable[..., Any], *options: str) -> Server:
     """Start real servers with authentication. The password of the cluster's administrator is also the name of a database."""
-    if "1.2.0" not in vendor_packages.versions("influxdb-data"):
-        pytest.skip("needs real packages of InfluxDB Cluster in DBFLEET_LAB_PACKAGES")
     root = ("root", production.TELEMETRY)
     login = {"influxdb_enterprise_admin_user": root[0], "influxdb_enterprise_admin_password": root[1]}
     server = fleet(*options, "--prefix", "old", "--data", "none", kind=Server, **login)
@@ -214,6 +218,7 @@ def production_server(fleet: Callable[..., Any]) -> tuple[Server, Model]:
     return server, load_production(server)
 
 
+@needs_real_cluster
 def test_production_data_with_authentication_and_a_client_that_switches(fleet: Callable[..., Any]) -> None:
     """No user's password is given."""
     server, model = production_server(fleet)

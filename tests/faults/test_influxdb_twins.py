@@ -31,7 +31,7 @@ from dbfleet_lab.loopback.influxd import Influxd
 from dbfleet_lab.loopback.influxd2 import Influxd2
 from dbfleet_lab.packaging import vendor_packages
 
-pytestmark = [pytest.mark.vendor, needs_real_servers]
+pytestmark = needs_real_servers
 
 VERSIONS = {"v1": ("influxdb", "1.8.10", "1.12.4"), "v2": ("influxdb2", "2.7.12", "2.9.1")}
 SWAPS = (

@@ -19,12 +19,9 @@ from dbfleet_lab.shell import wait_until
 NEW = "1.12.4"
 PACKAGES = {one.version: one.file for one in vendor_packages.packages() if one.product == "influxdb"}
 
-pytestmark = [
-    pytest.mark.vendor,
-    pytest.mark.skipif(
-        not {V1, NEW} <= set(PACKAGES), reason=f"needs the real packages of {V1} and {NEW} in DBFLEET_LAB_PACKAGES"
-    ),
-]
+pytestmark = pytest.mark.skipif(
+    not {V1, NEW} <= set(PACKAGES), reason=f"needs the real packages of {V1} and {NEW} in DBFLEET_LAB_PACKAGES"
+)
 
 CERTIFICATES = """
 openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=home -keyout ca.key -out ca.pem

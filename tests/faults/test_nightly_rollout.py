@@ -30,7 +30,7 @@ needs_influxdb = pytest.mark.skipif(
     not {OLD, NEW} <= set(vendor_packages.versions("influxdb")),
     reason="needs InfluxData's packages in DBFLEET_LAB_PACKAGES",
 )
-pytestmark = [pytest.mark.vendor, needs_influxdb, needs(LAST)]
+pytestmark = [needs_influxdb, needs(LAST)]
 PAGE = (TESTS.parent / "docs" / "pipelines.md").read_text(encoding="utf-8")
 [SETTINGS] = re.findall(r"(?s)```yaml\n(.*?)```", PAGE)
 LONGEST_RUN = 3600

@@ -24,7 +24,7 @@ from dbfleet_lab.packaging import vendor_packages
 from dbfleet_lab.provisioning.influxdb import CONFIG
 from dbfleet_lab.shell import wait_until
 
-pytestmark = [pytest.mark.vendor, needs_real_servers]
+pytestmark = needs_real_servers
 
 
 def import_routes():

@@ -25,13 +25,10 @@ from dbfleet_lab.datasets.influxdb_legacy_fixture import END
 from dbfleet_lab.packaging import vendor_packages
 from dbfleet_lab.shell import wait_until
 
-pytestmark = [
-    pytest.mark.vendor,
-    pytest.mark.skipif(
-        not {OLD, NEW} <= set(vendor_packages.versions("influxdb_legacy")),
-        reason=f"needs real packages of {OLD} and {NEW} in DBFLEET_LAB_PACKAGES",
-    ),
-]
+pytestmark = pytest.mark.skipif(
+    not {OLD, NEW} <= set(vendor_packages.versions("influxdb_legacy")),
+    reason=f"needs real packages of {OLD} and {NEW} in DBFLEET_LAB_PACKAGES",
+)
 
 BATCH = 200
 UP_TO_THE_STOP = (

@@ -27,7 +27,7 @@ from dbfleet_lab.clients.couch_load import Load
 from dbfleet_lab.clients.influxdb_load import Writer
 from dbfleet_lab.shell import wait_until
 
-pytestmark = [pytest.mark.vendor, needs_influxdb]
+pytestmark = needs_influxdb
 
 INFLUX_CANARIES = ("influx1", "influx2")
 COUCH_CANARIES = ("db1", "other1")

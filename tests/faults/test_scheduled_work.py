@@ -20,7 +20,7 @@ from dbfleet_lab.clients import influxdb2_api as api
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
 from dbfleet_lab.shell import wait_until
 
-pytestmark = [pytest.mark.vendor, needs_real_servers]
+pytestmark = needs_real_servers
 
 STEP = 4
 DELAY = {"influxdb_catch_up_delay": 12}

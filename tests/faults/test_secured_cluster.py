@@ -28,13 +28,10 @@ from dbfleet_lab.containers import keys
 from dbfleet_lab.packaging import packages, vendor_packages
 from dbfleet_lab.provisioning.influxdb import TLS_FOLDER
 
-pytestmark = [
-    pytest.mark.vendor,
-    pytest.mark.skipif(
-        "1.2.0" not in vendor_packages.versions("influxdb-data"),
-        reason="needs real packages of InfluxDB Cluster in DBFLEET_LAB_PACKAGES",
-    ),
-]
+pytestmark = pytest.mark.skipif(
+    "1.2.0" not in vendor_packages.versions("influxdb-data"),
+    reason="needs real packages of InfluxDB Cluster in DBFLEET_LAB_PACKAGES",
+)
 
 ROOT, SECRET, INTERNAL = ("root", "of-the-cluster"), "signs-tokens", "between-nodes"
 CA = keys.ca_certificate(Cache.of_user())

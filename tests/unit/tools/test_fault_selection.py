@@ -28,6 +28,17 @@ def test(number, host):
         os._exit(9)
     assert os.environ.get("FAIL") != str(number)
 """
+SUITE_WITH_SKIPS = """
+import pytest
+
+@pytest.mark.skipif(False, reason="needs Apache's packages in DBFLEET_LAB_PACKAGES")
+def test_real():
+    print("ran<1>")
+
+@pytest.mark.skipif(False, reason="recorded with the lab's own packages")
+def test_lab():
+    print("ran<2>")
+"""
 
 
 @pytest.fixture
@@ -44,6 +55,11 @@ def run(tmp_path):
         return [int(number) for number in re.findall(r"ran<(\d)>", done.stdout)]
 
     return numbers
+
+
+def test_a_test_that_needs_the_vendors_packages_gets_their_mark(run, tmp_path):
+    (tmp_path / "test_suite.py").write_text(SUITE_WITH_SKIPS)
+    assert run("-m", "vendor") == [1]
 
 
 def test_each_test_is_in_one_shard(run):
