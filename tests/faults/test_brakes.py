@@ -6,7 +6,6 @@
 
 import json
 
-import pytest
 from conftest import packages
 from test_nightly_rollout import NEW, OLD, needs_influxdb
 

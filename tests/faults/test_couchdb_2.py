@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import pytest
 from test_cloudant_db import Start
 from test_couchdb_lockout import needs
 from test_couchdb_service import LAST, logs_in, passed, sign_up, start, upgrade

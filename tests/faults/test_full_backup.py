@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import json
 
-import pytest
 from test_cloudant_db import NEW, OLD, Cluster, package
 from test_couchdb_lockout import needs
 

@@ -9,7 +9,6 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
-import pytest
 from conftest import Fleet
 from influxdb2_fleet import ACCEPTED, NODE, V1, needs_real_servers, start, verified
 from runs import FindingId, Run, phrase

@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-import pytest
 from conftest import Fleet, packages
 from influxdb2_fleet import ACCEPTED, NODE, SETUP, V1, Fleet2, needs_real_servers, verified
 from runs import FindingId
