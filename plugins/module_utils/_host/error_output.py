@@ -71,9 +71,9 @@ def error_line(lines):
         if CRASH.match(line):
             return _crash_reason(lines, number)[:MAX_LENGTH]
     for pattern in ERROR_PATTERNS:
-        for line in lines:
+        for number, line in enumerate(lines):
             if pattern.search(line):
-                return line.strip()[:MAX_LENGTH]
+                return _with_continuation(lines, number)[:MAX_LENGTH]
     return ""
 
 
@@ -84,6 +84,16 @@ def failure_text(result):
     if not lines:
         return "no message"
     return error_line(lines) or lines[-1].strip()[:MAX_LENGTH]
+
+
+def _with_continuation(lines, number):
+    # type: (List[str], int) -> str
+    """Return a line, with the indented line that follows its colon. CouchDB logs the cause of a failed start that way."""
+    line = lines[number].strip()
+    is_indented_next = number + 1 < len(lines) and lines[number + 1][0].isspace()
+    if line.endswith(":") and is_indented_next:
+        return line + " " + lines[number + 1].strip()
+    return line
 
 
 def _crash_reason(lines, number):

@@ -114,6 +114,8 @@ RAFT = "run: create server: detected /var/lib/influxdb/meta/raft.db. To proceed,
 STARTING = 'ts=2026-12-17T19:26:53.077783Z lvl=info msg="InfluxDB starting" log_id=17DNO_aG000 version=1.8.10'
 HARMLESS = 'ts=2026-12-17T19:26:53.1Z lvl=info msg="Failed to delete expired shard group; continuing" service=retention'
 KEYWORD = "[ALERT]    (1) : config : parsing [/etc/haproxy/haproxy.cfg:2] : unknown keyword 'foo' in 'global' section"
+HEADING = "[error] 2027-01-04T11:09:54.868208Z nonode@nohost <0.225.0> -------- Error starting Apache CouchDB:"
+TERM = '{error,{shutdown,{failed_to_start_child,uuids,{bad_return_value,{unknown_uuid_algorithm,"uuid_v7"}}}}}'
 
 
 @pytest.mark.parametrize(
@@ -147,6 +149,10 @@ KEYWORD = "[ALERT]    (1) : config : parsing [/etc/haproxy/haproxy.cfg:2] : unkn
             ],
             "No Admin Account Found, aborting startup.",
         ),
+        ([HEADING, "", "    " + TERM, "", "[error] a consequence"], HEADING + " " + TERM),
+        ([HEADING, "[info] another entry"], HEADING),
+        ([HEADING], HEADING),
+        ([BUSY, "  an indented line"], BUSY),
         ([STARTING, ""], ""),
         ([], ""),
         (["error: " + "x" * 9999], ("error: " + "x" * 9999)[:MAX_LENGTH]),
