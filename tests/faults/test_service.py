@@ -213,12 +213,15 @@ def test_what_only_the_newer_version_can_do(fleet):
     messages = " ".join(finding["message"] for finding in refused.nodes["influx1"]["findings"])
     assert "undefined function count_hll" in messages and "future_write_limit: 1h0m0s" in messages, refused.text
     assert one.version("influx1") == "1.12.4"
+    # The log still has the statement with FUTURE LIMIT after its database is dropped.
+    assert "found FUTURE" in messages
+    accepted = ["trial-queries"]
 
     # The start script of 1.8 cannot parse this address, and waits forever.
     one.sh("influx1", f"{QUERY}'q=DROP DATABASE new'")
     set_http(one, 'bind-address = "[::]:8086"')
     with one.writer("influx1") as writer:
-        failed = roll_back(one)
+        failed = roll_back(one, fleet_accept=accepted)
     assert (failed.statuses(), swap(one)["outcome"]) == ({"influx1": "rollback_failed"}, "swapped"), failed.text
     assert (one.version("influx1"), one.sh("influx1", "systemctl is-active influxdb"), writer.lost()) == (
         "1.12.4",
@@ -226,5 +229,5 @@ def test_what_only_the_newer_version_can_do(fleet):
         [],
     )
     one.sh("influx1", f"sed -i '/::.:8086/d' {CONFIG}; {RESTART}")
-    back = roll_back(one)
+    back = roll_back(one, fleet_accept=accepted)
     assert (back.code, back.nodes["influx1"]["data"], one.version("influx1")) == (0, "same", "1.8.10"), back.text
