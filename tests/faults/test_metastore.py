@@ -16,7 +16,7 @@ from swaps import SwapStep, act_in_swap, kill_run_and_swap
 from triggers import SWAP, kill_at, step
 
 from dbfleet_lab.clients.influxdb_api import Influx
-from dbfleet_lab.shell import PATIENCE
+from dbfleet_lab.shell import PATIENCE, wait_until
 
 RECORDED = ("--version", "0.11.1", "--data", "recorded")
 
@@ -104,11 +104,10 @@ def rows(fleet: Fleet) -> dict[str, list[str]]:
 
 
 def settle(fleet: Fleet) -> None:
-    """Wait for the server's own database, which it makes some seconds after its start: a change of the metadata as any other."""
-    end = time.monotonic() + PATIENCE
-    while '["_internal"]' not in json.dumps(ask(fleet, "SHOW DATABASES")).replace("\\", ""):
-        assert time.monotonic() < end
-        time.sleep(0.2)
+    """Wait for the server's first statistics, 10 to 20 seconds after its start. Their new shard changes the metadata."""
+    query = "SELECT Alloc FROM _internal.monitor.runtime WHERE time > now() - 1h LIMIT 1"
+    request = f"curl -sG http://127.0.0.1:8086/query --data-urlencode 'q={query}'"
+    wait_until("the server has stored statistics", lambda: '"series"' in fleet.sh("influx1", request))
 
 
 def shard_files(fleet: Fleet) -> str:
