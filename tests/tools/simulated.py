@@ -15,14 +15,26 @@ from pathlib import Path
 
 import user
 
+CARRIES = "carries_phase_start=True"
+
 
 def install(core: str, program: str) -> user.Installation:
     """Install the collection with the simulated role."""
     installation = user.install(core, f"simulated-{program}")
-    role = next(installation.folder.glob("**/dbfleet/upgrade/roles/influxdb"))
+    collection = next(installation.folder.glob("**/dbfleet/upgrade"))
+    role = collection / "roles" / "influxdb"
     shutil.rmtree(role)
     shutil.copytree(Path(__file__).parent / "simulated_role", role)
+    _let_the_engine_start_phases(collection)
     return installation
+
+
+def _let_the_engine_start_phases(collection: Path) -> None:
+    """The real role's steps write the start of a phase to the journal. The simulated role has none of them."""
+    product = collection / "plugins" / "plugin_utils" / "_products" / "influxdb" / "product.py"
+    source = product.read_text(encoding="utf-8")
+    assert CARRIES in source
+    product.write_text(source.replace(CARRIES, "carries_phase_start=False"), encoding="utf-8")
 
 
 def inventory(directory: Path, hosts: dict[str, dict]) -> Path:
