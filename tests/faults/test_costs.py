@@ -68,9 +68,13 @@ def haproxy(fleet, _request):
     return balancers.upgrade(balancers.start(fleet))
 
 
+def is_poll(module):
+    return module["calls"] in POLLS or module["is_continuation"] or module["is_repeated"]
+
+
 def cost_of(run):
     """Return the figures of the whole run, and the calls of its first node."""
-    modules = [one for one in run.log.events("module") if one["calls"] not in POLLS and not one["is_continuation"]]
+    modules = [one for one in run.log.events("module") if not is_poll(one)]
     first_node = min(one["node"] for one in modules)
     calls = [" ".join([one["name"], *one["calls"]]) for one in modules if one["node"] == first_node]
     return {

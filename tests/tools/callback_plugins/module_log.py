@@ -21,6 +21,16 @@ description: Appends the name and the size of each payload to E(DBFLEET_RUN_LOG)
 """
 
 _configure_module = ActionBase._configure_module
+_requests_of_task: list[str] = []
+"""Each task runs in a process of its own."""
+
+
+def _is_repeated(action: ActionBase, module_name: str, module_args: dict[str, Any]) -> bool:
+    """Return whether the task has just sent the same request to the same host, as a poll does."""
+    request = repr((action._task.delegate_to, module_name, module_args))
+    is_repeated = _requests_of_task[-1:] == [request]
+    _requests_of_task.append(request)
+    return is_repeated
 
 
 def _configure_and_log(action: ActionBase, module_name: str, module_args: dict[str, Any], task_vars: Any) -> Any:
@@ -34,6 +44,7 @@ def _configure_and_log(action: ActionBase, module_name: str, module_args: dict[s
         "node": task_vars["inventory_hostname"],
         "calls": [call["module"] for call in calls],
         "is_continuation": any(call["arguments"].get("resume") for call in calls),
+        "is_repeated": _is_repeated(action, module_name, module_args),
         "bytes": len(payload),
     }
     with open(os.environ["DBFLEET_RUN_LOG"], "a", encoding="utf-8") as log:
