@@ -105,9 +105,9 @@ def rows(fleet: Fleet) -> dict[str, list[str]]:
 
 def settle(fleet: Fleet) -> None:
     """Wait for the server's first statistics, 10 to 20 seconds after its start. Their new shard changes the metadata."""
-    query = "SELECT Alloc FROM _internal.monitor.runtime WHERE time > now() - 1h LIMIT 1"
-    request = f"curl -sG http://127.0.0.1:8086/query --data-urlencode 'q={query}'"
-    wait_until("the server has stored statistics", lambda: '"series"' in fleet.sh("influx1", request))
+    # Repeated queries would count as a client in the server's log.
+    find_shard = "find /var/lib/influxdb/data -path '*/_internal/monitor/*'"
+    wait_until("the server has stored statistics", lambda: bool(fleet.sh("influx1", find_shard)))
 
 
 def shard_files(fleet: Fleet) -> str:
