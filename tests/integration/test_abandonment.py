@@ -61,14 +61,14 @@ def record_requests(patch, port, file):
 
 def shape_of(request):
     """Return the words of a request, without names, numbers and repetitions."""
-    line, _, rest = request.partition("\r\n")
+    line, _separator, rest = request.partition("\r\n")
     text = unquote_plus(line + rest.partition("\r\n\r\n")[2])
     return frozenset(re.findall(r"\b[A-Za-z_]{3,}\b|[*~]", text))
 
 
 def kinds_of(request):
-    method, target, _ = request.split(" ", 2)
-    path, _, query = target.partition("?")
+    method, target, _rest = request.split(" ", 2)
+    path, _separator, query = target.partition("?")
     if path == "/query":
         [text] = parse_qs(query or request.partition("\r\n\r\n")[2])["q"]
         return {kind.name for kind in live.admit(text, is_backfill=True)}

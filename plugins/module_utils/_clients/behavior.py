@@ -97,7 +97,7 @@ class BackAcross(Across):
 
     def includes(self, source, target):
         # type: (Sequence[int], Sequence[int]) -> bool
-        return super(BackAcross, self).includes(target, source)
+        return super(BackAcross, self).includes(source=target, target=source)
 
 
 class Row(object):

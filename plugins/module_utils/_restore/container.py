@@ -40,10 +40,10 @@ from .._swap.control import SELINUX
 from .._swap.journal import Store
 from .._swap.node import node_from
 from . import listing
-from .bar import NoBar
 from .host import Host, swap_options
 from .products import IN_CONTAINERS
 from .record import Record
+from .start_bar import NoBar
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
@@ -102,7 +102,7 @@ class ContainerHost(Host):
         super(ContainerHost, self).__init__(manifest, node, state_dir)
         self.product = IN_CONTAINERS[manifest["product"]](manifest, node, state_dir)
         if not self._unit:
-            self.bar = NoBar()
+            self.start_bar = NoBar()
 
     # The backup, in its own directory or in the workspace
 
@@ -163,7 +163,7 @@ class ContainerHost(Host):
     def untouched_files(self):
         # type: () -> List[str]
         definition = [self._real_path(path) for path in self._model_in(self._workspace)["files"]]
-        return self.bar.files() + definition + [view.DIRECTORY]
+        return self.start_bar.files() + definition + [view.DIRECTORY]
 
     def _real_path(self, path):
         # type: (str) -> str
@@ -323,7 +323,7 @@ class ContainerHost(Host):
         self.control.hooks = self.product.stop_hooks()
         if self._unit or self.container.server():
             self.control.stop()
-        self.bar.close()
+        self.start_bar.close()
         self.node.service.reload()
 
         self._provide()

@@ -27,8 +27,8 @@ from .._swap.node import node_from
 from .._swap.service_state import is_persistent, ownerships, restore_enablement
 from .._swap.starting import Starting
 from . import obstacles
-from .bar import ScriptBar, UnitBar
 from .products import PRODUCTS, Product
+from .start_bar import ScriptBar, UnitBar
 
 try:
     from typing import Any, Callable, Dict, Iterable, List, Tuple  # noqa: F401 (read by type comments)
@@ -72,9 +72,9 @@ class Host(object):
         self._binary = manifest["server"].get("binary")
         self._drop_ins = service.DROP_INS.format("/etc", service.unit_name(node.service.name))
         self._owners = {}  # type: Dict[Tuple[int, int], Tuple[int, int]]
-        self.bar = UnitBar(self._drop_ins)  # type: Any
+        self.start_bar = UnitBar(self._drop_ins)  # type: Any
         if isinstance(node.service, service.Sysv):
-            self.bar = ScriptBar("/etc/init.d/" + node.service.name)
+            self.start_bar = ScriptBar("/etc/init.d/" + node.service.name)
 
     # Inspection
 
@@ -141,7 +141,7 @@ class Host(object):
     def untouched_files(self):
         # type: () -> List[str]
         """Return the paths that the restore of the configuration must leave alone."""
-        return list(self.bar.files())
+        return list(self.start_bar.files())
 
     def base_of(self, place, works_inside):
         # type: (Any, bool) -> str
@@ -246,7 +246,7 @@ class Host(object):
         # type: (str, str, Dict[str, Any]) -> None
         if self._binary and not os.path.exists(self._binary):
             _write_placeholder(links.resolve(self._binary))
-        self.bar.close()
+        self.start_bar.close()
         self.node.packages.restore_links()
         try:
             with self.product.installing(former["answers"]):
@@ -256,12 +256,12 @@ class Host(object):
             raise error.with_facts(**dict(error.facts, reason="package"))
         finally:
             self.control.stop_again()
-            self.bar.close()
+            self.start_bar.close()
 
     def restore_service(self, former):
         # type: (Dict[str, Any]) -> None
         """Undo what package scripts did to the service, apart from its files."""
-        self.bar.close()
+        self.start_bar.close()
         self.node.service.reload()
         is_known = former["enabled"] is not None  # a rebuilt host had no unit
         restore_enablement(self.node.service, former if is_known else self.manifest["server"])
@@ -276,13 +276,13 @@ class Host(object):
         """Stop the server, whatever its state, and keep it from starting until start()."""
         self.control.hooks = self.product.stop_hooks()
         self.control.stop()
-        self.bar.close()
+        self.start_bar.close()
         self.node.service.reload()
 
     def resume(self, former):
         # type: (Dict[str, Any]) -> None
         """Undo stop() for a server that did not respond before, so that no response can be awaited."""
-        self.bar.open()
+        self.start_bar.open()
         self.node.service.reload()
         if former["running"]:
             self.control.start()
@@ -294,7 +294,7 @@ class Host(object):
         paths: those that were replaced.
         """
         manager = self.node.service
-        self.bar.open()
+        self.start_bar.open()
         manager.extend_start_timeout()
         manager.reload()
         try:

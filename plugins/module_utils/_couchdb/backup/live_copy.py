@@ -81,6 +81,8 @@ def _walk(directory, on_file, parents=()):
             names.append(name)
     yield directory, names
     for path in subdirectories:
+        # Python 2.7 has no yield from, and older versions of pylint lack the rule.
+        # pylint: disable-next=unknown-option-value,use-yield-from
         for entry in _walk(path, on_file, parents + (real_path,)):
             yield entry
 

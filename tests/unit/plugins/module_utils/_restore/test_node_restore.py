@@ -32,9 +32,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import (
     preparation,
     record,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.bar import ScriptBar, UnitBar
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.call import Call
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products import InfluxDB, Product
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.start_bar import ScriptBar, UnitBar
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.interruption import contents, each_kill
 
 OLD = {"data/a/1": b"old 1", "data/b/2": b"old 2", "db.sqlite": b"old", "etc/local.ini": b"old"}
@@ -79,7 +79,7 @@ class Server(host.Host):
         self.root = top.mkdir("root")
         self.state = top.mkdir("state")
         self.node = Anything()
-        self.bar = UnitBar(str(self.root / "etc/unit.d"))
+        self.start_bar = UnitBar(str(self.root / "etc/unit.d"))
         self.members = list(members)
         self.fails = ""
         self.starts = 0
@@ -154,7 +154,7 @@ class Server(host.Host):
 
     def boot(self):
         """Start unless barred. No version may ever see anything but all of its own files."""
-        self.is_running = not os.path.exists(self.bar.files()[0])
+        self.is_running = not os.path.exists(self.start_bar.files()[0])
         if self.is_running:
             seen = {path: content for path, content in self.files().items() if "unit.d" not in path}
             assert seen == (OLD if self.version == "1" else NEW)
@@ -205,14 +205,14 @@ class Server(host.Host):
 
     def stop(self):
         self.is_running = False
-        self.bar.close()
+        self.start_bar.close()
 
     def resume(self, former):
-        self.bar.open()
+        self.start_bar.open()
         self.boot()
 
     def start(self, probe, paths, on_progress):
-        self.bar.open()
+        self.start_bar.open()
         if self.fails == "start" and self.version == "1":
             raise FleetError("the service failed", reason="start")
         self.starts += 1

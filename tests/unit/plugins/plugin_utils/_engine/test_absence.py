@@ -89,7 +89,9 @@ def named(directory, under_way=(), **hosts):
     return absent_nodes.for_report(fleet, plan, under_way)
 
 
-def write_report(directory, entry=ENTRY):
+def write_report(directory, entry=None):
+    if entry is None:
+        entry = ENTRY
     (directory / "report.json").write_text(json.dumps({"run": {"id": "20300101T020000Z-1", "out_of_service": [entry]}}))
 
 

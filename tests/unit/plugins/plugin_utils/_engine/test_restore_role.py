@@ -79,8 +79,10 @@ class Cluster:
             raise KilledError
         return {"changed": True}
 
-    def run(self, selected=HOSTS, inventory=HOSTS, check_mode=False, **settings):
+    def run(self, selected=None, inventory=None, check_mode=False, **settings):
         """Return each selected node's cause of failure, or else its status."""
+        selected = HOSTS if selected is None else selected
+        inventory = HOSTS if inventory is None else inventory
         run = {"fleet_asked_hosts": selected, "fleet_settings": {"plan_only": False}}
         others = {name: {"fleet_cluster": "east"} for name in inventory}
         settings = {"fleet_accept": ["restore-replaces"], "groups": {"all": inventory}, **settings}

@@ -28,7 +28,9 @@ PASSED = {"problem": "", "version": "1.8.10", "comparison": SAME, "findings": []
 COPIED = {"path": "/backup"}
 
 
-def server(node=None, trial=PASSED, **variables):
+def server(node=None, trial=None, **variables):
+    if trial is None:
+        trial = PASSED
     known = {"influxdb2_node": {**NODE, **(node or {})}, "fleet_old_package": {"path": "/old.deb"}}
     db, _modules = scripted(InfluxDB2, {"influxdb_trial": [trial, {}]}, **known, **variables)
     return db
