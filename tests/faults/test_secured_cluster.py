@@ -13,25 +13,21 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-import pytest
 from conftest import TESTS, Fleet
 from runs import Run
 from test_influxdb_enterprise import DATA, METAS, NEW, OLD, Cluster
 from test_influxdb_join import add_names, verified
-from test_influxdb_to_enterprise import ADMIN, Server
+from test_influxdb_to_enterprise import ADMIN, Server, needs_real_cluster
 from triggers import is_in, step
 
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.clients.influxdb_load import Writer
 from dbfleet_lab.containers import keys
-from dbfleet_lab.packaging import packages, vendor_packages
+from dbfleet_lab.packaging import packages
 from dbfleet_lab.provisioning.influxdb import TLS_FOLDER
 
-pytestmark = pytest.mark.skipif(
-    "1.2.0" not in vendor_packages.versions("influxdb-data"),
-    reason="needs real packages of InfluxDB Cluster in DBFLEET_LAB_PACKAGES",
-)
+pytestmark = needs_real_cluster
 
 ROOT, SECRET, INTERNAL = ("root", "of-the-cluster"), "signs-tokens", "between-nodes"
 CA = keys.ca_certificate(Cache.of_user())
