@@ -105,7 +105,7 @@ def test_a_short_history(fleet: Start, setup: str) -> None:
     play(fleet, setup, SHORT[setup], always_status=False)
 
 
-@pytest.mark.parametrize("setup", SETUPS)
+@pytest.mark.parametrize("setup", ["inmem", pytest.param("tsi1", marks=pytest.mark.vendor), "v2", "single", "cluster"])
 @pytest.mark.parametrize("seed", range(int(FIRST_SEED), int(LAST_SEED or FIRST_SEED) + 1))
 def test_a_seeded_history(fleet: Start, setup: str, seed: int) -> None:
     kind, nodes, _options = SETUPS[setup]
