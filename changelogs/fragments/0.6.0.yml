@@ -82,8 +82,8 @@ bugfixes:
   - A retry or a later run continues the soak time, and watches the canaries of earlier runs.
   - "``fleet_rollback_run`` also undoes an interrupted upgrade that the named run has verified and reported as done."
   - A query that has failed in the trial is still reported if a later one ends the trial.
-  - cloudant_sync, cloudant_security_sync, cloudant_db - one unanswered request to a member that is up no longer leaves a node in
-    maintenance mode. It is repeated for 90 seconds.
+  - cloudant_sync, cloudant_security_sync, cloudant_copies_info, cloudant_db - one unanswered request to a member that is up no longer
+    leaves a node in maintenance mode. It is repeated for 90 seconds.
   - The error of a CouchDB that does not start quotes the cause from its log, and not only the heading above it.
   - One request that times out no longer fails the comparison of the service after a change.
   - cloudant_sync, cloudant_db - the catch-up ends under steady writes on a slow cluster. Pending replication jobs no longer delay it.

@@ -34,6 +34,7 @@ options:
     version_added: 0.5.0
 notes:
   - Makes three requests for each copy and about eight for the node, one after the other.
+  - A request that times out is repeated for 90 seconds, as long as the node responds to C(/_up).
   - Proxies and C(.netrc) named by the environment are not used.
 seealso:
   - module: dbfleet.upgrade.cloudant_sync

@@ -8,8 +8,12 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import time
+
 from .._couchdb.api.client import connect_locally
 from .._couchdb.node.copies import ARGUMENTS, record
+from .._couchdb.node.stalled_logins import PatientClient
+from .._host.job import monotonic
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -21,4 +25,5 @@ SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
 
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return {"changed": False, "copies": record(connect_locally(params), params)}
+    client = PatientClient(connect_locally(params), monotonic, time.sleep)
+    return {"changed": False, "copies": record(client, params)}

@@ -69,24 +69,36 @@ class PatientClient(object):
     def _repeat(self, request, *arguments, **options):
         # type: (Callable[..., Any], Any, Any) -> Any
         deadline = self._clock() + DROP_LIMIT
-        while self._clock() < deadline:
+        while True:
             try:
                 return request(*arguments, **options)
             except FleetError as error:
                 if not self._is_stall(error):
                     raise
+                if self._clock() >= deadline:
+                    raise self._final_error(error)
             self._sleep(PAUSE)
-        raise stalled(self._client.url)
 
     def _is_stall(self, error):
         # type: (FleetError) -> bool
         """Return whether a request got no response although its server is up."""
         if error.facts.get("reason") != "unreachable":
             return False
-        # Before 3.0, shards are read on another port, which may just be closed.
-        if not error.problem.startswith(self._client.url + " "):
+        if self._is_of_node_local_port(error) and "timed out" not in error.problem:  # the port is closed
             return False
         return bool(self._client.responds())
+
+    def _final_error(self, error):
+        # type: (FleetError) -> FleetError
+        """Return the error for a stall that has lasted. The node-local port does not depend on other members."""
+        if self._is_of_node_local_port(error):
+            return error
+        return stalled(self._client.url)
+
+    def _is_of_node_local_port(self, error):
+        # type: (FleetError) -> bool
+        """Before 3.0, shards are read on a port of their own."""
+        return not error.problem.startswith(self._client.url + " ")
 
 
 def stalled(url):

@@ -12,6 +12,7 @@ import threading
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import stalled_logins
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import cloudant_copies_info
 
@@ -55,6 +56,10 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
         path = self.path.partition("?")[0]
         self.server.asked.append(path)
+        if path in self.server.ignored_once:
+            self.server.ignored_once.remove(path)
+            self.rfile.read()  # until the client gives up
+            return
         code, found = 404, {"error": "not_found", "reason": "missing"}
         if path in self.server.answers:
             code, found = 200, self.server.answers[path]
@@ -73,6 +78,7 @@ class Handler(BaseHTTPRequestHandler):
 def serve(answers):
     server = HTTPServer(("127.0.0.1", 0), Handler)
     server.answers, server.asked = answers, []
+    server.ignored_once = []
     server.thread = threading.Thread(target=server.serve_forever, args=(0.01,))
     server.thread.start()
     return server
@@ -121,6 +127,14 @@ def test_a_node_is_recorded_from_both_its_ports(servers):
     assert set(servers[0].asked) == set(CLUSTERED)
     # As Apache CouchDB calls the maps, then as Cloudant Local does.
     assert servers[1].asked == ["/_dbs/_all_docs", "/dbs/_all_docs", PATH, PATH + "/_local_docs", PATH + "/_changes"]
+
+
+@pytest.mark.parametrize("port, path", [(0, "/_membership"), (1, PATH)], ids=["clustered", "node-local"])
+def test_an_unanswered_request_is_repeated(servers, monkeypatch, port, path):
+    monkeypatch.setattr(stalled_logins, "PAUSE", 0)
+    servers[port].ignored_once.append(path)
+    assert list(info(servers, timeout=1)["copies"]["shards"]) == [SHARD]
+    assert not servers[port].ignored_once
 
 
 def test_the_result_has_no_credentials(servers):

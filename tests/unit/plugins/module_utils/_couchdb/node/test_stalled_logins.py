@@ -26,9 +26,10 @@ class SilentMember(object):
 
     url = "http://db1:5984"
 
-    def __init__(self, is_up=True, silent_url=url):
+    def __init__(self, is_up=True, silent_url=url, cause="Read timed out"):
         self.is_up = is_up
         self.silent_url = silent_url
+        self.cause = cause
         self.requests = 0
 
     def responds(self):
@@ -36,7 +37,7 @@ class SilentMember(object):
 
     def time_out(self, *_arguments):
         self.requests += 1
-        raise unreachable(self.silent_url, "Read timed out", "CouchDB")
+        raise unreachable(self.silent_url, self.cause, "CouchDB")
 
     shard_info = node_local = request = time_out
 
@@ -55,18 +56,24 @@ def test_a_read_is_repeated_for_90_seconds(call):
     assert member.requests == 3
 
 
+def test_a_read_of_the_node_local_port_is_repeated_and_its_error_names_that_port():
+    member = SilentMember(silent_url="http://db1:5986")
+    assert failure(member, "shard_info") == "http://db1:5986 does not respond: Read timed out"
+    assert member.requests == 3
+
+
 @pytest.mark.parametrize(
     "member, call",
     [
         (SilentMember(is_up=False), ("shard_info",)),
-        (SilentMember(silent_url="http://db1:5986"), ("shard_info",)),
+        (SilentMember(silent_url="http://db1:5986", cause="[Errno 111] Connection refused"), ("shard_info",)),
         (SilentMember(), ("node_local", "PUT")),
         (SilentMember(), ("request", "GET")),
     ],
-    ids=["frozen", "other port", "write", "any cost"],
+    ids=["frozen", "closed port", "write", "any cost"],
 )
 def test_other_requests_fail_at_once(member, call):
-    assert failure(member, *call) == member.silent_url + " does not respond: Read timed out"
+    assert failure(member, *call) == member.silent_url + " does not respond: " + member.cause
     assert member.requests == 1
 
 
