@@ -220,7 +220,9 @@ def test_a_successor_relabels_after_the_stop_and_keeps_only_a_given_mac_address(
     seen = one.sh(NODE, "cat /srv/seen")
     assert "data:/var/lib/influxdb:rw" in seen and ":Z" not in seen
     described = one.inspect()
-    assert (described["HostConfig"]["Binds"], described["Config"]["Labels"]) == (["data:/var/lib/influxdb:Z"], {})
+    assert described["HostConfig"]["Binds"] == ["data:/var/lib/influxdb:Z"]
+    (image,) = json.loads(one.sh(NODE, f"docker image inspect {NEW}"))
+    assert described["Config"]["Labels"] == (image["Config"].get("Labels") or {})
     stored = json.loads(one.sh(NODE, f"cat /var/lib/docker/containers/{described['Id']}/config.v2.json"))
     desired = {name: network["DesiredMacAddress"] for name, network in stored["NetworkSettings"]["Networks"].items()}
     assert desired == {"n": given, "m": ""}
