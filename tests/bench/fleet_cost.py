@@ -18,10 +18,14 @@ import simulated
 
 SETTINGS = {"fleet_target_version": "1.4.3", "fleet_package": {"repository": "influxdb"}}
 NODE = r"""#!/bin/sh
-arguments=$(grep -a '"state_dir"')
+# A bundle's calls are JSON inside a JSON string, so their quotes are escaped.
+arguments=$(grep -a state_dir | tr -d '\\')
 state_dir=$(expr "$arguments" : '.*"state_dir": "\([^"]*\)')
 test -e "$state_dir/lock" || echo "$arguments" > "$state_dir/lock"
-echo '{"changed": true, "lock": {"run_id": "this"}, "problem": ""}'
+fields='"changed": true, "lock": {"run_id": "this"}, "problem": ""'
+# A bundle has a response for each call, and each call has the key stops_at.
+responses=$(echo "$arguments" | grep -o stops_at | sed "s/.*/{$fields}/" | paste -s -d ,)
+echo "{$fields, \"responses\": [$responses]}"
 """
 
 
