@@ -75,9 +75,9 @@ class PatientClient(object):
             except FleetError as error:
                 if not self._is_stall(error):
                     raise
+                self._sleep(PAUSE)
                 if self._clock() >= deadline:
                     raise self._final_error(error)
-            self._sleep(PAUSE)
 
     def _is_stall(self, error):
         # type: (FleetError) -> bool

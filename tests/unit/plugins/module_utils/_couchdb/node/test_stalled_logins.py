@@ -56,6 +56,15 @@ def test_a_read_is_repeated_for_90_seconds(call):
     assert member.requests == 3
 
 
+def test_no_request_begins_after_a_pause_that_passes_the_limit():
+    member = SilentMember()
+    pauses = []
+    client = PatientClient(member, lambda: member.requests * 44 + sum(pauses), pauses.append)
+    with pytest.raises(FleetError):
+        client.shard_info()
+    assert member.requests == 2
+
+
 def test_a_read_of_the_node_local_port_is_repeated_and_its_error_names_that_port():
     member = SilentMember(silent_url="http://db1:5986")
     assert failure(member, "shard_info") == "http://db1:5986 does not respond: Read timed out"
