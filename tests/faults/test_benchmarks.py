@@ -3,18 +3,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The script that answers for the benchmarks' simulated nodes still satisfies the engine. Nothing is timed."""
 
-import os
-import subprocess
 import sys
 
 import pytest
-from conftest import CORE, TESTS
+from conftest import CORE, TESTS, succeed
 
 
 @pytest.mark.sample
-def test_the_benchmark_of_a_fleet_upgrades_its_nodes():
-    command = [sys.executable, "-B", TESTS / "bench" / "fleet_cost.py", "--core", CORE, "2"]
-    environment = {**os.environ, "PYTHONPATH": str(TESTS / "tools")}
-    result = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=600, check=False)
-    assert result.returncode == 0, result.stderr
-    assert "2 hosts: " in result.stdout
+def test_the_benchmark_of_a_fleet_upgrades_its_nodes(monkeypatch):
+    monkeypatch.setenv("PYTHONPATH", str(TESTS / "tools"))
+    benchmark = [sys.executable, "-B", str(TESTS / "bench" / "fleet_cost.py"), "--core", CORE, "2"]
+    assert "2 hosts: " in succeed(["timeout", "600", *benchmark])
