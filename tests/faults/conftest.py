@@ -95,6 +95,12 @@ class Fleet:
     def hosts(self) -> dict[str, dict[str, Any]]:
         return yaml.safe_load(self.inventory.read_text(encoding="utf-8"))[self.playbook]["hosts"]
 
+    def as_kind(self, kind: type[Fleet], **variables: Any) -> Fleet:
+        """Return the same nodes for the runs of a product that --beside has added."""
+        folder = self.folder / f"{self.name}-{kind.playbook}"
+        folder.mkdir()
+        return kind(self.name, self.inventory, folder, self.core, variables=variables)
+
     def address(self, node: str) -> str:
         return self.hosts[node]["ansible_host"]
 

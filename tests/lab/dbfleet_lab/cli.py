@@ -21,7 +21,7 @@ from dbfleet_lab.containers.node import BARE, NODATA, PRODUCTION, RECORDED, SMAL
 from dbfleet_lab.containers.podman import LABEL, Podman
 from dbfleet_lab.datasets import production
 from dbfleet_lab.packaging import packages
-from dbfleet_lab.provisioning.interface import FleetSpec
+from dbfleet_lab.provisioning.interface import UNTIDINESS, FleetSpec
 from dbfleet_lab.provisioning.registry import DATABASES
 from dbfleet_lab.recording import launcher
 from dbfleet_lab.shell import LabError
@@ -90,6 +90,8 @@ def _up(options: argparse.Namespace) -> None:
         size=options.size,
         indexes=options.index,
         extra_packages=tuple(options.extra.replace(",", " ").split()),
+        beside=options.beside,
+        untidy=options.untidy,
     )
     inventory = FLEETS.up(database, spec, options.inventory)
     print(f"up in {time.monotonic() - start:.1f} s, inventory:", file=sys.stderr)
@@ -165,6 +167,18 @@ def _indexes(text: str) -> tuple[str, ...]:
     return names
 
 
+def _beside(text: str) -> tuple[tuple[str, str], ...]:
+    pairs = [part.partition("=") for part in text.split(",")]
+    return tuple((product, version) for product, _equals, version in pairs)
+
+
+def _untidiness(text: str) -> tuple[str, ...]:
+    kinds = tuple(text.split(","))
+    if not set(kinds) <= set(UNTIDINESS):
+        raise argparse.ArgumentTypeError(f"expected some of {','.join(UNTIDINESS)}, found {text!r}")
+    return kinds
+
+
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="lab", description="Packages, images and fleets of containers to test on.")
     commands = parser.add_subparsers(required=True, metavar="COMMAND")
@@ -218,6 +232,10 @@ def _parser() -> argparse.ArgumentParser:
     up.add_argument(
         "--hardened", choices=["027", "077"], help="use sudo with this umask, and mount /tmp and /var noexec"
     )
+    up.add_argument(
+        "--beside", type=_beside, default=(), metavar="PRODUCT[=V],...", help="further products on each node of couchdb"
+    )
+    up.add_argument("--untidy", type=_untidiness, default=(), metavar="KIND,...", help=", ".join(UNTIDINESS))
     up.add_argument("--prefix", metavar="PREFIX", help="node names are PREFIX1, PREFIX2, ... (influx, db)")
     up.add_argument(
         "--inventory", type=Path, metavar="FILE", help="where to write the inventory (default: in the cache)"

@@ -9,15 +9,17 @@ import re
 import shutil
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 
 from dbfleet_lab.cache import Cache
-from dbfleet_lab.containers import artifacts, engines, hardening, inventory, kernel, keys
+from dbfleet_lab.containers import artifacts, engines, hardening, inventory, kernel, keys, logins
 from dbfleet_lab.containers.images import IMAGES
 from dbfleet_lab.containers.node import BARE, Node
 from dbfleet_lab.containers.podman import Podman
 from dbfleet_lab.packaging import packages
-from dbfleet_lab.provisioning.interface import Database, Fleet, FleetSpec, Product, in_parallel
+from dbfleet_lab.provisioning import beside
+from dbfleet_lab.provisioning.interface import LOGINS, WARNINGS, Database, Fleet, FleetSpec, Product, in_parallel
 from dbfleet_lab.shell import LabError
 
 NAME = re.compile(r"[a-z][a-z0-9-]{0,30}")
@@ -37,12 +39,13 @@ class Fleets:
         _check_name(spec.name)
         _check_name(spec.prefix)
         database.check(spec)
+        beside.check(database, spec)
         privileged = any(IMAGES[image].privileged for image in spec.images)
         if privileged:
             engines.require_allowed()
         products = database.products(spec)
         for product in products:
-            images = {node.image for node in product.nodes(spec)}
+            images = {node.image for node in _nodes(product, spec)}
             for package_set in {packages.package_set(product.name, IMAGES[image].packages) for image in images}:
                 artifacts.build(self.cache, self.podman, [package_set], images)
         with self.cache.lock(f"fleet-{spec.name}"):
@@ -55,14 +58,14 @@ class Fleets:
             fleet = self._boot(spec, products, folder)
             kernel.require_unchanged(folder / KERNEL)
             self.podman.pin_bridge_address()
+            parts = beside.parts(fleet, products)
             if spec.version == BARE:
                 _show_bare(fleet)
             else:
-                for product in products:
-                    product.provision(fleet)
-            if spec.hardened:
-                in_parallel(lambda node: hardening.harden(node, self.podman, spec.hardened), fleet.nodes)
-            text = inventory.render(fleet, products, keys.ssh_key(self.cache))
+                for product, part in parts:
+                    product.provision(part)
+            in_parallel(partial(_set_up_login, fleet), fleet.nodes)
+            text = inventory.render(fleet, parts, keys.ssh_key(self.cache))
             target = inventory_file or folder / "inventory.yml"
             target.parent.mkdir(parents=True, exist_ok=True)
             target.write_text(text, encoding="utf-8")
@@ -91,11 +94,7 @@ class Fleets:
     def _boot(self, spec: FleetSpec, products: Sequence[Product], folder: Path) -> Fleet:
         """Start the nodes of all products and make their names resolvable."""
         key = keys.ssh_key(self.cache).with_suffix(".pub")
-        wanted = [
-            replace(node, needs=node.needs + spec.extra_packages, quick=spec.quick)
-            for product in products
-            for node in product.nodes(spec)
-        ]
+        wanted = [node for product in products for node in _nodes(product, spec)]
         if spec.hardened:
             wanted = [node if node.kind.systemd else replace(node, needs=(*node.needs, "sudo")) for node in wanted]
         if spec.net_admin:
@@ -110,6 +109,25 @@ class Fleets:
         folder = self.cache.root / "fleets" / name
         kernel.require_unchanged(folder / KERNEL)
         shutil.rmtree(folder, ignore_errors=True)
+
+
+def _nodes(product: Product, spec: FleetSpec) -> list[Node]:
+    """Return a product's nodes, with the settings of the whole fleet."""
+    is_unresolvable = WARNINGS in spec.untidy and not product.needs_hostname
+    nodes = [
+        replace(node, needs=node.needs + spec.extra_packages, quick=spec.quick, is_unresolvable=is_unresolvable)
+        for node in product.nodes(spec)
+    ]
+    return [beside.equip(node, spec) for node in nodes]
+
+
+def _set_up_login(fleet: Fleet, node: Node) -> None:
+    if fleet.spec.hardened:
+        hardening.harden(node, fleet.podman, fleet.spec.hardened)
+    if LOGINS in fleet.spec.untidy:
+        logins.add_user(node, fleet.podman, fleet.passwords)
+    if WARNINGS in fleet.spec.untidy:
+        logins.add_warnings(node, fleet.podman)
 
 
 def _show_bare(fleet: Fleet) -> None:

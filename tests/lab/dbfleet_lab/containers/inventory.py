@@ -10,9 +10,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from dbfleet_lab.containers import hardening
+from dbfleet_lab.containers import hardening, logins
 from dbfleet_lab.containers.node import Node
-from dbfleet_lab.provisioning.interface import Fleet, Product
+from dbfleet_lab.provisioning.interface import LOGINS, Fleet, Product
 
 SSH_OPTIONS = (
     "ControlMaster=auto",
@@ -23,10 +23,14 @@ SSH_OPTIONS = (
 )
 
 
-def render(fleet: Fleet, products: Sequence[Product], key: Path) -> str:
-    """Return the inventory's text. It is valid for one start of the fleet, because addresses change."""
+def render(fleet: Fleet, parts: Sequence[tuple[Product, Fleet]], key: Path) -> str:
+    """Return the inventory's text. It is valid for one start of the fleet, because addresses change.
+
+    parts: each product, with the fleet as that product sees it.
+    """
+    has_logins = LOGINS in fleet.spec.untidy
     common = {
-        "ansible_user": "root",
+        **({} if has_logins else {"ansible_user": "root"}),
         "ansible_ssh_private_key_file": str(key),
         "ansible_ssh_args": " ".join(f"-o {option}" for option in SSH_OPTIONS),
         # A new fleet may reuse an old one's addresses, and must not reuse its SSH connections.
@@ -34,17 +38,19 @@ def render(fleet: Fleet, products: Sequence[Product], key: Path) -> str:
         **(hardening.VARIABLES if fleet.spec.hardened else {}),
     }
     tree: dict[str, dict[str, dict[str, Any]]] = {}
-    for product in products:
+    if has_logins:
+        tree["all"] = {"vars": dict(logins.VARIABLES)}
+    for product, part in parts:
         group = tree.setdefault(product.group, {"hosts": {}, "vars": dict(common)})
-        group["hosts"].update(
-            {node.name: _access(node) | product.host_variables(fleet, node) for node in fleet.of(product)}
-        )
-        group["vars"].update(product.variables(fleet))
+        for node in part.of(product):
+            group["hosts"][node.name] = _access(fleet, node) | product.host_variables(part, node)
+        group["vars"].update(product.variables(part))
     return "---\n" + "".join(f"{line}\n" for line in _yaml(tree))
 
 
-def _access(node: Node) -> dict[str, Any]:
-    return {"ansible_host": node.address, "ansible_python_interpreter": node.kind.python}
+def _access(fleet: Fleet, node: Node) -> dict[str, Any]:
+    login = logins.host_variables(node, fleet.passwords) if LOGINS in fleet.spec.untidy else {}
+    return {"ansible_host": node.address, "ansible_python_interpreter": node.kind.python, **login}
 
 
 def _yaml(tree: Mapping[str, Any], indent: str = "") -> Iterator[str]:

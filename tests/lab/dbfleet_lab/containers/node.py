@@ -29,7 +29,7 @@ def container_name(fleet: str, node: str) -> str:
 
 @dataclass(frozen=True)
 class Node:
-    """A node's properties, all stored in the container's labels."""
+    """A node's properties. Those that later commands need are stored in the container's labels."""
 
     fleet: str
     name: str
@@ -45,6 +45,8 @@ class Node:
     capabilities: tuple[str, ...] = ()
     needs: tuple[str, ...] = ()
     """Debian packages to add to its image."""
+    is_unresolvable: bool = False
+    """Whether the kernel's hostname is the short name, which the node's own /etc/hosts lacks."""
     address: str = ""
     state: str = ""
 
@@ -100,8 +102,9 @@ class Node:
             start = [*engines.options(podman.cache), image, engines.INIT]
         else:
             start = [f"--systemd={'always' if self.kind.systemd else 'false'}", image, "/sbin/init"]
+        hostname = self.name if self.is_unresolvable else self.hostname
         podman.run(
-            *["run", "--detach", "--name", self.container, "--hostname", self.hostname, "--network", NETWORK],
+            *["run", "--detach", "--name", self.container, "--hostname", hostname, "--network", NETWORK],
             # With --rm, podman uses a volatile mount, so that nothing waits for the host's disk.
             # It may also remove the container in the middle of a restart.
             *([] if restartable else ["--rm"]),

@@ -81,6 +81,7 @@ class CouchDB(Clustered):
     images = ("debian12", "rhel8", "engines")
     versions = couch_packages.RELEASES
     default = versions[0]
+    needs_hostname = False
 
     @property
     def balancers(self) -> HAProxy:

@@ -105,10 +105,16 @@ class HAProxy(Product):
 
     database: Database
     balancing: Balancing
+    port_offset: int = 0
+    """Added to the database's port, so that both can be on one node."""
 
     name = "haproxy"
     group = "cloudant_lb"
     prefix = "lb"
+
+    @property
+    def port(self) -> int:
+        return self.balancing.port + self.port_offset
 
     def nodes(self, spec: FleetSpec) -> list[Node]:
         """Return the load balancer nodes, which use the same package format as the database nodes."""
@@ -183,7 +189,7 @@ class HAProxy(Product):
     def servers(self, address: str) -> dict[str, str]:
         """Return a load balancer's backend servers and their status."""
         login = base64.b64encode(":".join(STATISTICS).encode()).decode()
-        connection = http.client.HTTPConnection(address, self.balancing.port, timeout=10)
+        connection = http.client.HTTPConnection(address, self.port, timeout=10)
         try:
             connection.request("GET", f"{self.balancing.stats_uri};csv", headers={"Authorization": f"Basic {login}"})
             text = connection.getresponse().read().decode()
@@ -198,7 +204,7 @@ class HAProxy(Product):
         return COMMON.format(**statistics) + "".join(
             self.balancing.section.format(
                 suffix=self._suffix(cluster, fleet),
-                port=self.balancing.port + index,
+                port=self.port + index,
                 **statistics,
                 servers="\n".join(
                     f"    server {node.name} {node.address}:{self.balancing.port} check inter 1s" for node in nodes
@@ -214,11 +220,11 @@ class HAProxy(Product):
         return self.balancing.backend + self._suffix(cluster, fleet)
 
     def _stats_url(self, node: Node) -> str:
-        return f"http://{node.address}:{self.balancing.port}{self.balancing.stats_uri}"
+        return f"http://{node.address}:{self.port}{self.balancing.stats_uri}"
 
     def _up_url(self, address: str) -> str:
         """Return a URL that a backend server handles."""
-        return f"http://{address}:{self.balancing.port}/_up"
+        return f"http://{address}:{self.port}/_up"
 
 
 def _reserve_address(fleet: Fleet, image: Image) -> None:

@@ -38,6 +38,7 @@ class InfluxDB(Database):
     prefix = "influx"
     versions = tuple(influx_packages.RELEASES)
     default = "1.3.9"
+    needs_hostname = False
 
     def check(self, spec: FleetSpec) -> None:
         super().check(spec)

@@ -21,6 +21,9 @@ from dbfleet_lab.shell import LabError
 Work = TypeVar("Work")
 Result = TypeVar("Result")
 
+WARNINGS, LOGINS = "warnings", "logins"
+UNTIDINESS = (WARNINGS, LOGINS)
+
 
 @dataclass(frozen=True)
 class FleetSpec:
@@ -46,6 +49,10 @@ class FleetSpec:
     """InfluxDB index types, assigned to the nodes in rotation."""
     extra_packages: tuple[str, ...] = ()
     """Debian packages to add to the image of every node."""
+    beside: tuple[tuple[str, str], ...] = ()
+    """Further products on each database node, with their versions."""
+    untidy: tuple[str, ...] = ()
+    """The kinds of UNTIDINESS that the fleet has."""
 
     @property
     def images(self) -> list[str]:
@@ -67,6 +74,11 @@ class Fleet:
     podman: Podman
     folder: Path
 
+    @property
+    def passwords(self) -> Path:
+        """The directory with each node's sudo password."""
+        return self.folder / "passwords"
+
     def of(self, product: Product) -> list[Node]:
         return [node for node in self.nodes if node.product == product.name]
 
@@ -86,6 +98,8 @@ class Product(ABC):
     """Its group in the inventory."""
     prefix: ClassVar[str]
     """The prefix of its node names."""
+    needs_hostname: ClassVar[bool] = True
+    """Whether it fails on a node that cannot resolve its own short name."""
 
     @abstractmethod
     def nodes(self, spec: FleetSpec) -> list[Node]:
