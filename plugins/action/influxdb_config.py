@@ -59,7 +59,7 @@ class Staged(NamedTuple):
 def command(argv: Sequence[str], quiet: bool = False) -> str:
     """Return a shell command that runs influxd in a clean environment, where no INFLUXDB_* variable alters its output.
 
-    With quiet, it prints only stderr, which an SSH terminal would otherwise mix with stdout.
+    With quiet, it prints its warnings in place of the configuration, which has secrets.
     """
     # Without explicit directories, influxd prints nothing (up to 0.13) or paths in the user's home.
     directories = {keys.variable(place): path for place, path in keys.PATHS.items()}
@@ -207,9 +207,8 @@ class ActionModule(Action):
         # A link keeps the bytes of the node's file, and follows a later edit.
         result = self.shell(LINK.format(link=shlex.quote(dest), target=shlex.quote(staged.link)))
         if result["rc"] != 0:
-            output = result["stdout"] + result["stderr"]
-            raise FleetError(f"{dest} cannot be written: {output.strip()}")
-        return str(result["stdout"]).rstrip().endswith("linked")
+            raise FleetError(f"{dest} cannot be written: {result['stderr']}")
+        return bool(result["stdout"])
 
     def _candidate(self, options: dict[str, Any], merged: Merge, changed: bool) -> dict[str, Any]:
         """Describe the staged file, after applying the deprecated option validate_with to it."""

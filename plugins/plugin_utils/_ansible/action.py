@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterator
 from os.path import splitext
 from typing import Any
 
-from ansible.errors import AnsibleActionFail
+from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 from ansible.plugins.action import ActionBase
 from ansible.template import Templar
 from ansible.utils.display import Display
@@ -25,10 +25,9 @@ from .._records import Result
 from .bundles import PREFIX
 from .keepalive import SshSettings, digest, has_our_defaults
 from .processes import temporary_directory
+from .raw import Frame, NoResultError
 from .silence import limit_waits
 
-READ_FILE = "LC_ALL=C base64 -- {path} >/dev/null && printf '<content>' && base64 -- {path} && printf '</content>'"
-"""Prints an error, or a file between marks: a terminal mixes in what the login shell and sudo print."""
 ROUTE_OPTIONS = ("host", "port", "remote_user", "ssh_args", "ssh_common_args", "ssh_extra_args")
 """The options of SSH that decide which account a connection reaches."""
 MISSING_FILE = re.compile(r"base64: .*No such file or directory")
@@ -103,26 +102,41 @@ class Base(ActionBase):
         return Display()
 
     def shell(self, command: str) -> Result:
-        """Run a command without Python, also in check mode. With sudo -i or -s, a shell expands its $names early."""
-        return dict(self._low_level_execute_command(command))
+        """Run a one-line command without Python, also in check mode, and return its own rc, stdout and stderr.
+
+        Raises NoResultError if it has not run to its end. With sudo -i or -s, a shell expands its $names early.
+        """
+        frame = Frame(command)
+        return frame.result_in(self._low_level_execute_command(frame.script))
+
+    def _low_level_execute_command(self, cmd: str, sudoable: bool = True, **options: Any) -> Result:
+        """Frame Ansible's own commands for the temporary directory, whose path it takes from the session's last line."""
+        if sudoable or options:  # a module, whose result Ansible finds itself, or a frame of shell()
+            return dict(super()._low_level_execute_command(cmd, sudoable=sudoable, **options))
+        frame = Frame(cmd)
+        try:
+            result = frame.result_in(super()._low_level_execute_command(frame.script, sudoable=False))
+        except (
+            NoResultError
+        ) as error:  # Ansible, too, calls a host unreachable on which it cannot create that directory
+            raise AnsibleConnectionFailure(str(error)) from error
+        return {**result, "stdout_lines": result["stdout"].splitlines(), "stderr_lines": result["stderr"].splitlines()}
 
     def read_file(self, path: str) -> bytes:
         """Return a small file of the node, without the cost of a module.
 
         Raises FileNotFoundError if it is missing, and another OSError if it cannot be read.
         """
-        with _hiding_output(self):
-            result = self.shell(READ_FILE.format(path=shlex.quote(path)))
-        marked = re.search(r"<content>([\w+/=\s]*)</content>", result["stdout"])
-        if marked:
-            return base64.b64decode(marked[1])
-        # Not stderr: there, the debug output of SSH repeats the command.
-        if "<content>" in result["stdout"]:  # what follows may hold a secret
-            raise OSError("the response is incomplete")
-        output = result["stdout"] + result["stderr"]
-        if MISSING_FILE.search(output):
-            raise FileNotFoundError(output.strip())
-        raise OSError(output.strip() or f"exit code {result['rc']}")
+        try:
+            with _hiding_output(self):
+                result = self.shell(f"LC_ALL=C base64 -- {shlex.quote(path)}")
+        except NoResultError as error:
+            raise OSError(str(error)) from error
+        if result["rc"] == 0:
+            return base64.b64decode(result["stdout"])
+        if MISSING_FILE.search(result["stderr"]):
+            raise FileNotFoundError(result["stderr"])
+        raise OSError(result["stderr"] or f"exit code {result['rc']}")
 
     def upload(self, source: str, name: str) -> str:
         """Copy a file into the task's temporary directory on the node, and return its path there."""

@@ -40,7 +40,7 @@ def connect(fleet: Fleet) -> None:
         remedy = "pass -e fleet_backup_dir=DIRECTORY, which must exist on the node, or leave out the host with --limit"
         raise FleetError("fleet_backup_dir is not set", remedy=remedy)
     probe = inspection.probe_node(fleet)
-    if "machine=" not in probe["stdout"]:
+    if not probe["stdout"]:
         raise FleetError(f"The node cannot be reached: {reason(probe)}")
     fleet.packages = packages_of(fleet.run.packages_read["results"], {**fleet.request, "package": {}}, probe["stdout"])
     if "locked" in probe["stdout"]:

@@ -43,7 +43,7 @@ _MACHINE = re.compile(r"machine=([0-9a-f-]{36}:\d+:\d+)")
 
 def machine(probe: Facts) -> str:
     """Return the machine's identity from the result of the connection probe, or "" if unknown."""
-    match = _MACHINE.search(str(probe.get("stdout") or ""))  # the output may start with a login banner
+    match = _MACHINE.search(str(probe.get("stdout") or ""))
     return match[1] if match else ""
 
 

@@ -25,7 +25,7 @@ from .._versions import revisions_of, same
 
 _RELEVANT = '"event": "started", "phase": "(backup|upgrade|rollback)"|"status": "(failed|ok)"'
 _CLOCK = re.compile(r"^clock=(\d+)", re.MULTILINE)
-"""The last line of a complete output."""
+"""The last line of the output, unless the journal cannot be read."""
 
 
 @dataclass
@@ -77,7 +77,7 @@ def read_attempts(output: str) -> list[Attempt]:
                 attempt = attempts.setdefault(entry["run_id"], Attempt(entry["run_id"], first_age=age))
                 attempt.last_age = age
                 _add(entry, attempt)
-        except (ValueError, LookupError, TypeError, AttributeError):  # a login banner, or a line that a crash has cut
+        except (ValueError, LookupError, TypeError, AttributeError):  # a line that a crash has cut
             continue
     return [attempt for attempt in attempts.values() if attempt.target]
 

@@ -16,7 +16,6 @@ Servers outside the run are not watched.
 from __future__ import annotations
 
 import posixpath
-import re
 import time
 
 from ansible.errors import AnsibleConnectionFailure
@@ -24,6 +23,7 @@ from ansible.errors import AnsibleConnectionFailure
 from ...module_utils._errors import FleetError
 from ...module_utils._evidence import INTERRUPTED, not_checked
 from ...module_utils._host.procfs import parse_stat
+from .._ansible.raw import NoResultError
 from .._records import Facts
 from .._records.node import LiveProcess
 from .checks import finding
@@ -98,12 +98,11 @@ def _has_ended(fleet: Fleet) -> bool:
     pid = int(fleet.live_process["pid"])
     try:
         output = fleet.host.shell(f"cat /proc/{pid}/stat || test -e /proc/{pid} || echo {_GONE}")["stdout"]
-    except AnsibleConnectionFailure:
+    except (AnsibleConnectionFailure, NoResultError):
         output = ""
     if _GONE in output:
         return True
-    line = re.search(rf"{pid} \(.*", output)  # a login script can print too
-    status = parse_stat(line[0]) if line else None
+    status = parse_stat(output)
     if status:
         return not status.is_alive or status.ticks != fleet.live_process["ticks"]
     gap = not_checked("whether the server kept running during the checks", f"/proc/{pid}/stat could not be read")

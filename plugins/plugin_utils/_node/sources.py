@@ -62,10 +62,9 @@ def _single_packages(source: Source) -> Iterator[Source]:
 def packages_of(results: Sequence[RequestedPackage], settings: HostSettings, probe: str) -> NodePackages:
     """Return the node's packages, each {} if unknown.
 
-    results are those of fleet_package for the whole run. probe is the output of the connection probe.
+    results are those of fleet_package for the whole run. probe is the output of PLATFORM_PROBE, or "" without a login.
     """
-    is_reached = "machine=" in probe
-    if not is_reached or not results:
+    if not probe or not results:
         return {"new": {}, "old": {}}
     return {
         "new": _package_of(results, settings, "package", probe),

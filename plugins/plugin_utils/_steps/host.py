@@ -224,7 +224,10 @@ class Host:
         self._queue.flush()
 
     def shell(self, command: str) -> Result:
-        """Run a command on a node that may have no Python, also in check mode."""
+        """Run a command on a node that may have no Python, also in check mode.
+
+        Return its own rc, stdout and stderr, without what the login prints. Raises NoResultError if there are none.
+        """
         self.flush()
         return self._modules.shell(command)
 

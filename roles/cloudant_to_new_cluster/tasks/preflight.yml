@@ -4,7 +4,7 @@
 
 # A task of its own, because a step cannot use become on another host. The new nodes need neither Python nor a login: any failure becomes a warning.
 - name: Measure the free disk space of the new nodes
-  ansible.builtin.raw: df -Pk {{ cloudant_to_new_cluster_data_dirs[item] | quote }}
+  dbfleet.upgrade.fleet_step: {step: fleet.run_command}
   loop: "{{ cloudant_to_new_cluster_data_dirs | list }}"
   delegate_to: "{{ item | default('localhost') }}"
   register: __cloudant_to_new_cluster_disks
@@ -13,6 +13,8 @@
   failed_when: false
   ignore_errors: true
   ignore_unreachable: true
+  vars:
+    __fleet_command: df -Pk {{ cloudant_to_new_cluster_data_dirs[item] | quote }}
 
 - name: Check that the databases fit on the new nodes
   dbfleet.upgrade.fleet_step: {step: cloudant_to_new_cluster.check_disk_space}

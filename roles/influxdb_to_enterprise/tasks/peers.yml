@@ -14,6 +14,6 @@
       getent ahosts {{ influxdb_to_enterprise_data_node.hostname | quote }} | sed 's/^/address: /';
       LC_ALL=C timeout 5 bash -c ': < "/dev/tcp/${0%:*}/${0##*:}"' {{ influxdb_to_enterprise_data_node.address | quote }} 2>&1
       && echo 'port: open' || echo "port: $?";
-      df -Pk {{ __influxdb_to_enterprise_data_dir | quote }} 2>/dev/null | sed 's/^/disk: /'; echo checked
+      df -Pk {{ __influxdb_to_enterprise_data_dir | quote }} 2>/dev/null | sed 's/^/disk: /'
     __influxdb_to_enterprise_data_dir: "{{ influxdb_to_enterprise_data_node.directories.data_dir if item == inventory_hostname
       else hostvars[item].influxdb_rebalance_data_dir | default('/var/lib/influxdb/data') }}"

@@ -19,6 +19,7 @@ from ansible.errors import AnsibleConnectionFailure
 from ....module_utils._errors import FleetError
 from ....module_utils._host.outstanding import CHANGE
 from ..._ansible import console
+from ..._ansible.raw import NoResultError
 from ..._node import containers, live_process, lock_commands
 from ..._node.checks import blocker_messages, of_signatures, without_restart_advice
 from ..._node.fleet import Fleet
@@ -71,7 +72,7 @@ def connect(fleet: Fleet) -> None:
     found.hooks = "hooks-pending" in probe and "undrained" not in probe
     fleet.hooks_pending = "hooks-pending" in probe and bool(fleet.hook_files)
 
-    if "machine=" not in probe:
+    if not probe:
         fleet.unreachable = reason(probe_result)
         return
     if "locked" in probe and not _can_take_lock(fleet):
@@ -84,11 +85,11 @@ def connect(fleet: Fleet) -> None:
 
 
 def probe_node(fleet: Fleet) -> Result:
-    """Run PROBE on the node. Without a connection, the result has msg and no output."""
+    """Run PROBE on the node. Without a login, the result has msg and no output."""
     commands = [PROBE.format(shlex.quote(fleet.state_dir)), lock_commands.measure_journal(fleet.state_dir)]
     try:
         return fleet.host.shell("; ".join(commands))
-    except AnsibleConnectionFailure as error:
+    except (AnsibleConnectionFailure, NoResultError) as error:
         return {"msg": str(error), "stdout": ""}
 
 
@@ -244,7 +245,7 @@ def record_inspection_failure(fleet: Fleet) -> None:
         fleet.failure = {"reason": reason(result)}
         try:
             fleet.host.shell("true")  # in this playbook, a lost connection fails a step like any other error
-        except AnsibleConnectionFailure as error:
+        except (AnsibleConnectionFailure, NoResultError) as error:
             fleet.state_info = {**fleet.state_info, "unreachable": True, "msg": str(error)}
     else:
         fleet.findings += [inspection_finding(result, fleet.host.failed_task["name"])]

@@ -17,6 +17,7 @@ from ansible.module_utils.common.validation import check_type_path
 from ....module_utils._errors import FleetError
 from ....module_utils._host import lock
 from ..._ansible import console
+from ..._ansible.raw import NoResultError
 from ..._node import lock_commands
 from ..._node.fleet import Fleet
 from ..._records.change import Outcome
@@ -30,7 +31,7 @@ def lost_lock(fleet: Fleet) -> str:
     state_dir = check_type_path(fleet.state_dir)  # as node_lock expands it
     try:
         result = fleet.host.shell(lock_commands.check(state_dir, fleet.run.id))
-    except AnsibleConnectionFailure as error:
+    except (AnsibleConnectionFailure, NoResultError) as error:
         result = {"msg": str(error), "stdout": ""}
     if "lock=lost" in result["stdout"]:
         record_loss(fleet, str(lock.loss("taken by another run, or removed")))

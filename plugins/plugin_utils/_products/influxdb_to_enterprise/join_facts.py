@@ -146,10 +146,9 @@ def peers(results: Sequence[Facts]) -> dict[str, dict[str, Any]]:
     """
     reports = {}
     for result in results:
-        lines = str(result.get("stdout") or "").splitlines()
-        rows = [line.split() for line in lines if line.strip()]
-        if ["checked"] not in rows:
+        if "rc" not in result:
             continue
+        rows = [line.split() for line in result["stdout"].splitlines() if line.strip()]
         reports[result["item"]] = {
             "addresses": sorted({row[1] for row in rows if row[0] == "address:"}),
             "free": _free_bytes(rows),

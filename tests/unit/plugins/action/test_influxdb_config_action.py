@@ -91,7 +91,7 @@ class Node(influxdb_config.ActionModule):
             self.files[path] = content
         return {"changed": changed}
 
-    def _low_level_execute_command(self, command: str) -> dict[str, Any]:
+    def shell(self, command: str) -> dict[str, Any]:
         if command.startswith("readlink"):
             words = shlex.split(command)
             link, dest = words[words.index("ln") + 3 :][:2]

@@ -39,7 +39,7 @@ class Node(node_package.ActionModule):
         self.asked.append(module_args)
         return self.answers.pop(0)
 
-    def _low_level_execute_command(self, cmd: str) -> dict[str, Any]:
+    def shell(self, cmd: str) -> dict[str, Any]:
         assert cmd == """grep -qsF -e 6b -e '"source": "rebuilt"' -- /var/lib/dbfleet/stage/*.json"""
         return {"rc": 0 if self.has_packages else 2}
 

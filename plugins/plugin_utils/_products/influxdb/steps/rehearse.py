@@ -32,15 +32,13 @@ from ..trial import trial_lines, trial_outcome, trial_refusal, trial_report
 from ..trial_queries import input_findings
 from .trial import run_trial, trial_id
 
-PROBE = f"echo machine=reached; {PLATFORM_PROBE}"
-
 
 def select_package(db: InfluxDB) -> None:
     """Choose the node's package, the role that detects it, and its container if it has one."""
     fleet = db.fleet
     # The role collects the settings again after the run's start. A later run must not take them for its own.
     fleet.request = {**fleet.request, "previous_run": "rehearsal"}
-    platform = db.host.shell(PROBE)["stdout"]
+    platform = db.host.shell(PLATFORM_PROBE)["stdout"]
     fleet.packages = packages_of(fleet.run.packages_read["results"], fleet.request, platform)
     fleet.role = role_for("influxdb", fleet.requested_version)
     if fleet.container or fleet.image:

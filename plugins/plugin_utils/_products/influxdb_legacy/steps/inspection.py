@@ -25,9 +25,6 @@ from ..scope import InfluxLegacy
 from .server import node_info, query_server
 from .verify import read_records
 
-DF_MARK = "dbfleet-df"
-"""Separates the output of df from what a login script prints."""
-
 
 def detect(db: InfluxLegacy) -> None:
     """Record the node's package, settings and server, and describe it for the planner."""
@@ -113,9 +110,8 @@ def _server_directories(db: InfluxLegacy) -> list[str]:
 def _df(db: InfluxLegacy) -> Result:
     """Return the free space and the mount points, also in check mode. Some of the directories do not exist yet."""
     paths = [db.node["settings"]["storage_dir"], *backup_paths(db.node, MIGRATES, "copy")]
-    output = db.host.shell(f"echo {DF_MARK}; df -Pk {shlex.join(paths)} 2>/dev/null")["stdout"]
-    _login_output, _mark, df_output = output.partition(DF_MARK)
-    return {"stdout_lines": df_output.strip().splitlines()}
+    output = db.host.shell(f"df -Pk {shlex.join(paths)}")["stdout"]
+    return {"stdout_lines": output.splitlines()}
 
 
 def _inspect_migration(db: InfluxLegacy) -> Result:

@@ -20,7 +20,7 @@ UPGRADE = {"fleet_run": {"direction": "upgrade", "started": 86400}}
 
 def shell(arguments):
     output = subprocess.run(["sh", "-c", arguments["command"]], capture_output=True, text=True, check=False).stdout
-    return {"stdout": "Welcome\r\n" + output.replace("\n", "\r\n")}
+    return {"stdout": output}
 
 
 def attempt(directory, run_id, source, target, package="sha", error=""):

@@ -22,7 +22,7 @@ HEADLINE = interruptions.headline(["a"])
 
 
 def stat(state="S", ticks=100):
-    return f"Welcome\r\n7 (in) flux) {state} {'1 ' * 18}{ticks} 0\r\n"
+    return f"7 (in) flux) {state} {'1 ' * 18}{ticks} 0\r\n"
 
 
 def node(*pids, **state):

@@ -35,7 +35,7 @@ def test_a_node_starts_only_if_its_lock_is_confirmed(response, reason):
 
 
 def test_a_held_lock_passes_the_gate():
-    fleet, _modules = scripted(Fleet, {"shell": {"stdout": "Welcome\r\nlock=held\r\n"}}, fleet_lock=LOCK)
+    fleet, _modules = scripted(Fleet, {"shell": {"stdout": "lock=held\n"}}, fleet_lock=LOCK)
     assert locks.lock_gate(fleet) == {}
 
 

@@ -272,7 +272,7 @@ def test_a_rollback_preserves_todays_configuration_but_not_the_temporary_one(cha
 
 
 def test_the_free_space_is_read_despite_a_login_message():
-    shell = {"stdout": f"Welcome\n{inspection.DF_MARK}\n{DF}\n".replace("\n", "\r\n")}
+    shell = {"stdout": f"{DF}\n"}
     node = {**known(ANSWER, state={"exists": False}), "processes": []}
     results = {"shell": shell, "influxdb_legacy_info": {}, "node_package": {"source": "cache", "version": "0.7.3"}}
     facts = {"fleet_kept": {"unfinished": None}, "fleet_target_version": "0.8.3", "ansible_forks": 5}

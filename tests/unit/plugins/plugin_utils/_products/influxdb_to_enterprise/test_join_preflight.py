@@ -47,9 +47,7 @@ HOST = {
     "unresolved": [],
     "foreign_addresses": [],
 }
-PEER = (
-    "address: 10.0.0.1 STREAM old\r\ndisk: Filesystem 1024-blocks Used Available\r\ndisk: /dev/a 9 1 8 1% /\r\nchecked"
-)
+PEER = "address: 10.0.0.1 STREAM old\r\ndisk: Filesystem 1024-blocks Used Available\r\ndisk: /dev/a 9 1 8 1% /\n"
 CLUSTER = {"members": [{"kind": "data", "address": "d1:8088", "https": False}], "shards": []}
 JOIN = {"phase": "joined", "damaged": [], "context": {"address": "old:9088"}}
 
@@ -90,8 +88,8 @@ def test_unusable_settings(options, environment, error):
     ("host", "output", "expected"),
     [
         ({}, PEER, []),
-        ({}, "", ["peer-unchecked"]),
-        ({}, "checked", ["name-unresolved"]),
+        ({}, None, ["peer-unchecked"]),
+        ({}, "", ["name-unresolved"]),
         ({"unresolved": ["meta1"]}, PEER, ["name-unresolved"]),
         ({"foreign_addresses": ["10.0.0.1"]}, PEER, ["name-mismatch"]),
         ({"package_obstacle": "needed by backup"}, PEER, ["join-package"]),
@@ -101,7 +99,8 @@ def test_unusable_settings(options, environment, error):
     ],
 )
 def test_host_findings(host, output, expected):
-    peers = join_facts.peers([{"item": "d1", "stdout": output}])
+    result = {"unreachable": True} if output is None else {"rc": 0, "stdout": output}
+    peers = join_facts.peers([{"item": "d1", **result}])
     assert ids(join_checks.host_findings(HOST | host, CONFIG, ["d1"], peers)) == expected
 
 
@@ -199,14 +198,14 @@ def test_the_members_effective_settings_count():
     ],
 )
 def test_the_cluster_port_is_checked_in_both_directions(unreachable, output, expected):
-    peers = join_facts.peers([{"item": "d1", "stdout": f"{output}\n{PEER}"}])
+    peers = join_facts.peers([{"item": "d1", "rc": 0, "stdout": f"{output}\n{PEER}"}])
     assert ids(join_checks.port_findings({"unreachable": unreachable}, CONFIG, peers)) == expected
 
 
 @pytest.mark.parametrize(
     ("output", "data_hosts", "expected"),
-    [(PEER, ["d1"], []), ("checked", ["d1"], ["join-disk-unchecked"]), ("checked", [], [])],
+    [(PEER, ["d1"], []), ("", ["d1"], ["join-disk-unchecked"]), ("", [], [])],
 )
 def test_a_data_node_without_a_known_disk_needs_a_decision(output, data_hosts, expected):
-    peers = join_facts.peers([{"item": "d1", "stdout": output}])
+    peers = join_facts.peers([{"item": "d1", "rc": 0, "stdout": output}])
     assert ids(join_checks.unknown_disk_findings(data_hosts, peers)) == expected
