@@ -105,7 +105,7 @@ from ..module_utils._influxdb.metastore.process import refuse_running
 from ..module_utils._influxdb.storage.shard_conversion import Conversion, rehearse
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -159,9 +159,10 @@ def _restore(conversion, check_mode):
     # type: (Conversion, bool) -> Dict[str, Any]
     """Restore the original files of the shards that are unchanged since their conversion."""
     restorable = [path_text(shard_path) for shard_path in conversion.undoable()]
-    notes = []
+    notes = []  # type: List[str]
     if not check_mode:
         changed_shards = conversion.undo()
+        notes += conversion.notes
         for shard_path in changed_shards:
             notes.append("{0} stays tsm1 because of later writes".format(path_text(shard_path)))
     return {"changed": bool(restorable), "shards": restorable, "notes": notes}

@@ -19,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.snapshot
     restore,
     snapshot,
 )
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.interruption import contents, is_killed, lost
 from dbfleet_lab.datasets import production
 from dbfleet_lab.shell import wait_until
 
@@ -50,7 +51,7 @@ def test_a_restore_brings_back_the_stop_and_keeps_newer_data_aside(server, model
     assert not again.undo(change.notes.append)
 
 
-@pytest.mark.parametrize("calls", [1, 4])
+@pytest.mark.parametrize("calls", [0, 2])
 def test_an_interrupted_restore_is_finished_by_any_rollback(server, model, change, monkeypatch, calls):
     change.check()
     change.restart()
@@ -62,6 +63,31 @@ def test_an_interrupted_restore_is_finished_by_any_rollback(server, model, chang
     change.restart(rollback=True)
     assert production.differences(server.client(), model) == []
     assert b"newer" in (server.directory / "meta.dbfleet-newer-1/meta.db").read_bytes()
+
+
+@pytest.mark.parametrize("step", [3, 5, 12], ids="killed at change {}".format)
+def test_a_server_that_starts_during_an_interrupted_restore_loses_no_file(server, model, change, step):
+    change.check()
+    change.restart()
+    server.query("CREATE DATABASE newer")
+    server.write("newer", "m v=1")
+    server.stop()
+    [killed], _snapshots = change.hooks(rollback=True, restore=True)
+    assert is_killed(lambda: killed.undo(print), step)
+
+    server.start()
+    for database in ("telemetry", "newer"):
+        server.query(f"CREATE DATABASE {database}")
+        server.write(database, "stray v=1")
+    server.stop()
+    directories = [path for part in ("meta", "data", "wal") for path in server.directory.glob(f"{part}*")]
+    files = [content for directory in directories for content in contents(directory).values()]
+
+    [resumed], _snapshots = change.hooks(rollback=True)
+    assert resumed.undo(print)
+    assert lost(files, [server.directory]) == []
+    server.start()
+    assert production.differences(server.client(), model) == []
 
 
 def test_a_damaged_snapshot_is_not_restored(server, model, change):

@@ -34,6 +34,7 @@ from .._influxdb.join.directories import SAVED
 from .._influxdb.snapshot.placement import SNAPSHOTS_SUFFIX
 from .._influxdb.storage.shard_conversion import KEPT, Conversion
 from .._influxdb.trial.workspace import Workspace
+from .._swap.places import RESTORE_SUFFIX
 
 try:
     from typing import Any, Dict, Iterator, List, Optional, Set  # noqa: F401 (read by type comments)
@@ -52,9 +53,7 @@ RECORD = "cleanup.json"
 """In the state directory: the changes whose backups were removed, and the paths that only those named."""
 RETIRED_MARK = "~"
 """In the name of an earlier attempt's backup: CHANGE~RUN."""
-MOVED_BY_ROLLBACK = re.compile(r"\.dbfleet-(?:newer|aside)-\d+$")
-RESTORE_SUFFIX = ".dbfleet-restore"
-"""Of the copy of a full backup that a restore has prepared."""
+MOVED_BY_ROLLBACK = re.compile(r"\.dbfleet-(?:newer|aside)-\d+(?:-\d+)?$")
 ASIDE_SUFFIX = ".dbfleet-aside"
 """Of the directory into which paths.move_aside() moves single entries of a data directory."""
 

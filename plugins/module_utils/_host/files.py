@@ -232,14 +232,13 @@ def _copy_content(origin, target, before):
     # type: (str, str, Optional[float]) -> None
     """Copy a held file or directory. Only root can read the copy until it is complete."""
     info = os.stat(origin)
-    is_directory = stat.S_ISDIR(info.st_mode)
-    if is_directory:
+    if stat.S_ISDIR(info.st_mode):
         os.mkdir(target, 0o700)
     else:
         _discard(target)
         os.close(os.open(target, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600))
     with links.held(target, follow=False) as copy:
-        if is_directory:
+        if stat.S_ISDIR(info.st_mode):
             for name in os.listdir(origin):
                 _copy(os.path.join(origin, name), os.path.join(copy, name), before)
         elif stat.S_ISREG(info.st_mode):
@@ -276,14 +275,14 @@ def _mirror(source, target, settled):
         return
     _remove(target + NEW)
     _copy(source, target + NEW, before=None)
-    if _is_directory(target):  # a rename cannot replace it
+    if is_directory(target):  # a rename cannot replace it
         _remove(target)
     os.rename(target + NEW, target)
 
 
 def _mirror_directory(source, target, settled, info):
     # type: (str, str, Optional[float], os.stat_result) -> None
-    if not _is_directory(target):
+    if not is_directory(target):
         _remove(target)
         os.mkdir(target, 0o700)
     with links.held(source, follow=False) as origin, links.held(target, follow=False) as copy:
@@ -310,7 +309,7 @@ def _has_settled_copy(info, target, settled):
     return abs(copy.st_mtime - info.st_mtime) < TIME_SLACK
 
 
-def _is_directory(path):
+def is_directory(path):
     # type: (str) -> bool
     """Return whether a path is a directory itself, and not a link to one."""
     return os.path.isdir(path) and not os.path.islink(path)
@@ -330,7 +329,7 @@ def _remove(path):
     if not os.path.lexists(path):
         return
     for entry in links.tree(path):
-        if _is_directory(entry):
+        if is_directory(entry):
             os.rmdir(entry)
         else:
             _discard(entry)
@@ -367,7 +366,7 @@ def _listing(path, name):
 def size_of(path):
     # type: (str) -> int
     """Return the total size of the files below path."""
-    if not _is_directory(path):
+    if not is_directory(path):
         return os.lstat(path).st_size
     return sum(size_of(os.path.join(path, name)) for name in os.listdir(path))
 

@@ -28,10 +28,9 @@ from .._container.reference import parse
 from .._container.service import EngineService, Processes, UnitService
 from .._errors import FleetError, name_list
 from .._host import files, links
+from .._host.mounts import Mounts
 from .._host.paths import os_path
 from .._host.store import make_dir, read_json, write_json
-from .._influxdb.snapshot.placement import Mounts
-from .._influxdb.snapshot.restore import free_suffix
 from .._packages.lock import PackageLock
 from .._runtime import current, view
 from .._runtime.engine import image_of, pid_of, variables
@@ -39,6 +38,7 @@ from .._runtime.layout import is_below
 from .._swap.control import SELINUX
 from .._swap.journal import Store
 from .._swap.node import node_from
+from .._swap.places import free_suffix
 from . import listing
 from .host import Host, swap_options
 from .products import IN_CONTAINERS
@@ -247,7 +247,7 @@ class ContainerHost(Host):
         if not os.path.isdir(copies):
             return []
         base = Record(self.state_dir).base
-        saved = base + free_suffix({base: base})
+        saved = base + free_suffix([base])
         files.sync_tree(copies)
         os.rename(copies, saved)
         return [saved]

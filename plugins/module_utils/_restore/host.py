@@ -145,7 +145,7 @@ class Host(object):
 
     def base_of(self, place, works_inside):
         # type: (Any, bool) -> str
-        """Return a place's BASE (see places.py)."""
+        """Return a place's BASE (see survey.py)."""
         return str(place.base)
 
     def notes(self, aside):

@@ -19,7 +19,7 @@ from .._runtime.layout import is_below
 try:
     from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
 
-    from .places import Place  # noqa: F401
+    from .._swap.places import Place  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -46,6 +46,16 @@ def is_present(path, entry):
     """Return whether a path exists, and has the size of its entry."""
     info = status(path, follow=False)
     return info is not None and entry.get("size") in (None, info.st_size)
+
+
+def remove_unchanged(directory, place):
+    # type: (str, Place) -> None
+    """Remove the files of a place that still have the size and the modification time of their entries."""
+    for live, entry in entries_of(directory, place):
+        if entry["type"] != "file" or not is_present(live, entry):
+            continue
+        if abs(os.lstat(live).st_mtime - entry["mtime"]) < files.TIME_SLACK:
+            files.remove_file(live)
 
 
 def make_directories(directory, paths):

@@ -21,22 +21,22 @@ from .._backup.contents import ENTRY_BYTES, measure
 from .._backup.extract import extract, extract_package
 from .._backup.meter import Meter
 from .._backup.verify import verify_listing
-from .._cleanup.leftovers import RESTORE_SUFFIX
 from .._errors import FleetError
 from .._host import files, links
 from .._host.paths import free_space, list_dir, os_path, path_text
 from .._host.store import make_dir
 from .._runtime.layout import is_below
+from .._swap.places import LOST_AND_FOUND, RESTORE_SUFFIX
 from .._text import byte_size
 from . import history, listing
-from .places import LOST_AND_FOUND, Survey
 from .record import PREPARED
+from .survey import Survey
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
 
+    from .._swap.places import Place  # noqa: F401
     from .host import Host  # noqa: F401
-    from .places import Place  # noqa: F401
     from .record import Record  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
@@ -96,6 +96,9 @@ class Preparation(object):
         survey = Survey(types, untouched, lambda source: works_inside and self._may_work_inside(source))
         places = survey.places(self._data + self.host.product.superseded_data())
         for place in places:
+            place.require_movable()
+            if place.source not in types:
+                self.host.product.refuse_empty_mount(place.source)
             place.base = self.host.base_of(place, works_inside)
         return places
 

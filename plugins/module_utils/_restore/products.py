@@ -16,6 +16,7 @@ from .._host.paths import os_path
 from .._host.procfs import read_text
 from .._influxdb.conversion.last_writer import TRAILING_COMMENT
 from .._influxdb.server.settings import tables
+from .._influxdb.snapshot.parts import refuse_empty_shard
 from .._influxdb.storage.compaction_guard import CompactionGuard
 from .._influxdb.swap.swap_hooks import StorageHooks, Version2Hooks
 from .._influxdb.v2.queues import with_queues
@@ -52,6 +53,10 @@ class Product(object):
         # type: (str) -> bool
         """Return whether the server starts with a lost+found in a directory of its data."""
         return True
+
+    def refuse_empty_mount(self, directory):
+        # type: (str) -> None
+        """Raise FleetError if the server cannot have an empty directory there, which the backup lacks."""
 
     def superseded_data(self):
         # type: () -> List[str]
@@ -117,6 +122,10 @@ class InfluxDB2(Product):
         # type: (str) -> bool
         """The server takes every directory in its data directory for a database."""
         return not is_below(directory, self.data["data"])
+
+    def refuse_empty_mount(self, directory):
+        # type: (str) -> None
+        refuse_empty_shard(directory, self.data["data"])
 
     def _parts_of_2x(self):
         # type: () -> Dict[str, str]

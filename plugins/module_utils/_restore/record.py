@@ -5,7 +5,7 @@
 """The progress of the latest restore: restore.json in the state directory.
 
     name, directory, path, manifest   the backup. Once it is prepared, nothing needs its storage
-    places, works_inside              see places.py
+    places, works_inside              see survey.py
     in_the_way                        each lost+found that the server would take for a database
     done                              the finished steps, in their order
     follows_unfinished                it began on the remains of another restore, so there is nothing to return to
@@ -28,11 +28,10 @@ __metaclass__ = type
 import os
 
 from .._backup.job import is_full
-from .._cleanup.leftovers import RESTORE_SUFFIX
 from .._host import files, run_state
+from .._host.duplicates import remove_if_empty
 from .._host.store import read_json, replace, write_json
-from .duplicates import remove_if_empty
-from .places import Place
+from .._swap.places import RESTORE_SUFFIX, Place
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
@@ -48,7 +47,7 @@ BALLAST_BYTES = 1 << 20
 
 
 class Record(object):
-    """base: the BASE of the configuration, as in places.py. workspace: has its copy, the package and the entries."""
+    """base: the BASE of the configuration, as in _swap/places.py. workspace: has its copy, the package and the entries."""
 
     def __init__(self, state_dir):
         # type: (str) -> None

@@ -25,15 +25,13 @@ import traceback
 
 from .._backup.job import is_full
 from .._errors import FleetError
-from .._host import files, procfs
+from .._host import duplicates, files
 from .._host.error_output import with_logged_error
 from .._host.paths import list_dir, os_path, path_text
 from .._host.store import make_dir
-from .._influxdb.snapshot.restore import free_suffix
-from .._runtime.layout import is_below
-from . import duplicates, history, listing
+from .._swap.places import LOST_AND_FOUND, free_suffix, require_mounted, with_further
+from . import history, listing
 from .configuration import Configuration
-from .places import LOST_AND_FOUND
 from .preparation import Preparation
 from .record import PREPARED, REPLACED, STARTED, STOPPED
 
@@ -50,6 +48,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 BEGUN = "begun"
 SAVED = "saved"
 SET_ASIDE = "set_aside"
+CLEARED = "cleared"
 STARTING = "starting"
 RETURNED = "returned"
 
@@ -102,7 +101,8 @@ class Restore(object):
         # type: (bool) -> None
         """Put all that the rest of the restore needs on the node. again: keep no data that a server has opened."""
         record = self.record
-        self._require_mounts()
+        if record.is_unfinished():
+            require_mounted(record.fields.get("mounts", ()))
         if record.is_unfinished() and record.fields.get("failure"):
             self._resume_return()
         self._provide_copies(again)
@@ -135,14 +135,6 @@ class Restore(object):
         record.save(done=[PREPARED, BEGUN])
         self._return()
 
-    def _require_mounts(self):
-        # type: () -> None
-        """Refuse to resume without a disk of the data, as after a reboot. Its place would pass for empty."""
-        missing = sorted(set(self.record.fields.get("mounts", ())) - set(procfs.mounts()))
-        if missing and self.record.is_unfinished():
-            problem = "{0} was mounted when the restore began, and is not now".format(path_text(missing[0]))
-            raise FleetError(problem, remedy="mount it, and repeat the restore", reason="directory")
-
     def _show(self, activity):
         # type: (str) -> None
         """Report progress. From the stop on, neither a lost controller nor a full disk may cancel the work."""
@@ -173,7 +165,7 @@ class Restore(object):
 
     def _free_suffix(self):
         # type: () -> str
-        return free_suffix({base: base for base in self._bases()})
+        return free_suffix(self._bases())
 
     def _bases(self):
         # type: () -> List[str]
@@ -181,7 +173,10 @@ class Restore(object):
 
     def _aside(self):
         # type: () -> List[str]
-        return [path_text(path) for path in self.record["destinations"] if os.path.lexists(path)]
+        paths = []  # type: List[str]
+        for destination in self.record["destinations"]:
+            paths += with_further(destination)
+        return [path_text(path) for path in paths]
 
     # Forward
 
@@ -224,8 +219,8 @@ class Restore(object):
         self.meter.begin("saving the installed version")
         directories = [place.directory for place in record.places()]
         mounts = []  # type: List[str]
-        for path in directories:
-            mounts += [point for point in procfs.mounts() if is_below(path, point)]
+        for place in record.places():
+            mounts += place.disks()
         former = self.host.observe(directories)
         earlier = record.handed_down()
         former.update(earlier["former"])
@@ -271,7 +266,7 @@ class Restore(object):
         moving = "moving the current data aside"
         self._step(SAVED, "saving the current configuration", configuration.save)
         self._step_in_places(SET_ASIDE, moving, lambda place: place.set_aside(record["suffix"]))
-        self._step_in_places("cleared", moving, lambda place: place.remove_copied())
+        self._step_in_places(CLEARED, moving, lambda place: place.vacate(record["suffix"]))
         self._step_in_places("filled", "placing the data", self._fill)
         self._step("installed", "installing the package", lambda: self._install(configuration))
         self._step(REPLACED, "placing the configuration", lambda: self._configure(configuration))
@@ -280,7 +275,7 @@ class Restore(object):
         # type: (Any) -> None
         if os.path.isdir(place.staged):
             listing.make_directories(self.record.workspace, [place.directory])
-            place.fill(place.staged)
+            place.fill(place.staged, self.record["suffix"])
 
     def _install(self, configuration):
         # type: (Configuration) -> None
@@ -320,7 +315,7 @@ class Restore(object):
         record = self.record
         record.discard_copies()
         history.announce_leftovers(
-            record.state_dir, [base for base in self._bases() if os.path.lexists(base + record["suffix"])]
+            record.state_dir, [base for base in self._bases() if with_further(base + record["suffix"])]
         )
         history.end_changes(record.state_dir, self.manifest, record["stopped_at"])
         history.log(record.state_dir, self.manifest)
@@ -396,12 +391,12 @@ class Restore(object):
         self._lock_packages()
         self.host.stop()
         for place in record.places():  # first, because the disk may be full
-            files.remove_entry(place.staged)
+            self._discard_staged(place)
         if record.has(STARTING):  # the restored server may have acknowledged writes
             self._step_in_places("kept", activity, lambda place: place.set_aside(record["failed_suffix"]))
         if record.has(SET_ASIDE):
-            self._step_in_places("emptied", activity, lambda place: place.clear())
-            self._step_in_places("put_back", activity, lambda place: place.fill(place.base + suffix))
+            self._step_in_places("emptied", activity, self._remove_restored)
+            self._step_in_places("put_back", activity, lambda place: place.fill(place.base + suffix, suffix))
         else:
             self._step_in_places("put_back", activity, lambda place: place.undo_set_aside(suffix))
 
@@ -412,6 +407,25 @@ class Restore(object):
         for directory in record["former"]["owners"]:
             files.restore_owner(directory)
         self.host.restore_service(record["former"])
+
+    def _discard_staged(self, place):
+        # type: (Any) -> None
+        """Remove the backup's copy of a place, and what was copied from there so far."""
+        if self.record.has(CLEARED) and os.path.isdir(place.staged):
+            for path in place.content():
+                duplicates.remove(path, place.staged_path(path))
+        files.remove_entry(place.staged)
+
+    def _remove_restored(self, place):
+        # type: (Any) -> None
+        """Empty a place for its former data. Files that are neither the backup's nor aside are kept."""
+        record = self.record
+        if record.has(STARTING):
+            place.vacate(record["failed_suffix"])
+            return
+        if record.has(CLEARED):
+            listing.remove_unchanged(record.workspace, place)
+        place.vacate(record["suffix"])
 
 
 def _explained(error):

@@ -20,9 +20,10 @@ __metaclass__ = type
 import os
 
 from .._errors import FleetError
-from .._host import files
+from .._host import files, procfs
 from .._http.ready import describe
 from .._packages.package_manager import Fields
+from .._runtime.layout import is_below
 from .keep_copy import PUT_BACK_ALWAYS
 from .request import RESTORED, SWAPPED
 
@@ -182,9 +183,11 @@ def _require_renamable_paths(request):
     if not request.stop_first:
         raise FleetError("put_back is always, and stop_first is not set", "both", "set stop_first")
     for path in request.keep:
-        if os.path.ismount(os.path.realpath(path)):
+        # os.path.ismount() misses a bind mount. A mount below the path would move aside with it.
+        mounted = sorted(point for point in procfs.mounts() if is_below(point, os.path.realpath(path)))
+        if mounted:
             raise FleetError(
-                "{0} is a mount point".format(path),
+                "{0} is a mount point".format(mounted[0]),
                 "a directory that can be renamed, as put_back is always",
                 "mount the file system one directory higher, or make a directory in it and a link to that",
             )

@@ -317,7 +317,7 @@ class Forward(object):
         # type: () -> bool
         """Copy the kept paths, or finish restoring them after an interrupted rollback."""
         if self.needs_restart and self.keep_copy.needs_restore():
-            self.keep_copy.restore()
+            self.keep_copy.restore(self.journal.note)
             return True
         if not self._needs_keep_copy():
             return False

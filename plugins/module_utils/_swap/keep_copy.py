@@ -11,8 +11,8 @@ putting-back   keep/ is being restored
 aside-N/       the new version's data, if keep/ was restored and that data was not renamed in place
 ../ahead/      files copied for a later swap, which ../ahead.json describes
 
-A restore first sets the current data aside, by copying or renaming it. That happens once: an interrupted restore is
-repeated over its own partial result.
+A restore first sets the current data aside, by copying or renaming it. An interrupted restore is repeated over its
+own partial result, unless a server has written to that meanwhile: then it is set aside too.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -21,8 +21,9 @@ __metaclass__ = type
 
 import os
 
-from .._host import files, links
+from .._host import duplicates, files, links
 from .._host.store import make_dir, read_json, write_json
+from .places import next_further
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -205,11 +206,14 @@ class KeepCopy(object):
         """Return whether every rollback restores the copy. The current data is then renamed instead of copied."""
         return bool(self._before().get("put_back") == PUT_BACK_ALWAYS)
 
-    def restore(self):
-        # type: () -> str
+    def restore(self, note):
+        # type: (Callable[[str], None]) -> str
         """Set the current data aside and restore the copy. Return the directory, or the suffix, of that data."""
         marker = self._path(RESTORE_MARKER)
-        if not os.path.exists(marker):
+        if os.path.exists(marker):
+            for path in self._set_later_writes_aside(read_json(marker)["aside"]):
+                note("what was written during the interruption of the restore is in {0}".format(path))
+        else:
             aside = self._unused_suffix() if self.is_always_restored() else self._copy_current_data_aside()
             write_json(marker, {"aside": aside}, durable=True)
         aside = read_json(marker)["aside"]
@@ -220,6 +224,24 @@ class KeepCopy(object):
                 files.mirror_entry(self._path(entry["copy"]), entry["path"])
         os.unlink(marker)
         return aside
+
+    def _set_later_writes_aside(self, aside):
+        # type: (str) -> List[str]
+        """Save the kept paths again if they have files that an interrupted restore did not put there. Return where."""
+        if not self.is_always_restored():
+            for entry in self._copied_entries():
+                if duplicates.has_unique_file(entry["path"], [self._path(entry["copy"]), _copy_in(aside, entry)]):
+                    return [self._copy_current_data_aside()]
+            return []
+
+        moved = []
+        for entry in self._copied_entries():
+            path = entry["path"]
+            if os.path.lexists(path + aside) and duplicates.has_unique_file(path, [self._path(entry["copy"])]):
+                further = next_further(path + aside)
+                links.rename(path, further)
+                moved.append(further)
+        return moved
 
     def undo_restore(self, aside):
         # type: (str) -> None

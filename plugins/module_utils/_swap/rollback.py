@@ -256,7 +256,7 @@ class Rollback(object):
         # type: () -> str
         """Restore the kept paths, and return where their current content went."""
         self._has_undone_data = True
-        aside = self.keep_copy.restore()
+        aside = self.keep_copy.restore(self.journal.note)
         self.journal.note(
             "what the new version left in the kept paths was moved to {0}, and their copy restored".format(aside)
         )

@@ -17,6 +17,7 @@ BACKUP_DIR/conversion.json records:
     objects    the names of the objects that 2.x began with
     time       when 1.x was last stopped
     suffix     what a rollback appends to the parts of 2.x
+    mounts     the mount points that hold those parts when the rollback begins
     changed    whether the rollback carried shards back
     discarded  whether it left the directories of 1.x as they were
 """
@@ -32,12 +33,14 @@ import time
 from ..._errors import FleetError, name_list, problem_of
 from ..._host import files, links, procfs
 from ..._host.change_record import old_copy_was_written
+from ..._host.mounts import Mounts
 from ..._host.paths import free_space, list_dir, matches, os_path, path_text
 from ..._host.store import read_json, write_json
 from ..._swap.data import DataChange
+from ..._swap.places import free_suffix, require_mounted
 from ..._text import plural
 from ..formats import meta_file
-from ..snapshot import placement, restore, snapshot
+from ..snapshot import parts, placement, snapshot
 from ..snapshot.mirror import RESERVE, Mirror
 from ..storage import reindex
 from ..v2 import metastore, queues, store
@@ -104,13 +107,17 @@ def obstacle(old, new):
     for new_dir in (new["data"], new["wal"]):
         if matches(new_dir, os.path.join("*", "*", "*", "*")):  # BUCKET/POLICY/SHARD/FILE
             return "{0} already holds shards".format(path_text(new_dir))
+        # The shards are prepared in the engine's directory, and renamed from there.
+        engine_dir = os.path.dirname(new_dir)
+        if not Mounts().same(engine_dir, new_dir):
+            return "{0} is on another mount than {1}".format(path_text(new_dir), path_text(engine_dir))
     return ""
 
 
 def disk_space(old, new):
     # type: (Dict[str, str], Dict[str, str]) -> Dict[str, Any]
     """Return whether TSM files can be linked, the bytes needed for the copies and a reserve, and the free bytes."""
-    can_link = placement.Mounts().can_link(old["data"], new["data"])
+    can_link = Mounts().can_link(old["data"], new["data"])
     needed = RESERVE
     for part in ("data", "wal"):
         for _directory, immutable_bytes, other_bytes in placement.usage(old[part]):
@@ -118,6 +125,38 @@ def disk_space(old, new):
             if not can_link:
                 needed += immutable_bytes
     return {"links": can_link, "needed": needed, "free": free_space(new["data"])["free"]}
+
+
+def refuse_return(old, new, record, discards):
+    # type: (Dict[str, str], Dict[str, str], Dict[str, Any], bool) -> None
+    """Raise FleetError unless the files of 2.x can be moved aside, and 1.x has room for those that it gets."""
+    needs = []
+    for place in parts.places(new).values():
+        place.require_movable()
+        needs.append((os.path.dirname(place.base), sum(parts.bytes_to_copy(place).values())))
+    if not discards:
+        mounts = Mounts()
+        for old_name, new_name in _policy_names(record).items():
+            old_policy = os_path(old_name)
+            new_policy = os_path(new_name)
+            target = os.path.join(old["data"], old_policy)
+            if not mounts.can_link(os.path.join(new["data"], new_policy), target):
+                needs.append((target, shards.missing_bytes(new, new_policy, old, old_policy)))
+
+    for path, size in needs:
+        disk = free_space(path)
+        needed = RESERVE + sum(other for where, other in needs if free_space(where)["device"] == disk["device"])
+        if size and needed > disk["free"]:
+            problem = "The rollback needs {0} free bytes in {1}".format(needed, path_text(path))
+            raise FleetError(problem, remedy="free some")
+
+
+def _policy_names(record):
+    # type: (Dict[str, Any]) -> Dict[str, str]
+    return {
+        os.path.join(database, policy): os.path.join(bucket_id, store.POLICY)
+        for bucket_id, (database, policy) in record["buckets"].items()
+    }
 
 
 class Conversion(DataChange):
@@ -171,10 +210,7 @@ class Conversion(DataChange):
     def names(self):
         # type: () -> Dict[str, str]
         """Return the directory BUCKET/autogen of 2.x for each directory DATABASE/POLICY of 1.x."""
-        return {
-            os.path.join(database, policy): os.path.join(bucket_id, store.POLICY)
-            for bucket_id, (database, policy) in self.record["buckets"].items()
-        }
+        return _policy_names(self.record)
 
     def aside(self):
         # type: () -> Dict[str, str]
@@ -204,6 +240,7 @@ class Conversion(DataChange):
     def refuse(self):
         # type: () -> None
         if self.has_data():
+            self._require_disks()
             self._refuse_diverged_data()
             return
         space = disk_space(self.old, self.new)
@@ -219,9 +256,17 @@ class Conversion(DataChange):
             if self.needs_undo():
                 self._refuse_foreign_data()
             return
-        if not self._discards and self.record["phase"] == CONVERTED:
+        self._require_disks()
+        if self.record["phase"] != CONVERTED:
+            return
+        if not self._discards:
             self._refuse_diverged_data()
-            self._require_space_to_return()
+        refuse_return(self.old, self.new, self.record, self._discards)
+
+    def _require_disks(self):
+        # type: () -> None
+        if self.record["phase"] in UNDOING:
+            require_mounted(self.record.get("mounts", ()))
 
     def _refuse_foreign_data(self):
         # type: () -> None
@@ -243,18 +288,6 @@ class Conversion(DataChange):
                 " 2.x aside",
             )
 
-    def _require_space_to_return(self):
-        # type: () -> None
-        """Fail unless the files that 1.x lacks can be linked, or fit on its disk."""
-        if placement.Mounts().can_link(self.new["data"], self.old["data"]):
-            return
-        needed = RESERVE
-        for old_policy, new_policy in self.names().items():
-            needed += shards.missing_bytes(self.new, os_path(new_policy), self.old, os_path(old_policy))
-        if needed > free_space(self.old["data"])["free"]:
-            problem = "The rollback needs {0} free bytes in {1}".format(needed, path_text(self.old["data"]))
-            raise FleetError(problem, remedy="free some")
-
     # Conversion
 
     def before_install(self):
@@ -273,8 +306,9 @@ class Conversion(DataChange):
         """Remove the shards that an interrupted conversion has placed. The placeholder has kept servers from them."""
         self._refuse_foreign_data()
         if self.record.get("phase") == CONVERTED:
-            for part in ("data", "wal"):
-                restore.remove_content(part, self.new[part])
+            places = parts.places(self.new)
+            for path in places["data"].content() + places["wal"].content():
+                files.remove_entry(path)
 
     def before_stop(self):
         # type: () -> None
@@ -379,10 +413,10 @@ class Conversion(DataChange):
         if phase == CONVERTED:
             self._note_losses(note)
         if phase == CONVERTED and self._discards:
-            self._save(CARRIED, suffix=restore.free_suffix(self.new), discarded=True)
+            self._save(CARRIED, suffix=free_suffix(self.new.values()), discarded=True, mounts=parts.disks(self.new))
         elif phase in (CONVERTED, RETURNING):  # once begun, carrying back must be finished
-            self._save(RETURNING)
-            suffix = restore.free_suffix(self.new)
+            self._save(RETURNING, mounts=parts.disks(self.new))
+            suffix = free_suffix(self.new.values())
             has_changed = self._carry_back(note)
             self._save(CARRIED, suffix=suffix, changed=has_changed)
 
@@ -391,7 +425,7 @@ class Conversion(DataChange):
         self._finish_rollback()
 
         warning = "; later writes, deletes and metadata changes are only there" if self.record["discarded"] else ""
-        directories = sorted(path_text(path) for path in self.aside().values())
+        directories = parts.aside(self.new, self.record["suffix"])
         note("the files of 2.x were moved to {0}{1}".format(", ".join(directories), warning))
         return True
 
@@ -453,15 +487,16 @@ class Conversion(DataChange):
 
     def _move_2x_aside(self):
         # type: () -> None
+        suffix = self.record["suffix"]
+        places = parts.places(self.new)
         # The bolt file goes before the data, because it must not be served without that.
-        parts = list(reversed(snapshot.parts_of(self.new)))
+        ordered = [places[part] for part in reversed(snapshot.parts_of(self.new))]
         if self.record["phase"] == CARRIED:
-            for part in parts:
-                restore.move_content(part, self.new[part], self.aside()[part])
+            for place in ordered:
+                place.set_aside(suffix)
             self._save(MOVED)
-        # Across mounts, move_content() only copies.
-        for part in parts:
-            restore.remove_content(part, self.new[part])
+        for place in ordered:
+            place.vacate(suffix)
 
     def _finish_rollback(self):
         # type: () -> None

@@ -6,6 +6,7 @@
 
 former/ is the original meta directory; it appears atomically and never changes. For a migration from raft.db,
 restore.json holds the step: "changing" means that former/ must be put back first, and "restored" records the result.
+interrupted-N/ is what the meta directory held before that.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -16,9 +17,10 @@ import os
 import stat
 
 from ..._errors import FleetError
-from ..._host import files
+from ..._host import duplicates, files
 from ..._host.paths import path_text
 from ..._host.store import make_dir, read_json, write_json
+from ..._swap.places import next_further
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -88,6 +90,14 @@ class OriginalCopy(object):
         files.sync_tree(partial)
         os.rename(partial, self.former)
         files.sync_path(self.directory)
+
+    def keep_later_state(self, meta):
+        # type: (str) -> None
+        """Copy a meta directory that differs from the original. A server may have used it since an interruption."""
+        if duplicates.has_unique_file(meta, [self.former]):
+            copy = next_further(os.path.join(self.directory, "interrupted"))
+            files.copy_entry(meta, copy)
+            files.sync_tree(copy)
 
     def put_back(self, meta):
         # type: (str) -> None

@@ -123,6 +123,7 @@ class Restore(object):
         # type: () -> None
         """Copy the meta directory, restore the backup into it, and verify the result."""
         if self.original.is_interrupted():
+            self.original.keep_later_state(self.meta)
             self.original.put_back(self.meta)
         self.original.take(self.meta)
         backup_digest = self.source.sha256

@@ -18,7 +18,7 @@ __metaclass__ = type
 import collections
 import os
 
-from ..._host import procfs
+from ..._host.mounts import Mounts
 from ..._host.paths import free_space, path_text, unless_removed
 from ..._runtime.current import runtime
 from ..v2.queues import with_queues
@@ -30,40 +30,9 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SNAPSHOTS_SUFFIX = ".dbfleet-snapshots"
-WITHOUT_LINKS = ("vfat", "exfat", "vboxsf")
-"""The types of file systems that have no hard links."""
 
-Mount = collections.namedtuple("Mount", ["point", "device"])
 Usage = collections.namedtuple("Usage", ["directory", "immutable_bytes", "mutable_bytes"])
 """The disk space of the files directly in a directory."""
-
-
-class Mounts(object):
-    """The mount table. Hard links cannot cross mount points, not even two bind mounts of one file system."""
-
-    def __init__(self):
-        # type: () -> None
-        self._type_by_point = procfs.mounts()
-
-    def _mount_of(self, path):
-        # type: (str) -> Mount
-        real_path = os.path.realpath(path)
-        point = real_path
-        while point not in self._type_by_point and point != os.sep:
-            point = os.path.dirname(point)
-        return Mount(point, free_space(real_path)["device"])
-
-    def same(self, first, second):
-        # type: (str, str) -> bool
-        """Return whether two paths, which need not exist, have the same mount point and device."""
-        return self._mount_of(first) == self._mount_of(second)
-
-    def can_link(self, source, target):
-        # type: (str, str) -> bool
-        if not self.same(source, target):
-            return False
-        file_system = self._type_by_point.get(self._mount_of(source).point)
-        return file_system not in WITHOUT_LINKS
 
 
 def external_parent(data_dir, backup_dir):

@@ -8,37 +8,40 @@ What the server holds now is first moved aside, to PATH.dbfleet-newer-N, and nev
 from the snapshot, which stays as it is. restore.json in the snapshot records each stage on disk, so a killed restore is
 finished by the next swap, requested or not. A snapshot is restored only once.
 
-A requested restore is refused beforehand if there is no snapshot, if the server's directories are nested, if a file of
-a shard is missing or damaged, or if disk space is short. That check leaves out _internal and the shards whose damage
-was accepted. It compares WAL segments and tombstones only by size, and does not read metadata or indexes.
+A requested restore is refused beforehand if there is no snapshot, if the server's directories are nested, if a mount is
+in the way, if a file of a shard is missing or damaged, or if disk space is short. That check leaves out _internal and
+the shards whose damage was accepted. It compares WAL segments and tombstones only by size, and does not read metadata
+or indexes.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import os
 
 from ..._errors import FleetError
-from ..._host.files import copy_entry, remove_entry, sync_tree
-from ..._host.paths import free_space, list_dir, os_path, path_text
-from ..._host.store import make_dir, read_json, write_json
+from ..._host.files import sync_tree
+from ..._host.mounts import Mounts
+from ..._host.paths import free_space, os_path, path_text
+from ..._host.store import read_json, write_json
 from ..._swap.data import DataChange
+from ..._swap.places import free_suffix, require_mounted
 from ..formats import integrity, tsm_file
 from ..formats.errors import Damaged
 from ..v2 import queues
-from . import placement, snapshot
+from . import parts, placement, snapshot
 from .mirror import RESERVE, Mirror
-from .options import FILES
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-NEWER = ".dbfleet-newer-{0}"
 PROGRESS_FILE = "restore.json"
-"""Has the stage as "done", the "suffix" of what is moved aside, and the number of the "latest" snapshot at the time."""
+"""Has the stage as "done", the "suffix" of what is moved aside, the "mounts" that hold the data, and the number of the
+"latest" snapshot at the time."""
 BEGUN = "nothing"
 MOVED_ASIDE = "moved"
 RESTORED = "restored"
@@ -55,11 +58,11 @@ class Restore(DataChange):
         self._backup_dir = backup_dir
         self.is_requested = is_requested
         self.source = snapshot.before_upgrade(backup_dir)  # type: Any
-        parts = dirs
+        replaced = dirs
         # The snapshots of 0.2.0 lack the replication queues, so the current ones stay.
         if self.source and queues.PART in self.source.manifest["dirs"]:
-            parts = queues.with_queues(dirs)
-        self.dirs = {part: os.path.realpath(path) for part, path in parts.items()}
+            replaced = queues.with_queues(dirs)
+        self.dirs = {part: os.path.realpath(path) for part, path in replaced.items()}
 
     def _progress(self):
         # type: () -> Dict[str, Any]
@@ -72,6 +75,7 @@ class Restore(DataChange):
         # type: (str, str) -> Dict[str, Any]
         """Write the progress file to disk, and return its content."""
         progress = {"suffix": suffix, "done": stage, "latest": self._latest_snapshot_number()}
+        progress["mounts"] = parts.disks(self.dirs)
         write_json(os.path.join(self.source.path, PROGRESS_FILE), progress, durable=True)
         return progress
 
@@ -101,8 +105,14 @@ class Restore(DataChange):
         has_started_since = self._latest_snapshot_number() != progress["latest"]
         return not has_started_since or self.is_requested
 
+    def refuse(self):
+        # type: () -> None
+        if self.is_unfinished():
+            require_mounted(self._progress().get("mounts", ()))
+
     def refuse_undo(self):
         # type: () -> None
+        self.refuse()
         if self.is_requested and not self._progress():
             self.check()
 
@@ -113,8 +123,19 @@ class Restore(DataChange):
             raise FleetError("{0} has no snapshot from before the upgrade".format(path_text(self._backup_dir)))
         if _are_nested(list(self.dirs.values())):
             raise FleetError("The meta, data and WAL directories are nested, so they cannot be moved aside separately")
+        self._check_mounts()
         self._check_files()
         self._check_space()
+
+    def _check_mounts(self):
+        # type: () -> None
+        places = parts.places(self.dirs)
+        for place in places.values():
+            place.require_movable()
+        data_dir = self.dirs["data"]
+        for point in places["data"].mount_points():
+            if not os.path.isdir(self.source.dirs["data"] + point[len(data_dir) :]):
+                parts.refuse_empty_shard(point, data_dir)
 
     def _check_files(self):
         # type: () -> None
@@ -131,29 +152,37 @@ class Restore(DataChange):
     def _check_space(self):
         # type: () -> None
         """Raise FleetError if a disk would have less than the reserve left at some point of the restore."""
-        mounts = placement.Mounts()
-        needed_by_device = {}  # type: Dict[int, int]
+        mounts = Mounts()
+        needed_by_device = collections.defaultdict(lambda: RESERVE)  # type: Dict[int, int]
 
         def claim(path, size):
             # type: (str, int) -> None
             disk = free_space(path)
-            needed = needed_by_device.get(disk["device"], RESERVE) + size
+            needed = needed_by_device[disk["device"]] + size
             needed_by_device[disk["device"]] = needed
             if needed > disk["free"]:
                 raise FleetError("Restoring the snapshot needs {0} free bytes in {1}".format(needed, path_text(path)))
 
-        for part, live in self.dirs.items():
+        all_places = parts.places(self.dirs)
+        # What is copied aside frees its space in the mount, but only after all parts have been copied.
+        freed = []
+        for place in all_places.values():
+            for directory, size in parts.bytes_to_copy(place).items():
+                claim(os.path.dirname(place.base), size)
+                freed.append((directory, size))
+        for directory, size in freed:
+            needed_by_device[free_space(directory)["device"]] -= size
+
+        for part, place in all_places.items():
             saved = self.source.dirs[part]
-            if mounts.can_link(saved, live):
-                restored_bytes = placement.mutable_bytes_in(saved)
-            else:
-                restored_bytes = _all_bytes_in(saved)
-            # The content of a mount point is copied aside, which frees its space in the mount.
-            moved_bytes = 0
-            if not mounts.same(live, live + NEWER):
-                moved_bytes = _all_bytes_in(live)
-            claim(os.path.dirname(live), moved_bytes)
-            claim(live, restored_bytes - moved_bytes)
+            for used in placement.usage(saved):
+                target = place.directory
+                if not place.is_file:
+                    target += used.directory[len(saved) :]
+                size = used.mutable_bytes
+                if not mounts.can_link(used.directory, target):
+                    size += used.immutable_bytes
+                claim(target, size)
 
     def perform(self, note):
         # type: (Callable[[str], None]) -> bool
@@ -168,41 +197,35 @@ class Restore(DataChange):
             return False
         progress = self._progress()
         if not progress:
-            progress = self._save_progress(free_suffix(self.dirs), BEGUN)
+            progress = self._save_progress(free_suffix(self.dirs.values()), BEGUN)
         suffix = progress["suffix"]
 
         if progress["done"] == BEGUN:
             self._move_aside(suffix)
             self._save_progress(suffix, MOVED_ASIDE)
-        self._fill_from_snapshot(note)
+        self._fill_from_snapshot(suffix, note)
         self._save_progress(suffix, RESTORED)
 
         message = "the snapshot of {0} was restored; later writes, deletes and metadata changes are only in {1}"
-        moved = [path_text(live + suffix) for live in self.dirs.values() if os.path.exists(live + suffix)]
-        note(message.format(self.source.taken(), ", ".join(sorted(moved))))
+        note(message.format(self.source.taken(), ", ".join(parts.aside(self.dirs, suffix))))
         return True
 
     def _move_aside(self, suffix):
         # type: (str) -> None
-        """Move the content of each part to its path with a suffix."""
-        parts = list(self.dirs)
+        places = parts.places(self.dirs)
         # The bolt file goes last: without one, the entry point of the official image can empty the engine directory.
-        if "bolt" in parts:
-            parts.remove("bolt")
-            parts.append("bolt")
-        for part in parts:
-            live = self.dirs[part]
-            if _content(part, live):
-                move_content(part, live, live + suffix)
+        for part in sorted(places, key=lambda name: name == "bolt"):
+            places[part].set_aside(suffix)
 
-    def _fill_from_snapshot(self, note):
-        # type: (Callable[[str], None]) -> None
-        for part, live in self.dirs.items():
+    def _fill_from_snapshot(self, suffix, note):
+        # type: (str, Callable[[str], None]) -> None
+        for part, place in parts.places(self.dirs).items():
+            saved = self.source.dirs[part]
             # A part still has content if that was copied aside, or if an earlier attempt was killed here.
-            remove_content(part, live)
-            Mirror(self.source.dirs[part], live).sync()
-            if os.path.exists(live):
-                sync_tree(live)
+            place.vacate(suffix, copies=[saved])
+            Mirror(saved, place.live).sync()
+            if os.path.exists(place.live):
+                sync_tree(place.live)
         if "sqlite" in self.dirs:
             queues.align(self._server_dirs, self.dirs["sqlite"], note)
 
@@ -216,11 +239,6 @@ def _are_nested(paths):
     return any(path.startswith(prefixes) for path in paths)
 
 
-def _all_bytes_in(top):
-    # type: (str) -> int
-    return sum(used.immutable_bytes + used.mutable_bytes for used in placement.usage(top))
-
-
 def _check_file(path, entry, is_whole_digest):
     # type: (str, Dict[str, Any], bool) -> None
     """Raise FleetError unless a file has the size of its manifest entry. A TSM file must also be intact."""
@@ -231,46 +249,3 @@ def _check_file(path, entry, is_whole_digest):
     # A file that the server wrote after the last check has no digest in the manifest.
     if "digest" in entry and digest != entry["digest"]:
         raise Damaged(path, "its content was modified after the snapshot")
-
-
-def free_suffix(dirs):
-    # type: (Dict[str, str]) -> str
-    """Return the first suffix for moving the parts aside that none of them has used."""
-    number = 1
-    while any(os.path.lexists(live + NEWER.format(number)) for live in dirs.values()):
-        number += 1
-    return NEWER.format(number)
-
-
-def _content(part, path):
-    # type: (str, str) -> List[str]
-    """Return the paths that make up a part: a file with its journal, or the entries of a directory."""
-    if part in FILES:
-        # SQLite would apply a leftover journal to any file of that name.
-        return [candidate for candidate in (path, path + "-journal") if os.path.lexists(candidate)]
-    return [os.path.join(path, name) for name in list_dir(path) if name != "lost+found"]
-
-
-def remove_content(part, path):
-    # type: (str, str) -> None
-    """Remove a part that is a file, or empty one that is a directory."""
-    for entry in _content(part, path):
-        remove_entry(entry)
-
-
-def move_content(part, source, target):
-    # type: (str, str, str) -> None
-    """Move a part into a directory. A directory itself stays, because it may be a mount point.
-
-    Across mounts the content is copied, and the caller removes it.
-    """
-    make_dir(target)
-    can_rename = placement.Mounts().same(source, target)
-    for path in _content(part, source):
-        destination = os.path.join(target, os.path.basename(path))
-        remove_entry(destination)
-        if can_rename:
-            os.rename(path, destination)
-        else:
-            copy_entry(path, destination)
-    sync_tree(target)

@@ -9,8 +9,9 @@ preserves it. The links (or copies) are in DATA.dbfleet-b1/DATABASE/POLICY/ID, b
 file system. DATA.dbfleet-b1/converted.json lists the verified conversions and their contents.
 
 A conversion that fails or is killed is undone, at the latest by the next call. A rollback restores the original file of
-each shard, except of one that has had writes or deletes since: that stays tsm1. "Verified" means that the summary of
-influx_tsm accounts for every point, and that each shard is a directory now. No value is compared here.
+each shard, except of one that has had writes or deletes since: that stays tsm1. One that a server has written to
+during an interruption is moved aside. "Verified" means that the summary of influx_tsm accounts for every point, and that
+each shard is a directory now. No value is compared here.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -24,7 +25,7 @@ import stat
 import time
 
 from ..._errors import FleetError
-from ..._host import execution, links, procfs
+from ..._host import duplicates, execution, links, procfs
 from ..._host import files as tools
 from ..._host.error_output import failure_text
 from ..._host.paths import free_space, list_dir, move_aside, os_path, path_text
@@ -43,6 +44,8 @@ LEFTOVER = re.compile(r"^[0-9]+\.tsm$")
 SUMMARY = re.compile(
     r"^(Shards converted|Points read|Points written|NaN filtered|Inf filtered): +([0-9]+)$", re.MULTILINE
 )
+CONVERTED_FILE = re.compile(r"0+1-\d+\.tsm$")
+"""influx_tsm writes the first generation of TSM files, and a server the later ones."""
 STORED = (".tsm", ".tombstone")
 """Suffixes of the files that hold a tsm1 shard's writes and deletes. The others can be rebuilt."""
 
@@ -61,6 +64,7 @@ class Conversion(object):
     """The shards of one server, identified by relative paths DATABASE/POLICY/ID.
 
     params holds data_dir, wal_dir and program. The program is only needed if there is something to convert.
+    notes: a message for each shard that undo() has moved aside.
     """
 
     def __init__(self, params, run_command):
@@ -71,6 +75,7 @@ class Conversion(object):
         self.kept = self.data + KEPT
         self._record_path = os.path.join(self.kept, "converted.json")
         self._run_command = run_command
+        self.notes = []  # type: List[str]
 
     # Inspection
 
@@ -208,7 +213,7 @@ class Conversion(object):
         influx_tsm would miss.
         """
         self.undo(only_unverified=True)
-        notes = self._handle_leftovers()
+        notes = self.notes + self._handle_leftovers()
         due = self.due()
         if not due and not notes:
             return {}
@@ -346,13 +351,25 @@ class Conversion(object):
         kept = os.path.join(self.kept, shard_path)
         if not is_same_file(path, kept):
             tools.remove_entry(path + TEMPORARY)
-            if os.path.lexists(path):
+            if _has_later_writes(path, kept):
+                message = "{0} was written to during an interruption, and was moved to {1}"
+                self.notes.append(message.format(path_text(path), move_aside(path, self.data)))
+            elif os.path.lexists(path):
                 os.rename(path, path + TEMPORARY)
             make_dir(os.path.dirname(path))
             link(kept, path)
         tools.remove_entry(path + TEMPORARY)
         tools.sync_path(os.path.dirname(path))
         os.unlink(kept)
+
+
+def _has_later_writes(path, kept):
+    # type: (str, str) -> bool
+    """Return whether a shard has stored data that is neither its kept original nor the work of influx_tsm."""
+    if not os.path.isdir(path):
+        return duplicates.has_unique_file(path, [kept])
+    stored = [name for name in list_dir(path) if name.endswith(STORED)]
+    return not all(CONVERTED_FILE.match(name) for name in stored)
 
 
 def rehearse(params, run_command, sleep):

@@ -98,6 +98,8 @@ class Shards(DataChange):
         if not self.conversion.kept_any():
             return False
         changed_shards = self.conversion.undo()
+        for text in self.conversion.notes:
+            note(text)
         if changed_shards:
             message = "{0} left as tsm1 because of later writes or deletes; the original files are in {1}"
             note(message.format(plural(len(changed_shards), "shard"), path_text(self.conversion.kept)))

@@ -11,6 +11,7 @@ __metaclass__ = type
 
 import itertools
 import os
+import uuid
 
 CHANGES = ("rename", "link", "unlink", "remove", "mkdir", "rmdir")
 
@@ -52,6 +53,21 @@ def each_kill(tmpdir, prepare, function):
             assert at > 1
             return
         yield made
+
+
+def write_as_stray(paths):
+    """Act as a server that starts during an interruption: create or extend files. Return their new contents."""
+    written = []
+    for path in paths:
+        path.ensure().write_binary(path.read_binary() + uuid.uuid4().hex.encode("ascii"))
+        written.append(path.read_binary())
+    return written
+
+
+def lost(expected, directories):
+    """Return the contents with which no file in these directories begins."""
+    present = [content for directory in directories for content in contents(directory).values()]
+    return [content for content in expected if not any(other.startswith(content) for other in present)]
 
 
 def contents(directory):

@@ -20,13 +20,12 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import wri
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import blockers, footprint, removal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import change_record, procfs, run_state
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import change_record, duplicates, procfs, run_state
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion import conversion
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import (
     choice,
-    duplicates,
     host,
     obstacles,
     preparation,
@@ -35,7 +34,12 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import (
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.call import Call
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products import InfluxDB, Product
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.start_bar import ScriptBar, UnitBar
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.interruption import contents, each_kill
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.interruption import (
+    contents,
+    each_kill,
+    lost,
+    write_as_stray,
+)
 
 OLD = {"data/a/1": b"old 1", "data/b/2": b"old 2", "db.sqlite": b"old", "etc/local.ini": b"old"}
 NEW = {
@@ -238,6 +242,44 @@ def test_killed_at_each_change_it_resumes_with_nothing_lost(tmpdir, layout):
         server.boot()
         server.restore()
         server.assert_restored()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("layout", LAYOUTS[:2], ids=str)
+@pytest.mark.parametrize("fails", ["", "install"])
+def test_a_server_that_is_run_by_hand_after_a_kill_loses_no_file(tmpdir, layout, fails):
+    def prepare(top):
+        server = Server(top, **layout)
+        server.restore("stopped")
+        server.boot = lambda: None
+        return server
+
+    for server in each_kill(tmpdir, prepare, lambda server: server.restore("replaced")):
+        written = write_as_stray([server.root / "data/a/stray", server.root / "data/b/stray"])
+        server.fails = fails
+        try:
+            server.restore("replaced")
+        except FleetError as error:
+            assert error.facts.get("returned")
+        assert lost(list(NEW.values()) + written, [server.top]) == []
+        assert not server.root.join("data").listdir("*.dbfleet-*")
+
+
+def test_a_file_that_is_a_mount_point_is_refused_before_the_stop(tmpdir):
+    server = Server(tmpdir)
+    MOUNTS[str(server.root / "db.sqlite")] = "ext4"
+    assert server.error()["reason"] == "directory"
+    server.assert_as_before()
+
+
+@pytest.mark.parametrize("path, is_refused", [("/d/db/rp/7", True), ("/d/db", False), ("/wal/db/7", False)])
+def test_influxdb_cannot_keep_the_empty_mount_point_of_a_shard(path, is_refused):
+    product = InfluxDB({"data": {"data": "/d"}}, Anything(), "")
+    if is_refused:
+        with pytest.raises(FleetError, match="unmount the shard"):
+            product.refuse_empty_mount(path)
+    else:
+        product.refuse_empty_mount(path)
 
 
 @pytest.mark.slow

@@ -50,7 +50,6 @@ def simulate(monkeypatch, tmpdir):
     monkeypatch.setattr(upgrade_command, "run_upgrade", run_upgrade)
     monkeypatch.setattr(os, "fsync", lambda descriptor: None)
     monkeypatch.setattr(conversion.files, "sync_tree", lambda path: None)
-    monkeypatch.setattr(conversion.restore, "sync_tree", lambda path: None)
     return skeletons
 
 

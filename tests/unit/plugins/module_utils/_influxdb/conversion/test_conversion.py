@@ -258,10 +258,10 @@ def test_a_damaged_bolt_file_is_an_error_before_a_rollback(server, tmpdir):
 def test_without_hard_links_a_rollback_needs_space_for_the_later_files(server, monkeypatch):
     change = server.convert().write_under_v2().conversion()
     needed = conversion.RESERVE + 2 * len("later")
-    monkeypatch.setattr(conversion.placement.Mounts, "can_link", lambda *_arguments: False)
-    monkeypatch.setattr(conversion, "free_space", lambda path: {"free": needed})
+    monkeypatch.setattr(conversion.Mounts, "can_link", lambda *_arguments: False)
+    monkeypatch.setattr(conversion, "free_space", lambda path: {"free": needed, "device": 1})
     change.refuse_undo()
-    monkeypatch.setattr(conversion, "free_space", lambda path: {"free": needed - 1})
+    monkeypatch.setattr(conversion, "free_space", lambda path: {"free": needed - 1, "device": 1})
     with pytest.raises(FleetError, match="needs {0} free bytes".format(needed)):
         change.refuse_undo()
 

@@ -423,6 +423,16 @@ def test_an_interrupted_restore_is_undone_first(site, check_mode):
     assert sorted(os.listdir(site["meta_dir"])) == ["meta.db", "snapshots"]
 
 
+def test_what_the_old_version_wrote_during_an_interruption_is_kept(site):
+    with pytest.raises(Killed):
+        run(site, Program(kill))
+    with open(os.path.join(site["meta_dir"], "raft.db"), "wb") as raft:
+        raft.write(b"later")
+    result = run(site, Program())
+    with open(os.path.join(os.path.dirname(result["kept"]), "interrupted-2", "raft.db"), "rb") as kept:
+        assert kept.read() == b"later"
+
+
 def test_an_interrupted_undo_resumes(site, tmp_path):
     """Whatever of the directory is there by then."""
     before = picture(site["meta_dir"])

@@ -96,6 +96,19 @@ def test_a_conversion_that_was_killed_is_done_again_or_undone(server, die_at):
         assert server.now() == server.before
 
 
+@pytest.mark.parametrize("name", ["000000002-000000001.tsm", "000000001-000000001.tombstone"])
+def test_what_a_server_has_written_to_an_unverified_shard_is_moved_aside(server, name):
+    server.work().convert()
+    os.unlink(server.path("data.dbfleet-b1", "converted.json"))
+    with open(server.path("data", ONE, name), "w") as written:
+        written.write("later")
+    work = server.work()
+    work.undo()
+    assert os.path.isfile(server.path("data", ONE))
+    assert name in os.listdir(server.path("data.dbfleet-aside", ONE))
+    assert server.path("data.dbfleet-aside", ONE) in work.notes[0]
+
+
 @pytest.mark.parametrize("name", ["unlink", "rename", "link"])
 def test_a_rollback_that_was_killed_continues(server, monkeypatch, name):
     server.work().convert()

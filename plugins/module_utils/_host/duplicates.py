@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Removes what a restore has set aside, as far as it is in its own place again."""
+"""Finds and removes the files of a tree whose content another tree has under the same name.
+
+A file also counts if it is the beginning of the other, as an interrupted copy is. Large files of the same size and
+modification time are not read.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -10,8 +14,13 @@ __metaclass__ = type
 
 import os
 
-from .._host import files, links
-from .._host.paths import list_dir
+from . import files, links
+from .paths import list_dir
+
+try:
+    from typing import List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
 
 CHUNK_BYTES = 1 << 20
 
@@ -19,15 +28,25 @@ CHUNK_BYTES = 1 << 20
 def remove(copy, original):
     # type: (str, str) -> None
     """Remove the files and links of a tree that the original has too, and the directories that are then empty."""
-    if os.path.islink(copy):
-        if os.path.islink(original) and os.readlink(copy) == os.readlink(original):
-            files.remove_file(copy)
-    elif os.path.isdir(copy):
+    if files.is_directory(copy):
         for name in list_dir(copy):
             remove(os.path.join(copy, name), os.path.join(original, name))
         remove_if_empty(copy)
-    elif os.path.isfile(copy) and os.path.isfile(original) and _is_contained(copy, original):
+    elif _is_duplicate(copy, original):
         files.remove_file(copy)
+
+
+def has_unique_file(path, others):
+    # type: (str, List[str]) -> bool
+    """Return whether a tree has a file that none of the other trees has. Our temporary files do not count."""
+    if files.is_directory(path):
+        for name in list_dir(path):
+            if has_unique_file(os.path.join(path, name), [os.path.join(other, name) for other in others]):
+                return True
+        return False
+    if not os.path.isfile(path) or path.endswith(files.NEW):
+        return False
+    return not any(_is_duplicate(path, other) for other in others)
 
 
 def remove_if_empty(directory):
@@ -37,13 +56,20 @@ def remove_if_empty(directory):
             os.rmdir(safe)
 
 
+def _is_duplicate(copy, original):
+    # type: (str, str) -> bool
+    if os.path.islink(copy):
+        return os.path.islink(original) and os.readlink(copy) == os.readlink(original)
+    return os.path.isfile(copy) and os.path.isfile(original) and _is_contained(copy, original)
+
+
 def _is_contained(copy, original):
     # type: (str, str) -> bool
     """Return whether a file is a copy of another, or of its beginning, as after a full disk."""
     if os.path.realpath(copy) == os.path.realpath(original):
         return False
     size = os.path.getsize(copy)
-    has_same_time = int(os.path.getmtime(copy)) == int(os.path.getmtime(original))
+    has_same_time = abs(os.path.getmtime(copy) - os.path.getmtime(original)) < files.TIME_SLACK
     if size > CHUNK_BYTES and size == os.path.getsize(original) and has_same_time:
         return True  # reading all data would be downtime
     with open(copy, "rb") as copied, open(original, "rb") as source:

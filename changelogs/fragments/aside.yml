@@ -1,0 +1,7 @@
+---
+bugfixes:
+  - A resumed snapshot restore or rollback from InfluxDB 2 no longer deletes the data that it had moved aside if a server has
+    started during the interruption. That server's files are kept too, in ``DIR.dbfleet-newer-N-2``. They are also kept when a
+    full restore, a restore of the saved metadata, a shard conversion or a metastore migration is resumed.
+  - A snapshot restore and a rollback from InfluxDB 2 work if a database or shard directory is a mount point. A mount that would
+    make them, a full restore or an upgrade to InfluxDB 2 fail is refused before the stop.
