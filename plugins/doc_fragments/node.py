@@ -25,6 +25,14 @@ options:
     default: /var/lib/dbfleet
 """
 
+    PRODUCT = r"""
+options:
+  product:
+    description: Leave out what the state directory records about the host's other products.
+    type: str
+    choices: [influxdb, couchdb, haproxy]
+"""
+
     BACKUP_DIR = r"""
 options:
   backup_dir:

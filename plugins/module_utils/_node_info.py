@@ -66,19 +66,22 @@ def describe(options, run, now, root=""):
     # type: (Dict[str, Any], Runner, float, str) -> Dict[str, Any]
     """Return the result of node_info.
 
-    options: package, program, service, environment_prefix, state_dir, others and files.
+    options: package, program, service, product, environment_prefix, state_dir, others and files.
     """
     state_dir = options["state_dir"]
     init = init_system(run, root)
     own_names = {key: options[key] for key in ("package", "program", "service")}
     own = _describe_product(own_names, options, init, run, root)
     others = [_describe_product(names, options, init, run, root) for names in options["others"]]
+    for names, other in zip(options["others"], others):
+        if names.get("product"):
+            other["state"] = state(state_dir, names["product"])
     packages = [product["package"] for product in [own] + others]
     node = dict(
         own,
         unprotected_conffiles=unprotected_conffiles(packages, state_dir, run, root),
         machine=machine(init, run, now),
-        state=state(state_dir),
+        state=state(state_dir, options.get("product") or ""),
         disk={"state_dir": disk(state_dir)},
     )
     files = {path: file(root + path, is_note=path.startswith(state_dir + "/")) for path in options["files"]}

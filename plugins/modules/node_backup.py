@@ -139,7 +139,7 @@ shares_disk:
   returned: in check mode
   type: bool
 backups:
-  description: Oldest first, each with C(name), C(path), C(version), C(began), C(bytes), C(files), C(proof) and C(members).
+  description: Oldest first, each with C(name), C(path), C(product), C(version), C(began), C(bytes), C(files), C(proof) and C(members).
   returned: with O(state=inspected)
   type: list
   elements: dict

@@ -21,6 +21,12 @@ extends_documentation_fragment:
   - dbfleet.upgrade.node
   - dbfleet.upgrade.node.state_dir
 options:
+  products:
+    description: The products whose backups, snapshots and packages are removed. Empty stands for all.
+    type: list
+    elements: str
+    choices: [influxdb, couchdb, haproxy]
+    default: []
   data_dirs:
     description: Live data directories to look beside, in addition to those that the changes recorded.
     type: list
@@ -102,11 +108,13 @@ reason:
   type: str
 """
 
+from ..module_utils import _product_names
 from ..module_utils._cleanup.removal import clean
 from ..module_utils._errors import run_module
 
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "products": {"type": "list", "elements": "str", "choices": _product_names.ALL, "default": []},
     "data_dirs": {"type": "list", "elements": "path", "default": []},
     "remove_newer_data": {"type": "bool", "default": False},
     "accept": {"type": "list", "elements": "str", "default": []},

@@ -18,6 +18,7 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes.read_only
   - dbfleet.upgrade.node.state_dir
+  - dbfleet.upgrade.node.product
 options:
   service:
     description: The name of the server's service, if it has one.

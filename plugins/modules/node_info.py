@@ -21,6 +21,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.attributes.read_only
   - dbfleet.upgrade.node
   - dbfleet.upgrade.node.state_dir
+  - dbfleet.upgrade.node.product
   - dbfleet.upgrade.node.wait
 options:
   package: &package
@@ -50,6 +51,10 @@ options:
       package: *package
       program: *program
       service: *service
+      product:
+        description: Also return the records of this product, as C(state).
+        type: str
+        choices: [influxdb, couchdb, haproxy]
   files:
     description:
       - Files to read in the same call. Quoted secret settings and passwords in URLs are masked, except in O(state_dir).

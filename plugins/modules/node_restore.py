@@ -52,6 +52,10 @@ options:
   name:
     description: The backup. Defaults to that of an unfinished restore, or the newest finished one.
     type: str
+  product:
+    description: The product whose backup is restored. Required if the host has backups of both, unless O(name) is set.
+    type: str
+    choices: [influxdb, couchdb]
   again:
     description: Begin a new restore even if RV(restored) is true, or an unfinished one has tried to start the server.
     type: bool
@@ -102,7 +106,7 @@ manifest:
   returned: unless O(state=absent)
   type: dict
 backups:
-  description: The host's finished backups, oldest first.
+  description: The host's finished backups of that product, oldest first.
   returned: unless O(state=absent)
   type: list
   elements: str
@@ -171,6 +175,7 @@ log_tail:
 import uuid
 
 from ..module_utils._errors import run_module
+from ..module_utils._product_names import COUCHDB, INFLUXDB
 from ..module_utils._restore.call import Call
 from ..module_utils._restore.container import ContainerHost
 from ..module_utils._restore.host import host_for
@@ -187,6 +192,7 @@ ARGUMENTS = {
     "directory": {"type": "path"},
     "host": {"type": "str", "required": True},
     "name": {"type": "str"},
+    "product": {"type": "str", "choices": [INFLUXDB, COUCHDB]},
     "again": {"type": "bool", "default": False},
     "bandwidth": {"type": "float", "default": 0},
     "wait": {"type": "float", "default": 8},

@@ -19,6 +19,7 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes.read_only
   - dbfleet.upgrade.node.state_dir
+  - dbfleet.upgrade.node.product
 options:
   accept:
     description: Accepted finding IDs. With V(verification-partial), a partly verified change counts as finished.
@@ -72,6 +73,7 @@ space:
   type: dict
 """
 
+from ..module_utils import _product_names
 from ..module_utils._cleanup.summary import summarize
 from ..module_utils._errors import run_module
 
@@ -82,13 +84,14 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "product": {"type": "str", "choices": _product_names.ALL},
     "accept": {"type": "list", "elements": "str", "default": []},
 }
 
 
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return summarize(params["state_dir"], params["accept"])
+    return summarize(params["state_dir"], params["accept"], params["product"] or "")
 
 
 if __name__ == "__main__":

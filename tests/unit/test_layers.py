@@ -21,6 +21,7 @@ BASE = {
     "_node_state",
     "_payload",
     "_platforms",
+    "_product_names",
     "_records",
     "_release",
     "_stored_wording",

@@ -51,6 +51,7 @@ def _summary(path, written):
     return {
         "name": path_text(os.path.basename(path)),
         "path": path_text(path),
+        "product": written["product"],
         "version": written["version"],
         "began": written["began"],
         "bytes": written["allocated_bytes"],

@@ -16,15 +16,17 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import itertools
 import os
 
+from .. import _product_names
 from .._errors import split_remedy
 from .._host import change_record, journal, lock, run_state
 from .._host.store import read_json
 from .._verdict import objection
 
 try:
-    from typing import Any, Dict, Iterator, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterable, Iterator, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -37,14 +39,19 @@ OPEN = {
 """What each role's open entry in the record of changes means."""
 
 
-def find(state_dir, accept):
-    # type: (str, List[str]) -> List[str]
-    """Return one sentence for each lock, unfinished change and unverified change."""
+def find(state_dir, accept, products=tuple(_product_names.ALL)):
+    # type: (str, List[str], Iterable[str]) -> List[str]
+    """Return one sentence for the host's lock, and for each unfinished or unverified change of some products."""
     restore = run_state.unfinished_restore(state_dir)
     if restore:  # it ends every other change
         return ["the restore of the backup {name} is unfinished".format(**restore)]
-    state = run_state.state(state_dir)
-    return list(_unfinished(state)) + list(_unverified(state_dir, state, accept))
+    sentences = []  # type: List[str]
+    for product in products:
+        state = run_state.state(state_dir, product)
+        for sentence in itertools.chain(_unfinished(state), _unverified(state_dir, state, accept)):
+            if sentence not in sentences:  # it may concern all products
+                sentences.append(sentence)
+    return sentences
 
 
 def _unfinished(state):
@@ -99,6 +106,6 @@ def _is_legacy_rollback(backup):
 def _last_comparison_passed(state_dir):
     # type: (str) -> bool
     """Return whether the journal's last entry of a verification or a rollback reports success."""
-    entries = journal.read_journal(os.path.join(state_dir, journal.NAME))
+    entries = journal.entries_of(state_dir, _product_names.INFLUXDB)
     comparisons = [entry for entry in entries if entry.get("phase") in ("verify", "rollback")]
     return bool(comparisons) and comparisons[-1].get("status") == "ok"

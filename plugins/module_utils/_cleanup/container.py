@@ -16,6 +16,7 @@ from .._container.definitions import definition_of
 from .._container.discovery import BINDING
 from .._container.manager import defined_version
 from .._errors import FleetError
+from .._host import run_state
 from .._host.files import remove_entry
 from .._host.store import read_json
 from .._runtime import view
@@ -49,10 +50,10 @@ def state(state_dir):
     return ContainerState(version, is_down=False)
 
 
-def remove_view(state_dir):
-    # type: (str) -> None
-    """Remove the host's view of the container's configuration, and the file with its start variables."""
-    name = read_json(os.path.join(state_dir, BINDING)).get("name")
+def remove_view(state_dir, product):
+    # type: (str, str) -> None
+    """Remove the host's view of the configuration of a product's container, and the file with its start variables."""
+    name = run_state.container(state_dir, product)
     if not name:
         return
     directory = os.path.join(view.DIRECTORY, name)

@@ -18,6 +18,7 @@ __metaclass__ = type
 import collections
 import os
 
+from .. import _product_names
 from .._host import run_state
 from .._host.paths import os_path
 from .._host.store import read_json
@@ -30,7 +31,7 @@ from .._release import number
 from . import container
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, Iterator, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -44,13 +45,13 @@ DRIFTED_STATES = ("downgraded", "diverged")
 """The state "removed" is not among them: an archive install has no package, and so looks removed."""
 
 
-def find(state_dir, run):
-    # type: (str, Callable[[List[str]], Any]) -> Iterator[Finding]
+def find(state_dir, run, products=tuple(_product_names.ALL)):
+    # type: (str, Callable[[List[str]], Any], Iterable[str]) -> Iterator[Finding]
     """Yield the findings of each product."""
-    state = run_state.state(state_dir)
-    has_joined = (state["join"] or {}).get("phase") == "joined"
-    for product in ("influxdb", "couchdb", "haproxy"):
-        if product == "influxdb" and has_joined:
+    for product in products:
+        state = run_state.state(state_dir, product)
+        has_joined = (state["join"] or {}).get("phase") == "joined"
+        if has_joined:
             continue
         changes = [change for change in state["changes"] if change["id"].startswith(product)]
         ids_with_backup = [change["id"] for change in changes if change["id"] in state["backups"]]
@@ -58,7 +59,7 @@ def find(state_dir, run):
             continue
         latest_backup = os.path.join(state_dir, "backup", ids_with_backup[-1])
 
-        container_state = container.NO_CONTAINER if product == "haproxy" else container.state(state_dir)
+        container_state = container.state(state_dir) if state["container"] else container.NO_CONTAINER
         if container_state.is_down:
             yield CONTAINER_DOWN
 

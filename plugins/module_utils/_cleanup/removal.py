@@ -5,8 +5,9 @@
 """Measures and removes what verified changes left on a node.
 
 leftovers.py lists the items. Nothing is removed while blockers.py or drift.py finds that the node needs its backups.
-An item stays if something at or below its path is in use, if it is newer data whose removal was not requested, or if
-the state directory has no record of a change. Check mode returns the same result, and removes nothing.
+An item stays if a product that is not selected may need it (ownership.py), if something at or below its path
+is in use, if it is newer data whose removal was not requested, or if the state directory has no record of a change.
+Check mode returns the same result, and removes nothing.
 
 Every backup is marked as cleaned before the first item goes. An interrupted cleanup thus offers no rollback from half a
 backup, and is safe to repeat. One exception: a trial that a killed run left running is stopped and removed first, if
@@ -23,6 +24,7 @@ import os
 import stat
 from collections import Counter
 
+from .. import _product_names
 from .._backup.location import JOB
 from .._errors import FleetError
 from .._host import change_record, journal, run_state
@@ -33,7 +35,8 @@ from .._host.job import try_flock
 from .._host.paths import list_dir, os_path, path_text
 from .._host.store import make_dir, read_json, write_json
 from .._influxdb.trial.workspace import Workspace
-from . import blockers, drift, former_formats, in_use, leftovers
+from .._product_names import product_of
+from . import blockers, drift, former_formats, in_use, leftovers, ownership
 from .container import remove_view
 from .leftovers import RECORD
 
@@ -68,10 +71,12 @@ def clean(params, check_mode):
         raise FleetError("Cleanup failed: {0}".format(error), remedy="fix the cause and run cleanup again", reason="io")
 
 
-def usage(state_dir):
-    # type: (str) -> Dict[str, int]
-    """Return the size of all leftovers, and the disk space that only they occupy. Takes no lock."""
+def usage(state_dir, product=""):
+    # type: (str, str) -> Dict[str, int]
+    """Return the size of a product's leftovers or of all, and the disk space that only they occupy. Takes no lock."""
     items = leftovers.find(state_dir, _service_directories(state_dir, []))
+    if product:
+        items, _foreign = ownership.split(items, state_dir, [product])
     result = _result(removable=items, kept=[], changes=[])
     return {"bytes": result["bytes"], "exclusive_bytes": result["freed_bytes"]}
 
@@ -93,49 +98,53 @@ def _locked(state_dir, mode):
 
 def _clean(state_dir, params, check_mode):
     # type: (str, Dict[str, Any], bool) -> Dict[str, Any]
-    if not check_mode:
-        _cancel_abandoned_trial(state_dir, params["accept"])
+    products = params.get("products") or _product_names.ALL
+    if _product_names.INFLUXDB in products and not check_mode:
+        _cancel_abandoned_trial(state_dir, params["accept"], products)
 
     directories = _service_directories(state_dir, params["data_dirs"])
-    items = leftovers.find(state_dir, directories)
+    items, foreign = ownership.split(leftovers.find(state_dir, directories), state_dir, products)
     used = in_use.used_paths(_live_directories(state_dir, directories))
     _mark_items_to_keep(items, state_dir, used, params["remove_newer_data"])
     removable = [item for item in items if not item.kept]
-    kept = [item for item in items if item.kept]
-    kept += [leftovers.Item("setting", path, kept=former_formats.ADVICE) for path in former_formats.find(state_dir)]
+    kept = [item for item in items if item.kept] + foreign
+    if _product_names.COUCHDB in products:
+        kept += [leftovers.Item("setting", path, kept=former_formats.ADVICE) for path in former_formats.find(state_dir)]
 
-    # A rollback needs the backup, the snapshot and the staged package. So the removal of any item ends all rollbacks.
+    # A rollback needs the backup, the snapshot and the staged package. So the removal of any item ends all
+    # rollbacks of the selected products.
     backups = []  # type: List[str]
     if removable:
-        backups = leftovers.backups(state_dir)
+        backups = [path for path in leftovers.backups(state_dir) if product_of(os.path.basename(path)) in products]
     intact_backups = [backup for backup in backups if not os.path.exists(os.path.join(backup, CLEANED))]
     names = [os.path.basename(backup) for backup in intact_backups]
     changes = [path_text(name) for name in names if leftovers.RETIRED_MARK not in name]
 
     result = _result(removable, kept, changes)
-    _refuse_if_backups_are_needed(state_dir, params["accept"], result)
+    _refuse_if_backups_are_needed(state_dir, params["accept"], products, result)
     if removable and not check_mode:
         _withdraw_backups(state_dir, changes, directories, intact_backups)
         _remove_items(removable)
         _remove_emptied_backups(backups)
-        remove_view(state_dir)
+        for product in products:
+            remove_view(state_dir, product)
     return result
 
 
-def _cancel_abandoned_trial(state_dir, accept):
-    # type: (str, List[str]) -> None
+def _cancel_abandoned_trial(state_dir, accept, products):
+    # type: (str, List[str], List[str]) -> None
     """Stop and remove a trial that a killed run has left running."""
     trial = Workspace(state_dir)
     if trial.lock.is_free():
         return
     # A cleanup that is refused removes nothing. A run that is alive holds the node's lock, which is a blocker.
-    if not blockers.find(state_dir, accept) and not _unaccepted_drift(state_dir, accept):
+    if not blockers.find(state_dir, accept, products) and not _unaccepted_drift(state_dir, accept, products):
         trial.cancel()
 
 
-def _unaccepted_drift(state_dir, accept):
-    # type: (str, List[str]) -> List[drift.Finding]
-    return [finding for finding in drift.find(state_dir, run_command) if finding.id not in accept]
+def _unaccepted_drift(state_dir, accept, products):
+    # type: (str, List[str], List[str]) -> List[drift.Finding]
+    return [finding for finding in drift.find(state_dir, run_command, products) if finding.id not in accept]
 
 
 def _service_directories(state_dir, data_dirs):
@@ -184,16 +193,16 @@ def _mark_items_to_keep(items, state_dir, used, remove_newer_data):
             item.kept = "a rollback or a restore moved this data aside, and it may exist nowhere else"
 
 
-def _refuse_if_backups_are_needed(state_dir, accept, result):
-    # type: (str, List[str], Dict[str, Any]) -> None
+def _refuse_if_backups_are_needed(state_dir, accept, products, result):
+    # type: (str, List[str], List[str], Dict[str, Any]) -> None
     """Raise FleetError with the result: for all blockers, or else for the first drift that is not accepted."""
-    reasons = blockers.find(state_dir, accept)
+    reasons = blockers.find(state_dir, accept, products)
     if reasons:
         remedy = "finish and verify the change with its playbook or dbfleet.upgrade.recover, then run cleanup again"
         if run_state.unfinished_restore(state_dir):
             remedy = "finish it with dbfleet.upgrade.restore, then run cleanup again"
         raise _refusal(reasons, remedy, result)
-    findings = _unaccepted_drift(state_dir, accept)
+    findings = _unaccepted_drift(state_dir, accept, products)
     if findings:
         first = findings[0]
         remedy = "{0}. To remove the backups anyway, add {1} to fleet_accept".format(first.remedy, first.id)
@@ -255,6 +264,7 @@ def _withdraw_backups(state_dir, changes, directories, backups):
     record = {
         "changes": sorted(set(earlier_changes + changes)),
         "directories": [path_text(directory) for directory in directories],
+        ownership.DIRECTORIES: ownership.directories_by_product(state_dir),
         "former_formats": [path_text(ini_file) for ini_file in former_formats.find(state_dir)],
     }
     write_json(path, record, durable=True)

@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import os
 
+from .. import _product_names
 from .._host import lock, outstanding
 from .._host.command import run_command
 from .._host.paths import os_path
@@ -22,22 +23,24 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def summarize(state_dir, accept):
-    # type: (str, List[str]) -> Dict[str, Any]
+def summarize(state_dir, accept, product=""):
+    # type: (str, List[str], str) -> Dict[str, Any]
     """Return the result of node_state_info. space is None if it could not be measured."""
     state_dir = os.path.realpath(os_path(state_dir))
     staged = _staged_packages(state_dir)
     try:
-        space = removal.usage(state_dir)
+        space = removal.usage(state_dir, product)
     except EnvironmentError:  # a concurrent run removed a file
         space = None
-    unfinished = blockers.find(state_dir, accept)
+    unfinished = blockers.find(state_dir, accept, [product] if product else _product_names.ALL)
     current_lock = lock.read(state_dir) or {}
+    if not _product_names.concerns(current_lock.get("path"), product):
+        current_lock = {}
     return {
         "changed": False,
         "unfinished": unfinished,
         "lock_target": current_lock.get("target") or "",
-        "left_out": outstanding.left_out(state_dir),
+        "left_out": outstanding.left_out(state_dir, product),
         "staged": staged,
         "space": space,
         "footprint": footprint.find(state_dir, run_command),

@@ -13,7 +13,7 @@
       moved     if the new version has its own copy of the data: old, new, time and buckets of conversion.json
     open      by role: what it needs to return the node to service, for as long as that is due
 
-swap.json, the progress of the latest swap, is always applied on reading, so a write that failed here loses nothing.
+The progress of each product's latest swap (latest.py) is always applied on reading, so a failed write here loses nothing.
 The releases before 0.3.0 kept no record. Theirs is derived from the backups and the files in MARKERS.
 """
 
@@ -23,8 +23,10 @@ __metaclass__ = type
 
 import os
 
+from .. import _product_names
 from .._errors import FleetError
 from .._node_state import APPLIED, BEGUN, UNDONE
+from . import latest
 from .files import remove_file
 from .paths import list_dir, os_path, path_text, status
 from .store import make_dir, read_json, write_json
@@ -64,12 +66,21 @@ def read(state_dir):
         marker = os.path.join(state_dir, name)
         if os.path.exists(marker):
             record["open"].setdefault(role, read_json(marker))
-    _apply_swap(record["changes"], read_json(os.path.join(state_dir, "swap.json")))
+    for swap_path in _swap_paths(state_dir):
+        _apply_swap(record["changes"], read_json(swap_path))
     for change in record["changes"]:
         conversion = read_json(os.path.join(state_dir, "backup", change["id"], "conversion.json"))
         if "time" in conversion:
             change["moved"] = {key: conversion[key] for key in MOVED_KEYS if key in conversion}
     return record
+
+
+def _swap_paths(state_dir):
+    # type: (str) -> List[str]
+    """Return the files of the products' latest swaps, that of the host last."""
+    last = latest.swap(state_dir, "").path()
+    paths = [latest.swap(state_dir, product).path() for product in _product_names.ALL]
+    return [path for path in paths if path != last] + [last]
 
 
 def save(state_dir, record=None):

@@ -21,13 +21,21 @@ except ImportError:  # Python 2.7 on the node has no typing
 CONTAINER_CGROUP = r"(docker|libpod)[-/](?:payload-)?([0-9a-f]{64})"
 """The groups are the engine and the container's id."""
 SHORT_ID_LENGTH = 12
+ERLANG = "beam.smp"
 
 
 def names(program, run, proc="/proc"):
     # type: (str, Callable[[List[str]], Any], str) -> List[str]
     """Return the sorted names of the containers that have a process of the program."""
     processes = procfs.find(program, proc, contained=True)
-    return sorted({_container_name(process["pid"], run, proc) for process in processes})
+    servers = [process for process in processes if program != ERLANG or _is_couchdb(process["args"])]
+    return sorted({_container_name(process["pid"], run, proc) for process in servers})
+
+
+def _is_couchdb(args):
+    # type: (List[str]) -> bool
+    """Return whether an Erlang process is CouchDB's, whose paths are among its arguments. It may be RabbitMQ's."""
+    return any("couch" in argument for argument in args)
 
 
 def _container_name(pid, run, proc):

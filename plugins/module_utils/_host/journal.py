@@ -15,6 +15,7 @@ import os
 import re
 
 from .._errors import FleetError
+from .._product_names import concerns
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
@@ -94,6 +95,19 @@ def read_journal(path):
     with io.open(path, encoding="utf-8", errors="replace") as stream:
         entries = [_parse(line) for line in stream]
     return [parsed for parsed in entries if parsed]
+
+
+def entries_of(state_dir, product):
+    # type: (str, str) -> List[Dict[str, Any]]
+    """Return the entries that may be about a product, oldest first."""
+    return [entry for entry in read_journal(os.path.join(state_dir, NAME)) if is_about(entry, product)]
+
+
+def is_about(line, product):
+    # type: (Dict[str, Any], str) -> bool
+    """Return whether an entry may be about a product. Before 0.7.0, only those of an upgrade showed theirs."""
+    data = line.get("data") or {}
+    return concerns(data.get("product") or data.get("change"), product)
 
 
 def _ends_with_partial_line(descriptor, size):

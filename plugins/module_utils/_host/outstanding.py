@@ -11,6 +11,7 @@ __metaclass__ = type
 import errno
 import os
 
+from .._product_names import concerns
 from . import change_record, journal
 from .store import read_json
 
@@ -25,13 +26,16 @@ DRAIN = "drain"
 CHANGE = "change"
 
 
-def left_out(state_dir):
-    # type: (str) -> List[str]
+def left_out(state_dir, product=""):
+    # type: (str, str) -> List[str]
     """Return what may keep the node out of service until a run ends it: any of CHANGE, HOOKS and DRAIN."""
     causes = []
     join_path = os.path.join(state_dir, "join.json")
     is_joining = os.path.exists(join_path) and not read_json(join_path).get("finished")
-    if is_joining or change_record.read(state_dir)["open"]:
+    roles = list(change_record.read(state_dir)["open"])
+    if is_joining:
+        roles.append("influxdb_to_enterprise")
+    if any(concerns(role, product) for role in roles):
         causes.append(CHANGE)
     try:
         with open(os.path.join(state_dir, "hooks-pending"), "rb") as stream:

@@ -8,11 +8,14 @@ It reports which changes were made, which are unfinished, and which have yet to 
 join.json counts as unfinished, and a damaged verdict or service baseline as not verified. A backup that cleanup has
 begun to remove counts as absent.
 
+Given a product, it leaves out the records of the host's other products. The lock is always that of the host.
+
 It reads only these records, and does not inspect the node's packages, processes or data.
 
 docs/state_directory.md has the files that an operator needs. These are the other records, whoever reads them:
 
     change.json                   each change, and what a role must still undo (change_record.py)
+    NAME-PRODUCT.json             swap.json or restore.json, after another product has replaced it (latest.py)
     catch_up.json, catch_up.lock  the latest stop whose scheduled work was backfilled, and the lock of that step
     installer.json                the progress of Cloudant Local's installer
     container.json                the container that the directory belongs to
@@ -53,7 +56,8 @@ __metaclass__ = type
 import os
 
 from .._errors import FleetError
-from . import change_record, journal, lock
+from .._product_names import INFLUXDB, concerns
+from . import change_record, journal, latest, lock
 from .copies import CLEANED
 from .job import Lock, wait_until
 from .paths import free_space
@@ -71,27 +75,38 @@ SWAP_POLL_SECONDS = 0.5
 UNFINISHED_RESTORE = "restore-unfinished.json"
 
 
-def state(state_dir):
-    # type: (str) -> Dict[str, Any]
+def state(state_dir, product=""):
+    # type: (str, str) -> Dict[str, Any]
     """Summarize the state directory."""
-    entries = journal.read_journal(os.path.join(state_dir, journal.NAME))
+    entries = journal.entries_of(state_dir, product)
     record = change_record.read(state_dir)
+    backups_dir = os.path.join(state_dir, "backup")
+    has_influxdb = concerns(INFLUXDB, product)
     return {
-        "changes": change_record.history(record),
-        "open": record["open"],
+        "changes": [change for change in change_record.history(record) if concerns(change["id"], product)],
+        "open": {role: details for role, details in record["open"].items() if concerns(role, product)},
         "exists": os.path.isdir(state_dir),
-        "container": read_json(os.path.join(state_dir, "container.json")).get("name"),
+        "container": container(state_dir, product),
         "lock": lock.read(state_dir),
-        "swap": swap(state_dir),
-        "service_unverified": service_is_unverified(state_dir),
-        "backfill_pending": backfill_is_pending(state_dir),
-        "installation": installation(state_dir),
-        "join": join(state_dir),
+        "swap": swap(state_dir, product),
+        "service_unverified": service_is_unverified(state_dir, product),
+        "backfill_pending": has_influxdb and backfill_is_pending(state_dir),
+        "installation": installation(state_dir, product),
+        "join": join(state_dir) if has_influxdb else None,
         "journal": {"entries": len(entries), "last": entries[-1]} if entries else None,
-        "backups": backups(os.path.join(state_dir, "backup")),
-        "unproved": unverified(os.path.join(state_dir, "backup")),
+        "backups": [name for name in backups(backups_dir) if concerns(name, product)],
+        "unproved": [change for change in unverified(backups_dir) if concerns(change["id"], product)],
         "unreadable": unreadable(state_dir),
     }
+
+
+def container(state_dir, product):
+    # type: (str, str) -> Optional[str]
+    """Return the name of the container that the directory belongs to, unless that runs another product."""
+    binding = read_json(os.path.join(state_dir, "container.json"))
+    if not concerns(binding.get("program"), product):
+        return None
+    return binding.get("name")
 
 
 def unreadable(state_dir):
@@ -105,15 +120,16 @@ def unreadable(state_dir):
     return sorted(names)
 
 
-def swap(state_dir):
-    # type: (str) -> Optional[Dict[str, Any]]
+def swap(state_dir, product=""):
+    # type: (str, str) -> Optional[Dict[str, Any]]
     """Return the progress of the last swap and whether it is running, or None."""
-    path = os.path.join(state_dir, "swap.json")
+    last_swap = latest.swap(state_dir, product)
+    path = last_swap.path()
     if not os.path.exists(path):
         return None
     record = read_json(path)
     progress = {key: record.get(key) for key in SWAP_KEYS}
-    progress["running"] = not _swap_lock(state_dir).is_free()
+    progress["running"] = path == last_swap.host_path and not _swap_lock(state_dir).is_free()
     return progress
 
 
@@ -122,10 +138,10 @@ def _swap_lock(state_dir):
     return Lock(os.path.join(state_dir, "swap.lock"))
 
 
-def service_is_unverified(state_dir):
-    # type: (str) -> bool
+def service_is_unverified(state_dir, product=""):
+    # type: (str, str) -> bool
     """Return whether the last swap ran after the service was recorded, and no comparison has passed since."""
-    last_swap = swap(state_dir)
+    last_swap = swap(state_dir, product)
     if not last_swap or not last_swap.get("id"):
         return False
     path = os.path.join(state_dir, "backup", last_swap["id"], "service.json")
@@ -137,24 +153,24 @@ def service_is_unverified(state_dir):
     observation = baseline.get("observation", {})
     if "time" not in observation:  # the baseline is damaged
         return True
-    swap_time = os.path.getmtime(os.path.join(state_dir, "swap.json"))
+    swap_time = os.path.getmtime(latest.swap(state_dir, product).path())
     return bool(observation["time"] < swap_time)
 
 
 def backfill_is_pending(state_dir):
     # type: (str) -> bool
     """Return whether a swap has recorded an outage that no backfill has dealt with (_influxdb/schedule/outages.py)."""
-    outages = read_json(os.path.join(state_dir, "swap.json")).get("outages", ())
+    outages = latest.swap(state_dir, INFLUXDB).read().get("outages", ())
     done_until = read_json(os.path.join(state_dir, "catch_up.json")).get("done", 0)
     return any(outage["stopped"] > done_until for outage in outages)
 
 
-def installation(state_dir):
-    # type: (str) -> Optional[Dict[str, Any]]
+def installation(state_dir, product=""):
+    # type: (str, str) -> Optional[Dict[str, Any]]
     """Return id and completion of the last installer run that uninstalled the old version, or None."""
     record = read_json(os.path.join(state_dir, "installer.json"))
     steps = record.get("steps", {})
-    if "uninstall" not in steps:
+    if "uninstall" not in steps or not concerns(record.get("id"), product):
         return None
     return {"id": record.get("id"), "finished": steps.get("configure") == "ended"}
 

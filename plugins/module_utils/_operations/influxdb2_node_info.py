@@ -16,6 +16,7 @@ from .._host.command import run_command
 from .._host.run_state import wait_for_swap
 from .._influxdb.conversion import inspection
 from .._packages import installed
+from .._product_names import INFLUXDB
 from .._runtime.current import runtime
 
 try:
@@ -54,6 +55,7 @@ def execute(params, _check_mode):
     node_options = dict(
         params,
         wait=0,
+        product=INFLUXDB,
         environment_prefix="",
         others=[],
         files=[],

@@ -14,6 +14,7 @@ from .. import _node_info as node
 from .._errors import FleetError
 from .._influxdb.formats.shards import DIRECTORY_OPTIONS, survey
 from .._influxdb.server.reverted import reverted_settings
+from .._product_names import INFLUXDB
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -35,7 +36,7 @@ SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
 def inspect_node(options, uid):
     # type: (Dict[str, Any], int) -> Dict[str, Any]
     """Return the node's facts, the requested files, and a scan of InfluxDB's directories."""
-    facts = node.inspect_node(dict(options, environment_prefix="INFLUXDB_", others=[]), uid)
+    facts = node.inspect_node(dict(options, product=INFLUXDB, environment_prefix="INFLUXDB_", others=[]), uid)
     facts["node"]["reverted"] = reverted_settings(options["state_dir"])
     return {
         "changed": False,

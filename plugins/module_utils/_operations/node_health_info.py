@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+from .. import _product_names
 from .._http.ready import Probe
 from .._service.baseline import check_clients
 from .._swap import health
@@ -27,6 +28,7 @@ CLIENTS = {
 }
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "product": {"type": "str", "choices": _product_names.ALL},
     "service": {"type": "str", "default": ""},
     "ready": {"type": "dict"},
     "period": {"type": "float"},
@@ -38,7 +40,7 @@ SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     probe = Probe(**params["ready"]) if params["ready"] else None
-    result = health.check(params["state_dir"], params["service"], probe, params["period"])
+    result = health.check(params["state_dir"], params["service"], probe, params["period"], params["product"] or "")
     has_failed_probe = probe and result["problem"]
     if params["clients"] and not has_failed_probe:
         result["clients"] = check_clients(params["clients"], observer_of)

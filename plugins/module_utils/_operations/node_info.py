@@ -11,13 +11,19 @@ __metaclass__ = type
 import os
 
 from .. import _node_info as node
+from .. import _product_names
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-PRODUCT = {name: {"type": "str", "required": True} for name in ("package", "program", "service")}
+PRODUCT = {
+    "package": {"type": "str", "required": True},
+    "program": {"type": "str", "required": True},
+    "service": {"type": "str", "required": True},
+    "product": {"type": "str", "choices": _product_names.ALL},
+}  # type: Dict[str, Any]
 ARGUMENTS = dict(
     PRODUCT,
     environment_prefix={"type": "str", "default": ""},

@@ -27,7 +27,7 @@ import re
 import shutil
 import tempfile
 
-from .. import _release
+from .. import _product_names, _release
 from .._errors import FleetError
 from .._host import lock, run_state
 from .._host.command import run_command, run_with_proxies
@@ -173,8 +173,8 @@ def _state_dir_of(dest):
 def _swap_is_unfinished(dest):
     # type: (str) -> bool
     """Return whether a swap is unfinished. It has recorded the staged packages' digests, so they must stay."""
-    swap = run_state.swap(_state_dir_of(dest))
-    return swap is not None and swap["outcome"] not in ("swapped", "restored")
+    swaps = [run_state.swap(_state_dir_of(dest), product) for product in _product_names.ALL]
+    return any(swap["outcome"] not in ("swapped", "restored") for swap in swaps if swap)
 
 
 def existing(dest, wanted, formats=(Debs, Rpms), takes_rebuilt=True):
@@ -225,7 +225,7 @@ def for_rollback(wanted, dest, backup_id, packages):
     except FleetError:
         installed_version = None
 
-    swap = run_state.swap(state_dir) or {}
+    swap = run_state.swap(state_dir, _product_names.product_of(backup_id)) or {}
     is_rolled_back = swap.get("id") == backup_id and swap["outcome"] == "restored"
     if is_rolled_back:
         candidates = [installed_version, recorded_version]

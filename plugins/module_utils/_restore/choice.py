@@ -16,6 +16,7 @@ from .._errors import FleetError, name_list
 from .._host import run_state
 from .._host.paths import os_path, path_text
 from .._host.store import read_json
+from .._product_names import AMBIGUOUS, concerns, how_to_choose, labels, product_of
 from .record import PREPARED, STARTED
 
 try:
@@ -29,6 +30,16 @@ KEYS = ("name", "directory", "path", "manifest", "backups", "incomplete")
 
 
 def choose(options, record):
+    # type: (Dict[str, Any], Record) -> Dict[str, Any]
+    """Return the KEYS of a backup, and let the record select its product."""
+    if options.get("product"):
+        record.select(options["product"])
+    backup = _find(options, record)
+    record.select(product_of(backup["manifest"]["product"]))
+    return backup
+
+
+def _find(options, record):
     # type: (Dict[str, Any], Record) -> Dict[str, Any]
     """Return the KEYS of a backup. One that is already on the node needs no storage, which may hang or be gone."""
     unfinished = run_state.unfinished_restore(record.state_dir) or {}
@@ -49,11 +60,11 @@ def choose(options, record):
         problem = "fleet_backup_dir is not set, and the state directory has no full backup"
         remedy = "pass -e fleet_backup_dir=DIRECTORY, as for the backup"
         raise FleetError(problem, remedy=remedy, reason="directory")
-    return bounded(lambda: _read(directory, options["host"], name), directory)
+    return bounded(lambda: _read(directory, options["host"], name, options.get("product")), directory)
 
 
-def _read(directory, host, name):
-    # type: (str, str, Optional[str]) -> Dict[str, Any]
+def _read(directory, host, name, product):
+    # type: (str, str, Optional[str], Optional[str]) -> Dict[str, Any]
     location.require_directory(directory)
     paths = {found: location.path_of(directory, host, found) for found in location.backups(directory, host)}
     if not paths:
@@ -61,6 +72,9 @@ def _read(directory, host, name):
         remedy = "mount it, or correct fleet_backup_dir, which must be the directory above those of the hosts"
         raise FleetError(problem, remedy=remedy, reason="directory")
     location.require_private(location.host_directory(directory, host))
+    products = {found: _product(path) for found, path in paths.items()}
+    product = _require_one_product(products, name, product, location.host_directory(directory, host))
+    paths = {found: path for found, path in paths.items() if concerns(products[found], product)}
     finished = [found for found in sorted(paths) if manifest.is_finished(paths[found])]
     finished.sort(key=lambda found: _began(paths[found]))
     if not name:
@@ -85,6 +99,36 @@ def _read(directory, host, name):
         "backups": finished,
         "incomplete": sorted(set(paths) - set(finished)),
     }
+
+
+def _product(backup):
+    # type: (str) -> str
+    """Return a backup's product, or "" if it is unfinished or damaged."""
+    return product_of(read_json(os.path.join(os_path(backup), manifest.FINISHED)).get("product"))
+
+
+def _require_one_product(products, name, requested, host_directory):
+    # type: (Dict[str, str], Optional[str], Optional[str], str) -> str
+    """Return the product to restore, or "" if no backup shows one. products: that of each backup, by its name."""
+    if name and products.get(name):
+        candidates = {products[name]}
+        found = "The backup {0} is one of {1}".format(name, labels(candidates))
+    else:
+        candidates = set(products.values()) - {""}
+        found = "{0} has backups of {1}".format(path_text(host_directory), labels(candidates))
+
+    if requested and candidates and requested not in candidates:
+        problem = "{0}, but the run has selected {1}".format(found, labels([requested]))
+        remedy = (
+            "check fleet_backup_dir and fleet_backup_name. To restore {0}, name the host and pass -e fleet_product={1}"
+        )
+        other = min(candidates)
+        raise FleetError(problem, remedy=remedy.format(labels([other]), other), reason="directory")
+    if requested:
+        return requested
+    if len(candidates) > 1 and not name:
+        raise FleetError(found, remedy=how_to_choose(candidates), reason=AMBIGUOUS)
+    return candidates.pop() if len(candidates) == 1 else ""
 
 
 def _began(backup):

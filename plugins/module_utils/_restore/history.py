@@ -15,60 +15,60 @@ __metaclass__ = type
 import os
 import time
 
-from .._cleanup import leftovers
-from .._host import change_record, files, journal
+from .._cleanup import leftovers, ownership
+from .._host import change_record, files, journal, latest
 from .._host.copies import CLEANED
 from .._host.paths import path_text
 from .._host.store import read_json, write_json
 from .._node_state import APPLIED
+from .._product_names import COUCHDB, INFLUXDB, concerns, product_of
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-CHANGES = {"influxdb": ("influxdb", "revive"), "influxdb2": ("influxdb", "revive"), "couchdb": ("couchdb",)}
-"""By product: how the ids of its changes begin."""
-OF_LAST_SWAP = ("catch_up.json", "handback.json", "swap.json")
-OF_MAINTENANCE = ("maintenance_copies.json", "maintenance_views.jsonl")
+RECORDS = {INFLUXDB: ["catch_up.json"], COUCHDB: ["maintenance_copies.json", "maintenance_views.jsonl"]}
+"""By product: the files that only its changes write."""
+HANDBACK = "handback.json"
 
 
-def announce_leftovers(state_dir, bases):
-    # type: (str, List[str]) -> None
+def announce_leftovers(state_dir, manifest, bases):
+    # type: (str, Dict[str, Any], List[str]) -> None
     """Tell cleanup beside which paths to look."""
     path = os.path.join(state_dir, leftovers.RECORD)
     record = read_json(path)
     record.setdefault("changes", [])
     record["directories"] = sorted(set(record.get("directories", []) + [path_text(base) for base in bases]))
+    ownership.add_directories(record, product_of(manifest["product"]), bases)
     write_json(path, record, durable=True)
 
 
 def end_changes(state_dir, manifest, restored_at):
     # type: (str, Dict[str, Any], float) -> None
     """Retire the product's changes. This can be repeated."""
-    prefixes = CHANGES[manifest["product"]]
+    product = product_of(manifest["product"])
     record = change_record.read(state_dir)
     conversions = []
     if manifest["product"] == "influxdb2":
         # The data of 1.x is still there, for cleanup to remove and for status to watch.
         conversions = [change for change in record["changes"] if "moved" in change and change["phase"] == APPLIED]
-    record["changes"] = [change for change in record["changes"] if not change["id"].startswith(prefixes)]
+    record["changes"] = [change for change in record["changes"] if product_of(change["id"]) != product]
     record["changes"] += [dict(change, adopted=manifest["version"]) for change in conversions]
 
-    obsolete = []  # type: List[str]
-    if manifest["product"] == "couchdb":
+    if product == COUCHDB:
         record["open"].pop("cloudant_db", None)
-        obsolete += OF_MAINTENANCE
-    last_swap = read_json(os.path.join(state_dir, "swap.json"))
-    if not last_swap or last_swap["id"].startswith(prefixes):
-        obsolete += OF_LAST_SWAP
+    obsolete = list(RECORDS[product])
+    if concerns(read_json(os.path.join(state_dir, HANDBACK)).get("id"), product):
+        obsolete.append(HANDBACK)
     change_record.save(state_dir, record)
     for name in obsolete:
         files.remove_file(os.path.join(state_dir, name))
+    latest.swap(state_dir, product).remove()
 
     for backup in leftovers.backups(state_dir):
         name = os.path.basename(backup)
-        if not name.startswith(prefixes) or leftovers.RETIRED_MARK in name:
+        if product_of(name) != product or leftovers.RETIRED_MARK in name:
             continue
         write_json(os.path.join(backup, CLEANED), {}, durable=True)
         if not any(change["id"] == name for change in conversions):
@@ -79,4 +79,5 @@ def log(state_dir, manifest):
     # type: (str, Dict[str, Any]) -> None
     """Add the restore to the journal, which dates the server's last change."""
     detail = "restored {version} from the backup {name}".format(**manifest)
-    journal.append(os.path.join(state_dir, journal.NAME), journal.entry("", "restore", "ok", detail, {}, time.time()))
+    entry = journal.entry("", "restore", "ok", detail, {"product": product_of(manifest["product"])}, time.time())
+    journal.append(os.path.join(state_dir, journal.NAME), entry)

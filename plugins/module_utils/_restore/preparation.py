@@ -159,7 +159,7 @@ class Preparation(object):
         fields = dict(self.backup, **self.plan())
         record.save(done=[], notes=[], follows_unfinished=record.is_unfinished(), **fields)
         try:
-            history.announce_leftovers(record.state_dir, record.bases())
+            history.announce_leftovers(record.state_dir, self.manifest, record.bases())
             record.discard_copies()  # of a restore whose state directory has gone
             self._copy(meter)
         except Exception:

@@ -28,9 +28,11 @@ __metaclass__ = type
 import os
 
 from .._backup.job import is_full
-from .._host import files, run_state
+from .._errors import FleetError
+from .._host import files, latest, run_state
 from .._host.duplicates import remove_if_empty
 from .._host.store import read_json, replace, write_json
+from .._product_names import LABELS
 from .._swap.places import RESTORE_SUFFIX, Place
 
 try:
@@ -54,10 +56,24 @@ class Record(object):
         self.state_dir = state_dir
         self.base = os.path.join(state_dir, "configuration")
         self.workspace = self.base + RESTORE_SUFFIX
-        self._path = os.path.join(state_dir, "restore.json")
+        self._latest = latest.restore(state_dir, "")
         self._marker = os.path.join(state_dir, run_state.UNFINISHED_RESTORE)
         self._ballast = os.path.join(self.workspace, "ballast")
-        self.fields = read_json(self._path)
+        self.fields = self._latest.read()
+
+    def select(self, product):
+        # type: (str) -> None
+        """Switch to a product's record, if the host's latest restore is a finished one of another product."""
+        owner = latest.restored_product(self.fields)
+        is_foreign = owner not in ("", product)
+        if is_foreign and self.is_unfinished():
+            problem = "The restore of {0} on this host is unfinished".format(LABELS[owner])
+            remedy = "finish it first, with -e fleet_product={0} and without fleet_backup_name".format(owner)
+            raise FleetError(problem, remedy=remedy, reason="unfinished")
+        if is_foreign and not self.has(STARTED):  # its copies must be discarded like any others
+            return
+        self._latest = latest.restore(self.state_dir, product)
+        self.fields = self._latest.read()
 
     def __getitem__(self, key):
         # type: (str) -> Any
@@ -89,12 +105,12 @@ class Record(object):
         # type: (Any) -> None
         updated = dict(self.fields, **fields)
         try:
-            write_json(self._path, updated, durable=True)
+            self._latest.write(updated, durable=True)
         except EnvironmentError as error:
             if not is_full(error):
                 raise
             files.remove_file(self._ballast)
-            write_json(self._path, updated, durable=True)
+            self._latest.write(updated, durable=True)
         self.fields = updated
         files.sync_path(self.state_dir)
 
@@ -150,5 +166,5 @@ class Record(object):
         if self.fields:
             self.save(done=[])
         self.discard_copies()
-        files.remove_file(self._path)
+        self._latest.remove()
         self.fields = {}

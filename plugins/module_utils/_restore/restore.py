@@ -314,9 +314,8 @@ class Restore(object):
         # type: () -> None
         record = self.record
         record.discard_copies()
-        history.announce_leftovers(
-            record.state_dir, [base for base in self._bases() if with_further(base + record["suffix"])]
-        )
+        moved = [base for base in self._bases() if with_further(base + record["suffix"])]
+        history.announce_leftovers(record.state_dir, self.manifest, moved)
         history.end_changes(record.state_dir, self.manifest, record["stopped_at"])
         history.log(record.state_dir, self.manifest)
         record.mark_finished()

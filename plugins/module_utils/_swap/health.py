@@ -41,13 +41,13 @@ STARTED = re.compile(r"(Starting|Started|Reloaded) ")
 ENDED = re.compile(r"[Mm]ain process exited|Scheduled restart job|scheduling restart")
 
 
-def check(state_dir, service, probe, period=None):
-    # type: (str, str, Optional[Probe], Optional[float]) -> Dict[str, Any]
+def check(state_dir, service, probe, period=None, product=""):
+    # type: (str, str, Optional[Probe], Optional[float], str) -> Dict[str, Any]
     """Return the problem, or "", and the number of recorded crashes.
 
     period: only the crashes of so many seconds are a problem. The operator has accepted the earlier ones.
     """
-    entries = journal.read_journal(os.path.join(state_dir, journal.NAME))
+    entries = journal.entries_of(state_dir, product)
     changes = [entry for entry in entries if entry["phase"] in ("upgrade", "rollback", "restore")]
     if not changes:
         return {"problem": _await_answer(probe, PATIENCE), "crashes": 0, "accepted_crashes": 0}

@@ -16,8 +16,10 @@ __metaclass__ = type
 import os
 
 from .._errors import FleetError  # noqa: F401 (read by type comments)
+from .._host import latest
 from .._host.job import Lock, Log
-from .._host.store import read_json, write_json
+from .._host.store import read_json
+from .._product_names import product_of
 from . import steps
 
 try:
@@ -105,16 +107,19 @@ class Store(object):
         self.backup_dir = os.path.join(directory, "backup", swap_id, "swap")
         self.log = Log(os.path.join(directory, "swap.log"))
         self.lock = Lock(os.path.join(directory, "swap.lock"))
-        self._record = os.path.join(directory, "swap.json")
+        self._latest = latest.swap(directory, product_of(swap_id))
 
     def read(self):
         # type: () -> Dict[str, Any]
-        """Return the record of the latest swap, or {}."""
-        return read_json(self._record)
+        """Return the record of an unfinished swap of any product, or else of this product's latest, or {}."""
+        record = read_json(self._latest.host_path)
+        if record and not record.get("finished"):
+            return record
+        return self._latest.read()
 
     def write(self, record):
         # type: (Dict[str, Any]) -> None
-        write_json(self._record, record)
+        self._latest.write(record)
 
 
 class Journal(object):

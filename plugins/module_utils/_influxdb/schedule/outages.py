@@ -22,7 +22,9 @@ import os
 
 from ..._errors import FleetError
 from ..._evidence import not_checked
+from ..._host import latest
 from ..._host.store import read_json, write_json
+from ..._product_names import INFLUXDB
 from .job import Job  # noqa: F401 (read by type comments)
 from .tasks import rfc3339
 
@@ -85,7 +87,7 @@ class Ledger(object):
     def recorded_outages(self):
         # type: () -> List[Dict[str, Any]]
         """Return stopped and up of each outage in swap.json. up is None if the swap never saw the server respond."""
-        swap = read_json(os.path.join(self._state_dir, "swap.json"))
+        swap = latest.swap(self._state_dir, INFLUXDB).read()
         return list(swap.get("outages", []))
 
     def gaps(self, delay, server_start):

@@ -262,3 +262,50 @@ def test_a_full_backup_behind_a_link_stays(node, link):
     node.root.join("state", link).mksymlinkto(node.root.join("mount", link))
     node.clean()
     assert "mount/full-backup/db1/run-1/manifest.json" in node.files()
+
+
+COUCH_CHANGE = "couchdb-3.3.1-3.5.2"
+OF_COUCHDB = [
+    "state/backup/" + COUCH_CHANGE + "/files/local.ini",
+    "state/stage/my-couch.deb",
+    "state/full-backup/db1/run-1/manifest.json",
+    "couch.dbfleet-newer-1/shards/x.couch",
+]
+OF_INFLUXDB = [
+    BACKUP + "/files/influxdb.conf",
+    "state/stage/influxdb_1.8.10.deb",
+    "state/trial/storage/x",
+    "data.dbfleet-snapshots/x/1.tsm",
+    "data.dbfleet-newer-1/1.tsm",
+]
+
+
+@pytest.fixture
+def shared(node):
+    """The node after an upgrade of CouchDB too."""
+    for name in OF_COUCHDB + OF_INFLUXDB + ["state/stage/unknown"]:
+        node.write(name)
+    node.write("state/stage/my-couch.deb.json", {"name": "my-couch"})
+    before = {"package": {"name": "my-couch"}, "folders": [{"path": node.path("couch")}]}
+    node.write("state/backup/" + COUCH_CHANGE + "/swap/before.json", before)
+    return node
+
+
+@pytest.mark.parametrize(
+    ("product", "change", "own", "foreign"),
+    [("couchdb", COUCH_CHANGE, OF_COUCHDB, OF_INFLUXDB), ("influxdb", CHANGE, OF_INFLUXDB, OF_COUCHDB)],
+)
+def test_the_cleanup_of_one_product_leaves_the_other_its_rollback(shared, product, change, own, foreign):
+    assert shared.clean(products=[product])["rollback_removed"] == [change]
+    shared.clean(products=[product], remove_newer_data=True)
+    assert not shared.files().intersection(own)
+    assert shared.files().issuperset(foreign + ["state/stage/unknown"])
+    assert run_state.backups(shared.path("state/backup")) == list({CHANGE, COUCH_CHANGE} - {change})
+
+
+def test_only_the_selected_product_blocks_a_cleanup(shared):
+    shared.write("state/swap.json", {"id": CHANGE, "finished": True, "outcome": "failed"})
+    with pytest.raises(FleetError, match="unfinished"):
+        shared.clean()
+    assert summarize(shared.path("state"), [], "couchdb")["unfinished"] == []
+    assert shared.clean(products=["couchdb"])["changed"]

@@ -214,3 +214,12 @@ def test_a_start_time_does_not_depend_on_the_uptime_of_an_lxc_container(monkeypa
 def test_no_start_is_in_the_future(monkeypatch):
     monkeypatch.setattr(procfs, "stat", lambda _pid: procfs.Stat(True, 1, 10**12))
     assert procfs.process(os.getpid()).started < time.time() + 1
+
+
+def test_another_erlang_program_in_a_container_is_not_couchdb(proc):
+    proc.add(6, "/opt/couchdb/erts/bin/beam.smp", ["beam.smp", "-progname", "couchdb"])
+    proc.add(7, "/opt/erlang/erts/bin/beam.smp", ["beam.smp", "-s", "rabbit"])
+    for pid in ("self", "6", "7"):
+        os.makedirs(os.path.join(proc.path, pid, "ns"))
+        os.symlink("pid:[{0}]".format(pid), os.path.join(proc.path, pid, "ns", "pid"))
+    assert containers.names("beam.smp", None, proc.path) == ["of process 6"]

@@ -58,7 +58,7 @@ def test_a_rollback_gets_the_revision_that_the_change_began_with(
 ):
     if recorded:
         tmpdir.join("backup/id/swap/before.json").write(json.dumps({"package": {"version": recorded}}), ensure=True)
-    monkeypatch.setattr(run_state, "swap", lambda _directory: {"id": "id", "outcome": outcome} if outcome else None)
+    monkeypatch.setattr(run_state, "swap", lambda *_arguments: {"id": "id", "outcome": outcome} if outcome else None)
     narrowed = staging.for_rollback(WANTED, str(tmpdir.join("stage")), "id", Packages(installed))
     assert narrowed == (WANTED._replace(version=expected, is_exact=True) if expected else WANTED)
 

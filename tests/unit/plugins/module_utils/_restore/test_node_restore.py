@@ -114,13 +114,13 @@ class Server(host.Host):
             if ".dbfleet-newer" not in path and ".dbfleet-restore" not in path
         }
 
-    def back_up(self, name):
+    def back_up(self, name, product="couchdb"):
         options = {
             "state_dir": str(self.state),
             "directory": str(self.top.ensure_dir("backups")),
             "host": "db1",
             "name": name,
-            "product": "couchdb",
+            "product": product,
             "version": "1",
             "data": {
                 "data": str(self.top / "link"),
@@ -636,3 +636,28 @@ def test_status_lists_what_was_moved_aside_without_any_upgrade(tmpdir):
     listed = footprint.find(str(server.state), lambda _argv: no_packages, root=str(tmpdir))
     assert aside
     assert {item["name"] for item in listed} == set(aside)
+
+
+def test_each_product_of_a_host_has_its_own_newest_backup(tmpdir):
+    server = Server(tmpdir)
+    assert server.error(product="influxdb")["reason"] == "directory"
+    server.back_up("second", product="influxdb2")
+
+    assert server.error()["reason"] == "other-server"
+    assert server.error(product="couchdb", name="second")["reason"] == "directory"
+    assert server.call("inspected", product="couchdb").inspect()["backups"] == ["first"]
+    assert server.call("inspected", name="second").inspect()["backups"] == ["second"]
+
+
+def test_the_restore_of_one_product_leaves_the_record_of_another(tmpdir):
+    server = Server(tmpdir)
+    server.version = "1"
+    server.back_up("second", product="influxdb")
+    server.restore("stopped", product="couchdb")
+    assert server.error(name="second")["reason"] == "unfinished"
+    server.restore(product="couchdb")
+
+    server.restore("prepared", product="influxdb")
+    assert server.call("inspected", product="influxdb").inspect()["name"] == "second"
+    server.restore("absent")
+    assert server.call("inspected", product="couchdb").inspect()["restored"]

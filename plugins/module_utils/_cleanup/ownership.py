@@ -1,0 +1,132 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Tells the leftovers of a host's products apart, so that the cleanup of one leaves the others their rollback. Read-only.
+
+An item whose product is not known may be needed by any product that the state directory has a record of.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from .. import _product_names
+from .._backup import location
+from .._host import change_record, latest
+from .._host.paths import os_path, path_text
+from .._host.store import read_json
+from .._influxdb.trial.workspace import Workspace
+from .._product_names import COUCHDB, INFLUXDB, product_of
+from .._runtime.layout import is_below
+from . import leftovers
+
+try:
+    from typing import Any, Dict, Iterable, List, Set, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+DIRECTORIES = "directories_by_product"
+"""In leftovers.RECORD. Releases before 0.7.0 recorded only the directories."""
+
+
+def add_directories(record, product, directories):
+    # type: (Dict[str, Any], str, Iterable[str]) -> None
+    """Note in the content of leftovers.RECORD that some directories are a product's."""
+    by_product = record.setdefault(DIRECTORIES, {})
+    known = set(by_product.get(product, []))
+    by_product[product] = sorted(known.union(path_text(directory) for directory in directories))
+
+
+def directories_by_product(state_dir):
+    # type: (str) -> Dict[str, List[str]]
+    """Return the directories of each product's service, as far as the backups, a cleanup or a restore show them."""
+    record = {DIRECTORIES: read_json(os.path.join(state_dir, leftovers.RECORD)).get(DIRECTORIES, {})}
+    for backup in leftovers.backups(state_dir):
+        add_directories(record, product_of(os.path.basename(backup)), leftovers.service_directories(backup))
+    for product in _product_names.ALL:
+        places = latest.restore(state_dir, product).read().get("places")
+        if places:
+            add_directories(record, product, [place["base"] for place in places])
+    return dict(record[DIRECTORIES])
+
+
+def split(items, state_dir, products):
+    # type: (List[leftovers.Item], str, List[str]) -> Tuple[List[leftovers.Item], List[leftovers.Item]]
+    """Return the items that only some products need, and the other items, each with the reason why it stays."""
+    if set(products) == set(_product_names.ALL):
+        return items, []
+    owners = _Owners(state_dir)
+    own = []
+    foreign = []
+    for item in items:
+        parts_by_others = {}  # type: Dict[Tuple[str, ...], List[str]]
+        for part in item.parts:
+            others = owners.of(item, part).difference(products)
+            parts_by_others.setdefault(tuple(sorted(others)), []).append(part)
+        for others_in_order, parts in sorted(parts_by_others.items()):
+            if others_in_order:
+                foreign.append(leftovers.Item(item.kind, item.path, parts, _reason(others_in_order)))
+            else:
+                own.append(leftovers.Item(item.kind, item.path, parts, item.kept))
+    return own, foreign
+
+
+def _reason(products):
+    # type: (Tuple[str, ...]) -> str
+    return "{0} may need it, and fleet_product or the inventory leaves that out".format(
+        _product_names.labels(products, "or")
+    )
+
+
+class _Owners(object):
+    """What the state directory says about the products of paths."""
+
+    def __init__(self, state_dir):
+        # type: (str) -> None
+        self._directories = directories_by_product(state_dir)
+        changes = change_record.read(state_dir)["changes"]
+        self._on_record = {product_of(change["id"]) for change in changes}.union(self._directories) - {""}
+
+        # Only an upgrade of CouchDB takes a full backup by default.
+        self._by_place = {
+            Workspace(state_dir).path: INFLUXDB,
+            os.path.join(state_dir, location.IN_STATE_DIR): COUCHDB,
+            os.path.join(state_dir, location.TRIAL_CLONE): COUCHDB,
+        }
+        self._by_place.update({item.path: INFLUXDB for item in leftovers.converted_items(state_dir)})
+        self._by_package = {}  # type: Dict[str, str]
+        for backup in leftovers.backups(state_dir):
+            product = product_of(os.path.basename(backup))
+            self._by_place[backup] = product
+            before = read_json(os.path.join(backup, "swap", "before.json"))
+            self._by_package[before.get("package", {}).get("name")] = product
+
+    def of(self, item, part):
+        # type: (leftovers.Item, str) -> Set[str]
+        """Return the products that may need a part of an item."""
+        if item.kind == leftovers.STAGED:
+            return self._of_staged(part) or self._on_record
+        for place, product in self._by_place.items():
+            if is_below(item.path, place):
+                return {product}
+        return self._of_directory_beside(item.path) or self._on_record
+
+    def _of_staged(self, path):
+        # type: (str) -> Set[str]
+        """Return the product of a staged package, or of its record. A custom package's name is in the backups."""
+        record_path = path if path.endswith(".json") else path + ".json"
+        name = read_json(record_path).get("name") or path_text(os.path.basename(path))
+        return {self._by_package.get(name) or product_of(name)} - {""}
+
+    def _of_directory_beside(self, path):
+        # type: (str) -> Set[str]
+        """Return the products of the directory DIR, given DIR.dbfleet-SUFFIX."""
+        directory = os.path.realpath(path.rpartition(".dbfleet-")[0])
+        products = set()
+        for product, directories in self._directories.items():
+            if directory in [os.path.realpath(os_path(known)) for known in directories]:
+                products.add(product)
+        return products
