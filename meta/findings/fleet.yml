@@ -271,6 +271,12 @@ one-way:
   severity: blocker
   meaning: The path has no rollback.
   action: Take a backup that you can restore, then accept the finding.
+other-server:
+  severity: [info, error]
+  meaning: >-
+    The host has servers of several products, and the run leaves one alone. An error if the run could mean either, if the selected one is missing,
+    or if a change of another is unfinished.
+  action: Select the product's group with `--limit`, or set `fleet_product`. Finish or recover the other server's change first.
 overlay-space:
   severity: blocker
   meaning: The data is in the lower layer of an overlay, and copying it up needs more space than is free. A warning if the layers are hidden.

@@ -14,6 +14,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from ._inputs import products
 from ._inputs.accept import ids_for, read_entries
 from ._inputs.values import as_list
 from ._node.gates import fail_on
@@ -40,6 +41,7 @@ class Cleanup(Scope):
         """The options of node_cleanup."""
         return {
             "state_dir": self.state_dir,
+            "products": products.requested(self.variables) or products.listed(self.variables),
             "data_dirs": self.data_dirs,
             "remove_newer_data": self.remove_newer_data,
             "accept": ids_for(self.accept_entries, [self.host.name]),

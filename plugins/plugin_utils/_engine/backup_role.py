@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps of the role backup, which writes a full backup without an upgrade. It records no change on the node."""
+"""The steps of the role backup, which writes a full backup without an upgrade. It records no change on the node.
+
+The steps from begin_turn to end_turn run once for each server of a host.
+"""
 
 from __future__ import annotations
 
@@ -25,8 +28,9 @@ from .._versions import same
 from . import utility
 from .backup_plan import shortages
 from .results import finished_backup
-from .steps import container, inspection
+from .steps import container, inspection, selection
 from .steps.locks import lost_lock
+from .steps.selection import Servers
 
 
 def _interrupted() -> FleetError:
@@ -35,21 +39,35 @@ def _interrupted() -> FleetError:
 
 
 def connect(fleet: Fleet) -> None:
-    """Lock the node, and select its role, its container and any given package."""
+    """Find the host's servers."""
+    Servers(fleet.host).reset()
     if not fleet.full_backup_dir:
         remedy = "pass -e fleet_backup_dir=DIRECTORY, which must exist on the node, or leave out the host with --limit"
         raise FleetError("fleet_backup_dir is not set", remedy=remedy)
+    _probe(fleet)
+    selection.find_servers(fleet)
+
+
+def _probe(fleet: Fleet) -> str:
     probe = inspection.probe_node(fleet)
     if not probe["stdout"]:
         raise FleetError(f"The node cannot be reached: {reason(probe)}")
-    fleet.packages = packages_of(fleet.run.packages_read["results"], {**fleet.request, "package": {}}, probe["stdout"])
-    if "locked" in probe["stdout"]:
+    return str(probe["stdout"])
+
+
+def begin_turn(fleet: Fleet) -> None:
+    """Lock the node, and select the server's role, its container and any given package."""
+    selection.forget_previous_turn(fleet)
+    probe = _probe(fleet)
+    fleet.packages = packages_of(fleet.run.packages_read["results"], {**fleet.request, "package": {}}, probe)
+    if "locked" in probe:
         takeover = fleet.host.dry_run.call(
             NODE_LOCK, state_dir=fleet.state_dir, run_id=fleet.run.id, break_lock=fleet.break_lock
         )
+        selection.require_own_lock(fleet.variables["__fleet_turn"], takeover, fleet.break_lock)
         if "resumes" in (takeover["lock"] or {}):  # the run that resumes the change must find that lock
             raise _interrupted()
-    inspection.select_server(fleet)
+    selection.enter_turn(fleet)
     utility.lock(fleet)
 
 
@@ -69,6 +87,10 @@ def check(fleet: Fleet) -> None:
         raise FleetError(
             f"A cluster is backed up as a whole, but this run lacks {some(absent)}", remedy="select all members"
         )
+    # A cluster's members need the same name for their backups, and a host's servers different ones.
+    hostvars = fleet.host.hostvars
+    if any(len(hostvars[name].get(selection.TURNS, ())) > 1 for name in fleet.backup_survey["members"]):
+        fleet.full_backup_suffix = f"-{fleet.product}"
     fleet.backup_progress = DUE
 
 
@@ -79,6 +101,9 @@ def check_shared_space(fleet: Fleet) -> Facts:
         facts = fleet.host.hostvars[name]
         if facts.get("fleet_backup_progress") == DUE:
             surveys[name] = facts["fleet_backup_survey"]
+        for earlier in facts.get(selection.RESULTS, ()):
+            if earlier["unwritten"]:
+                surveys[f"{name} ({earlier['product']})"] = earlier["unwritten"]
     return {"shortages": {name: str(error) for name, error in shortages(surveys).items()}}
 
 
@@ -116,8 +141,40 @@ def finish(fleet: Fleet) -> None:
     fleet.outcome = {"status": "done", "reason": text}
 
 
+def end_turn(fleet: Fleet) -> None:
+    """Unlock the node, and keep the server's result."""
+    utility.unlock(fleet)
+    is_planned = fleet.outcome.get("status") == "planned"
+    result = {
+        "product": fleet.variables["__fleet_turn"],
+        "outcome": fleet.outcome,
+        "full_backup": finished_backup(fleet.variables) or None,
+        "unwritten": fleet.backup_survey if is_planned else None,  # a dry run leaves its space free
+    }
+    Servers(fleet.host).results += [result]
+    fleet.backup_progress = ""  # which the next turn would take for that of its own product
+
+
 def report(fleet: Fleet) -> None:
-    utility.conclude(fleet, "backed up", lambda facts: {"full_backup": finished_backup(facts) or None})
+    entries = []
+    for name in fleet.run.selected_hosts:
+        facts = fleet.host.hostvars[name]
+        notes = facts.get(selection.NOTES, [])
+        for result in facts.get(selection.RESULTS) or [_without_turn(facts)]:
+            details = {"product": result["product"], "full_backup": result["full_backup"], "notes": notes}
+            entries.append(utility.entry(name, result["outcome"], details))
+    utility.conclude(fleet, "backed up", entries)
+
+
+def _without_turn(facts: Facts) -> Facts:
+    """Return the result of a host whose servers are unknown."""
+    return {"product": None, "outcome": facts.get("fleet_outcome"), "full_backup": None}
+
+
+def require_success(fleet: Fleet) -> None:
+    """Set the exit code."""
+    outcomes = [result["outcome"] for result in Servers(fleet.host).results]
+    utility.require_outcomes(fleet, outcomes or [fleet.outcome])
 
 
 BACKUP = Role(
@@ -126,13 +183,14 @@ BACKUP = Role(
     steps=(
         utility.begin,
         connect,
+        begin_turn,
         check,
         check_shared_space,
         write,
         finish,
         utility.record_failure,
-        utility.unlock,
+        end_turn,
         report,
-        utility.require_success,
+        require_success,
     ),
 )

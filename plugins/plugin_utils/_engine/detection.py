@@ -5,7 +5,7 @@
 """Interprets what was detected on a host: which role handles it, and what the planner is told about it.
 
 role_of() prefers the role that an earlier run left at work on the host to that of an installed package, because an
-interrupted change may have uninstalled or replaced its product. Of several installed products, the first one counts.
+interrupted change may have uninstalled or replaced its product. servers.py calls it once for each product.
 
 plan_nodes() leaves out no host. One with neither a summary nor findings counts as unreachable, because Ansible runs no
 rescue for a lost connection. Nothing here calls a module.
@@ -17,6 +17,7 @@ import re
 from collections.abc import Sequence
 
 from ...module_utils._node_state import APPLIED
+from ...module_utils._product_names import concerns, product_of
 from ...module_utils._release import number as release_number
 from ...module_utils._verdict import accepted_ids
 from .._inputs.values import target_version
@@ -160,7 +161,9 @@ def _rollback_removed(facts: Facts, version: str) -> bool:
     for change_id in cleanup_record.get("changes", ()):
         if change_id.count("-") != 2:
             continue
-        _path, _source, target = change_id.split("-")
+        path, _source, target = change_id.split("-")
+        if not concerns(path, product_of(facts.get("fleet_role"))):
+            continue
         without_revision = target.partition("_")[0]
         if without_revision == release_number(version):
             return True
@@ -199,19 +202,14 @@ def role_of(info: Facts, products: Sequence[Facts], direction: str = "", groups:
 
 
 def is_in_container(info: Facts, role: str) -> bool:
-    """Return whether to look for the server in a container. role is that of the host's packages, or ""."""
+    """Return whether to look for a product's server in a container. role is that of its packages, or ""."""
     products = _inspected_products(info)
     state = info["node"]["state"]
     if not state.get("container"):
         return not role and any(product["containers"] for product in products)
 
     # The state directory belongs to a container. A package whose server is stopped may be a leftover.
-    # A packaged HAProxy can serve beside the container, and counts only while a change of its own is open.
-    for product in products:
-        is_serving = product["processes"] and product["package"]["installed"]
-        if is_serving and product["service"]["name"] != "haproxy":
-            return False
-    return _role_of_change(state) != "cloudant_lb"
+    return not any(product["processes"] and product["package"]["installed"] for product in products)
 
 
 def _inspected_products(info: Facts) -> list[Facts]:

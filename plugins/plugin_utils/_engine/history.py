@@ -16,7 +16,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from ...module_utils._errors import FleetError
-from ...module_utils._host.journal import NAME
+from ...module_utils._host.journal import NAME, is_about
 from .._records import Facts
 from .._records.node import Change
 from .._records.packages import PlanPackage
@@ -57,8 +57,8 @@ def query(state_dir: str) -> str:
     return f"(test ! -e {path} || sed -rn '/{_RELEVANT}/p' {path}) && date +clock=%s"
 
 
-def read_attempts(output: str) -> list[Attempt]:
-    """Parse the output of query(), oldest first. Raises FleetError if it is incomplete."""
+def read_attempts(output: str, product: str = "") -> list[Attempt]:
+    """Parse the output of query() for a product, oldest first. Raises FleetError if it is incomplete."""
     clock = _CLOCK.search(output)
     if not clock:
         raise FleetError(f"{NAME} in the state directory cannot be read")
@@ -66,6 +66,8 @@ def read_attempts(output: str) -> list[Attempt]:
     for line in output.splitlines():
         try:
             entry = json.loads(line)
+            if not is_about(entry, product):
+                continue
             age = int(clock[1]) - entry["time"]
             if entry["phase"] == "rollback":
                 for attempt in attempts.values():

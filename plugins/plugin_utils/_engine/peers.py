@@ -18,14 +18,16 @@ from typing import Any, NamedTuple
 
 from ...module_utils._errors import FleetError
 from ...module_utils._host.lock import TTL
+from ...module_utils._product_names import concerns
 from .._inputs.values import as_list
 from .._node.changes import is_over
 from .._node.checks import blocking_findings, finding
 from .._node.inventory import clusters
 from .._records import Facts, Finding, HostVars, Severity
 from .._records.change import Outcome
-from .._records.run import HostSelection, Peer, PeerLock
+from .._records.run import CheckedPeer, HostSelection, Peer, PeerLock
 from .._steps.errors import reason
+from .products import part_of
 from .settings import requested
 
 
@@ -96,6 +98,8 @@ def _is_busy(lock: PeerLock) -> bool:
     """Return whether another run may take a peer down, or has done so."""
     if lock.get("reason") != "lock-held":
         return False
+    if not concerns(lock["held_by"].get("path"), lock["item"].get("server", "")):  # it changes another product there
+        return False
     # Nobody takes over a peer's lock, so a silent run that still lives would continue a change that it has begun.
     # Before it begins one, it sees our locks.
     return bool(lock["unfinished"] or lock["age"] < TTL)
@@ -112,6 +116,7 @@ def _problem(lock: PeerLock, info: Facts) -> _Problem | None:
         return _Problem("unchecked", f"could not be checked: {reason(lock).rstrip('.')}")
     if "node" not in info:
         return _Problem("unchecked", f"could not be checked: {reason(info).rstrip('.')}")
+    info = _own_part(info, lock["item"])
     for kind in ("swap", "installation"):
         change = info["node"]["state"].get(kind)
         if change and not is_over(change):
@@ -119,6 +124,18 @@ def _problem(lock: PeerLock, info: Facts) -> _Problem | None:
     if not _runs_server(info):
         return _Problem("stopped", "is not running its server")
     return None
+
+
+def _own_part(info: Facts, peer: CheckedPeer) -> Facts:
+    """Leave out a peer's other products, which must not hide that its server has stopped."""
+    if not peer.get("server"):
+        return info
+    part = part_of(info, peer["server"])
+    entries = [part["node"], *part["others"]]
+    has_product = any(entry["service"]["exists"] or entry["containers"] for entry in entries)
+    if peer["is_listed"] or has_product or part["node"]["state"]["container"]:
+        return part
+    return info  # it only shares the cluster's name
 
 
 def _runs_server(info: Facts) -> bool:

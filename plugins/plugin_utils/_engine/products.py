@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from ...module_utils._product_names import product_of
 from .._products.registry import PRODUCTS
 from .._records import Facts
 
@@ -17,7 +18,12 @@ def _installations() -> list[Facts]:
     rows: list[Facts] = []
     for product in PRODUCTS:
         for installation in product.installations:
-            names = {"package": installation.package, "program": installation.program, "service": installation.service}
+            names = {
+                "package": installation.package,
+                "program": installation.program,
+                "service": installation.service,
+                "product": product_of(product.name),
+            }
             rows.append(
                 {"name": installation.label, "role": product.name, "before": installation.before, "product": names}
             )
@@ -26,6 +32,17 @@ def _installations() -> list[Facts]:
 
 INSTALLATIONS = _installations()
 """Every way in which a product can be installed, in the order of the registry."""
+
+
+def installations_of(product: str) -> list[Facts]:
+    return [row for row in INSTALLATIONS if product_of(row["role"]) == product]
+
+
+def part_of(info: Facts, product: str) -> Facts:
+    """Reduce the result of node_info for INSTALLATIONS to that for installations_of() a product."""
+    entries = zip(INSTALLATIONS, [info["node"], *info["others"]], strict=True)
+    first, *others = (entry for row, entry in entries if product_of(row["role"]) == product)
+    return {"node": first, "others": others}
 
 
 def inspection_options(products: Sequence[Facts], host: Facts, own: Facts, effective: Facts) -> dict[str, Any]:

@@ -14,7 +14,20 @@ from .._products.registry import PRODUCTS, UTILITIES
 from .._steps.scope import Role
 from .backup_role import BACKUP
 from .restore.steps import RESTORE
-from .steps import backup, change, controller, health, inspection, pacing, report, restart, review, rounds, stage
+from .steps import (
+    backup,
+    change,
+    controller,
+    health,
+    inspection,
+    pacing,
+    report,
+    restart,
+    review,
+    rounds,
+    stage,
+    status,
+)
 from .usage import check_usage
 
 FLEET = Role(
@@ -35,7 +48,6 @@ FLEET = Role(
         health.check_health,
         health.release,
         inspection.connect,
-        inspection.read_state,
         inspection.select_peers,
         inspection.judge_peers,
         inspection.enter_preflight_hook,
@@ -73,9 +85,11 @@ FLEET = Role(
         report.report_results,
         report.render_report,
         restart.check_start,
-        report.record_status,
-        report.report_status,
-        report.require_healthy,
+        status.list_servers,
+        status.read_state,
+        status.record_status,
+        status.report_status,
+        status.require_healthy,
         stage_installer,
         check_usage,
     ),

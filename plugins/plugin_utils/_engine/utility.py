@@ -10,7 +10,8 @@ A node has succeeded only if its outcome says so.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections import Counter
+from collections.abc import Sequence
 from pathlib import Path
 
 from ansible.errors import AnsibleConnectionFailure
@@ -80,33 +81,50 @@ def record_failure(fleet: Fleet) -> None:
     }
 
 
-def conclude(fleet: Fleet, done: str, details_of: Callable[[Facts], Facts]) -> None:
-    """Print the verdict and each node's reason, and save them.
+def entry(name: str, outcome: Outcome | None, details: Facts) -> Result:
+    """Return a server's entry in the saved result. details: its further fields. Those with notes need product too."""
+    outcome = outcome or _NO_OUTCOME
+    return {"name": name, "status": outcome["status"], "reason": outcome["reason"], **details}
 
-    done: such as "backed up". details_of returns further fields of a node, given its facts.
-    """
-    nodes: list[Result] = []
-    names_by_reason: dict[str, list[str]] = {}
-    for name in fleet.run.selected_hosts:
-        facts = fleet.host.hostvars[name]
-        outcome = facts.get("fleet_outcome") or _NO_OUTCOME
-        nodes.append({"name": name, "status": outcome["status"], "reason": outcome["reason"], **details_of(facts)})
-        names_by_reason.setdefault(outcome["reason"], []).append(name)
 
+def conclude(fleet: Fleet, done: str, nodes: Sequence[Result]) -> None:
+    """Print the verdict and each server's reason, and save them. done: such as "backed up"."""
     succeeded = [node for node in nodes if node["status"] in _SUCCEEDED]
     changed = [node for node in succeeded if node["status"] != "nothing"]
-    count = f"{len(changed)} of {plural(len(nodes), 'node')}"
+    has_shared_host = len({node["name"] for node in nodes}) < len(nodes)
+    count = f"{len(changed)} of {plural(len(nodes), 'server' if has_shared_host else 'node')}"
     verdict = f"Dry run: {count} would be {done}." if is_dry_run(fleet) else f"{count} {done}."
     if all(node["status"] == "nothing" for node in nodes):
         verdict = "Nothing to do."
-    lines = [f"  {hosts(names)}: {text}" for text, names in names_by_reason.items()]
-    console.show("\n".join(["", verdict, *lines]))
+    console.show("\n".join(["", verdict, *_explanations(nodes)]))
     _save(fleet, verdict, len(succeeded) == len(nodes), nodes)
     if not is_dry_run(fleet):
         console.show(f"Report: {_result_file(fleet)}")
 
 
+def _explanations(nodes: Sequence[Result]) -> list[str]:
+    """Return one line for each distinct reason, and then for each note. A host with several servers has their products."""
+    server_counts = Counter(node["name"] for node in nodes)
+    names_by_text: dict[str, list[str]] = {}
+    for node in nodes:
+        name = node["name"]
+        if server_counts[name] > 1 or node.get("notes"):
+            name += f" ({node['product']})"
+        names_by_text.setdefault(node["reason"], []).append(name)
+    notes_by_host = {node["name"]: node.get("notes", ()) for node in nodes}
+    for name, notes in notes_by_host.items():
+        for note in notes:
+            names_by_text.setdefault(f"{note}.", []).append(name)
+    return [f"  {hosts(names)}: {text}" for text, names in names_by_text.items()]
+
+
 def require_success(fleet: Fleet) -> None:
     """Set the exit code."""
-    if fleet.host.name in fleet.run.selected_hosts and fleet.outcome.get("status") not in _SUCCEEDED:
+    require_outcomes(fleet, [fleet.outcome])
+
+
+def require_outcomes(fleet: Fleet, outcomes: Sequence[Outcome]) -> None:
+    """Fail a selected host unless all of its servers have succeeded."""
+    has_succeeded = all(outcome.get("status") in _SUCCEEDED for outcome in outcomes)
+    if fleet.host.name in fleet.run.selected_hosts and not has_succeeded:
         raise FleetError(f"The {fleet.direction} did not succeed. See the verdict above")

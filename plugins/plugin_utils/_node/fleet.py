@@ -15,6 +15,7 @@ from collections.abc import Iterable, Mapping
 from functools import cached_property
 
 from ...module_utils._errors import FleetError
+from ...module_utils._product_names import product_of
 from ...module_utils._release import without_rebuild
 from ...module_utils._runtime.layout import Layout
 from .._inputs.accept import ids_for, read_entries
@@ -195,6 +196,7 @@ class Fleet(Scope):
 
     # Set by stage:
     backup_progress = Fact("")  # of the full backup: due, copied or finished
+    full_backup_suffix = Fact("")  # of its name, if the run backs up several servers of a host
     full_backup = Fact[FinishedBackup]({})  # it counts only once it is finished
     new_package = Fact[StagedPackage]({})
     old_package = Fact[StagedPackage]({})
@@ -233,6 +235,11 @@ class Fleet(Scope):
         if not run_info:  # a user's playbook may call a role's detect without starting a run
             return "upgrade"
         return run_info["direction"]
+
+    @property
+    def product(self) -> str:
+        """Which of the host's servers the run works on, or "" until that is known."""
+        return product_of(self.role)
 
     @property
     def target_version(self) -> str:

@@ -20,6 +20,7 @@ from ansible.errors import AnsibleConnectionFailure
 
 from ...module_utils._backup.location import IN_STATE_DIR, PACKAGE_STAGE
 from ...module_utils._errors import FleetError, error_in
+from ...module_utils._product_names import concerns
 from .._records import Facts, Finding
 from .._records.full_backup import BackupContents, BackupServer, BackupSurvey
 from .._steps.modules import NODE_BACKUP
@@ -72,12 +73,16 @@ def _contents(fleet: Fleet, product: Product[Any]) -> BackupContents:
     return {**contents, "supporting": [*contents["supporting"], *further], "server": server}
 
 
+def _name(fleet: Fleet) -> str:
+    return fleet.run.id + fleet.full_backup_suffix
+
+
 def _location(fleet: Fleet, directory: str) -> Facts:
     return {
         "state_dir": fleet.state_dir,
         "directory": directory,
         "host": fleet.host.name,
-        "name": fleet.run.id,
+        "name": _name(fleet),
         "reconnect_timeout": fleet.reconnect_timeout,
     }
 
@@ -112,7 +117,7 @@ def survey(fleet: Fleet, product: Product[Any]) -> None:
 
 def _inspect_directory(fleet: Fleet, found: BackupSurvey) -> None:
     listing = fleet.host.dry_run.call("node_backup", state="inspected", **_location(fleet, found["directory"]))
-    found["backups"] = listing["backups"]
+    found["backups"] = [backup for backup in listing["backups"] if concerns(backup["product"], fleet.product)]
     found["file_system"] = listing["file_system"]
     found["other_bytes"] = 0
     if listing["shares_state_disk"]:
@@ -179,7 +184,7 @@ def _copy_and_prove(fleet: Fleet, product: Product[Any]) -> None:
         discard(fleet)
         raise
     fleet.full_backup = {
-        "name": fleet.run.id,
+        "name": _name(fleet),
         "path": copied["path"],
         "version": contents["version"],
         "began": began,

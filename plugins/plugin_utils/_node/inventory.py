@@ -10,6 +10,7 @@ import re
 from collections.abc import Sequence
 
 from ...module_utils._errors import FleetError
+from .._inputs.products import hosts_of
 from .._records import Facts, HostVars
 
 ALIASES = {
@@ -29,10 +30,15 @@ def playbook_group(variables: Facts) -> str:
     return pattern.partition("[")[0]
 
 
-def possible_peers(selected: Sequence[str], variables: Facts) -> list[str]:
-    """Return the playbook's group, or all hosts if fleet_hosts has selected any outside it."""
+def possible_peers(selected: Sequence[str], variables: Facts, product: str = "") -> list[str]:
+    """Return the playbook's group, or all hosts if fleet_hosts has selected any outside it.
+
+    In a playbook for all products, the groups of product take its place: other servers may share a fleet_cluster.
+    """
     groups = variables["groups"]
     group = groups.get(playbook_group(variables), [])
+    if product and playbook_group(variables) == "all":
+        group = hosts_of(product, variables)
     if set(group).issuperset(selected):
         return list(group)
     return list(groups["all"])

@@ -32,7 +32,7 @@ PRODUCTS: tuple[Product[Any], ...] = (
     CLOUDANT_LB,
     CLOUDANT_TO_NEW_CLUSTER,
 )
-"""A host gets the role of the first product that is installed on it."""
+"""A server gets the first role whose package is installed."""
 
 UTILITIES: tuple[Role[Any], ...] = (CLEANUP, REHEARSE, REBALANCE)
 """The roles of playbooks that do not run on the engine."""

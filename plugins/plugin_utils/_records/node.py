@@ -65,6 +65,18 @@ class Node(NodeInfo, total=False):
     resume: Change | None  # an interrupted change
 
 
+class Server(TypedDict):
+    """What a host has of one product, before a role has inspected it."""
+
+    product: str  # as in module_utils/_product_names.py
+    role: str  # that of its package or its records, or ""
+    packages: list[str]  # the names of those that are installed
+    is_in_container: bool
+    is_running: bool
+    has_work: bool  # a run has left it locked, out of service, half changed or not verified
+    was_changed: bool  # by any run, even if that was undone
+
+
 class LiveProcess(TypedDict, total=False):
     """fleet_live_process: the server's process, and the names with which node_info finds its successor."""
 

@@ -99,12 +99,16 @@ class NodeInfoOptions(TypedDict):
     package: str
     program: str
     service: str
+    product: str
     others: list[Facts]
     state_dir: str
 
 
 class CheckedPeer(Peer, NodeInfoOptions):
     """An item of fleet_checked_peers, over which tasks loop."""
+
+    server: str  # the product that it must run, or "" for any
+    is_listed: bool  # it is in a group of that product
 
 
 class PeerLock(LockResult):

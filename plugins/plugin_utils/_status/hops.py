@@ -28,7 +28,7 @@ def select_hops(nodes: Sequence[Status], hops: Sequence[str]) -> dict[str, list[
         candidates = [node for node in nodes if not _is_past(node, hop)]
         clusters = {node["cluster"] for node in candidates if _is_before(node, hop) or node["unfinished"]}
         for node in candidates:
-            if node["cluster"] in clusters:
+            if node["cluster"] in clusters and text not in selected[node["name"]]:  # a host may have several servers
                 selected[node["name"]].append(text)
     return selected
 

@@ -22,17 +22,30 @@ _RESTART_LABELS = {True: "ok", False: "at risk", None: "?"}
 
 
 def table(nodes: Sequence[Status]) -> str:
-    """Return one row per node, followed by each distinct explanation."""
+    """Return one row per server, followed by each distinct explanation."""
     lines = columns([_HEADER, *(_row(node) for node in nodes)])
     lines.append("")
     names_by_note: dict[str, list[str]] = {}
+    servers_by_host: dict[str, list[Status]] = {}
     for node in nodes:
-        for note in _notes(node):
-            names_by_note.setdefault(note, []).append(node["name"])
+        servers_by_host.setdefault(node["name"], []).append(node)
+    for host, servers in servers_by_host.items():
+        for note, products in _products_by_note(servers).items():
+            name = host if len(products) == len(servers) else f"{host} ({', '.join(products)})"
+            names_by_note.setdefault(note, []).append(name)
     wrapper = textwrap.TextWrapper(_NOTE_WIDTH, subsequent_indent="  ", break_on_hyphens=False)
     for note, names in names_by_note.items():
         lines.append(wrapper.fill(f"{name_list(names)}: {note}"))
     return "\n".join(lines)
+
+
+def _products_by_note(servers: Sequence[Status]) -> dict[str, list[str]]:
+    """Return each note about the servers of one host, with the products that it applies to."""
+    products_by_note: dict[str, list[str]] = {}
+    for server in servers:
+        for note in dict.fromkeys(_notes(server)):
+            products_by_note.setdefault(note, []).append(server["product"])
+    return products_by_note
 
 
 def _notes(node: Status) -> list[str]:

@@ -4,7 +4,7 @@ argument_specs:
     short_description: Remove the backups, snapshots and packages of verified changes
     description:
       - Runs M(dbfleet.upgrade.node_cleanup), unless a host of the same cluster in the play is unreachable or still needs its backups.
-      - Reads C(fleet_state_dir), C(fleet_cluster) and C(fleet_accept) as P(dbfleet.upgrade.fleet#role) does.
+      - Reads C(fleet_state_dir), C(fleet_product), C(fleet_cluster) and C(fleet_accept) as P(dbfleet.upgrade.fleet#role) does.
     author: dbfleet contributors
     options:
       cleanup_remove_newer_data:

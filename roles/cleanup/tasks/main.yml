@@ -13,6 +13,7 @@
 - name: Check the cluster members that the limit excludes
   dbfleet.upgrade.node_cleanup:
     state_dir: "{{ __cleanup_measured.state_dirs[item] }}"
+    products: "{{ __cleanup_measured.options.products }}"
     data_dirs: "{{ __cleanup_measured.options.data_dirs }}"
     remove_newer_data: "{{ cleanup_remove_newer_data }}"
     accept: "{{ __cleanup_measured.accepted[item] }}"

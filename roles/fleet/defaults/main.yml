@@ -25,6 +25,7 @@ fleet_plan: ""
 fleet_plan_only: false
 fleet_report_dir: "{{ '.' | realpath }}/fleet-report"
 fleet_cache_dir: "{{ lookup('ansible.builtin.env', 'HOME') }}/.cache/dbfleet"
+fleet_product: []
 fleet_instance: ""
 fleet_state_dir: /var/lib/dbfleet
 fleet_backup_dir: ""

@@ -146,6 +146,17 @@ argument_specs:
         description: The controller's directory for downloaded packages, cached package metadata, and the checkpoints of an interrupted verification.
         type: str
         default: ~/.cache/dbfleet
+      fleet_product:
+        description:
+          - On a host with several servers, the products that the playbooks C(fleet), C(rollback), C(recover), C(status), C(backup), C(restore)
+            and C(cleanup) work on. A product's own playbook ignores it.
+          - V(couchdb) and V(haproxy) include the database and the load balancer of Cloudant Local.
+          - By default, the selected groups, the host's groups and the records of earlier runs decide.
+        type: list
+        elements: str
+        choices: [influxdb, couchdb, haproxy]
+        default: []
+        version_added: 0.7.0
       fleet_instance:
         description:
           - Selects one node on a host that runs several, V(meta) or V(data) in an InfluxDB cluster. Each needs its own O(fleet_state_dir).

@@ -29,6 +29,7 @@
     package: "{{ item.package }}"
     program: "{{ item.program }}"
     service: "{{ item.service }}"
+    product: "{{ item.product }}"
     others: "{{ item.others }}"
     survey: false
     state_dir: "{{ item.state_dir }}"

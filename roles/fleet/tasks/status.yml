@@ -9,29 +9,21 @@
 - name: Start the run
   ansible.builtin.import_tasks: start.yml
 
-- name: Inspect the node
+- name: Look for the host's servers
   ignore_unreachable: true
   block:
-    - name: Read the state directory, and identify the product
-      dbfleet.upgrade.fleet_step: {step: fleet.read_state}
-
-    - name: Detect the installation, without waiting for a change in progress
-      ansible.builtin.include_role:
-        name: dbfleet.upgrade.{{ fleet_role }}
-        tasks_from: detect
-      when: fleet_role | length > 0
-      vars:
-        fleet_swap_timeout: 0
-
-    - name: Check what the next start needs
-      dbfleet.upgrade.fleet_step: {step: fleet.check_start}
+    - name: Identify the products
+      dbfleet.upgrade.fleet_step: {step: fleet.list_servers}
 
   rescue:
     - name: Record why the node could not be inspected
       dbfleet.upgrade.fleet_step: {step: fleet.record_inspection_failure}
 
-- name: Record the node's status
-  dbfleet.upgrade.fleet_step: {step: fleet.record_status}
+- name: Inspect each server
+  ansible.builtin.include_tasks: server_status.yml
+  loop: "{{ __fleet_servers_turns }}"
+  loop_control:
+    loop_var: __fleet_turn
 
 - name: Show and save the status
   dbfleet.upgrade.fleet_step: {step: fleet.report_status}

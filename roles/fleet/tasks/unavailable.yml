@@ -6,6 +6,7 @@
   when:
     - fleet_unreachable | length > 0
     - fleet_remote_role | default('') | length > 0
+    - __fleet_servers_allows_remote
 
 - name: Skip the node
   ansible.builtin.meta: end_host

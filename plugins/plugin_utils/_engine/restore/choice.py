@@ -13,11 +13,34 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 
 from ....module_utils._errors import FleetError
+from ....module_utils._product_names import AMBIGUOUS, HAPROXY, LABELS, how_to_choose, labels
 from ..._records import Facts
 from ..._report.formatting import names
 
 Cluster = Mapping[str, Facts]
 """The results of node_restore, by member."""
+
+
+def wanted_products(requested: Collection[str]) -> list[str]:
+    """Return the requested products that have full backups. Raises FleetError if only HAProxy is requested."""
+    databases = [product for product in requested if product != HAPROXY]
+    if requested and not databases:
+        remedy = "to restore a database on this host, select its group"
+        raise FleetError("The run has selected HAProxy, which has no full backups", remedy=remedy, reason=AMBIGUOUS)
+    return databases
+
+
+def require_meant(product: str, listed: Collection[str], is_named: bool) -> None:
+    """Refuse a backup unless the host's groups show that its product is meant.
+
+    is_named: fleet_backup_name or an unfinished restore has chosen it, which is enough among the listed products.
+    """
+    rivals = [other for other in listed if other not in (product, HAPROXY)]
+    if rivals and not (is_named and product in listed):
+        problem = f"The backup is one of {LABELS[product]}, but the host is in the group of {labels(rivals)}"
+        if product in listed:
+            problem = f"The host is in the groups of {labels([product, *rivals])}"
+        raise FleetError(problem, remedy=how_to_choose([product, *rivals]), reason=AMBIGUOUS)
 
 
 def require_selected(members: Collection[str], selected: Collection[str], inventory: Collection[str]) -> None:

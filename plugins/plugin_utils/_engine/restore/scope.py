@@ -9,6 +9,7 @@ from __future__ import annotations
 from functools import cached_property
 
 from ....module_utils._errors import FleetError
+from ....module_utils._product_names import product_of
 from ..._node.fleet import Fleet
 from ..._products.influxdb_enterprise.steps import cluster_restore
 from ..._records import Facts, Result
@@ -28,11 +29,16 @@ class Restore(Fleet):
     cause = Fact("", CAUSE)  # the id of what has stopped it
     notes = Fact[list[str]]([], "__restore_notes")  # further sentences for the verdict
     has_stale_lock = Fact(False, "__restore_has_stale_lock")
+    requested_product = Fact("", "__restore_product")  # without one, the backups decide
     turns = Fact[list[str]]([], "__restore_turns")  # its cluster's first member, "" for a single node, or none
 
     @property
     def server(self) -> Facts:
         return self.found["manifest"]["server"]
+
+    @property
+    def backup_product(self) -> str:
+        return product_of(self.server["role"])
 
     @property
     def members(self) -> list[str]:
@@ -84,6 +90,7 @@ class Restore(Fleet):
             "directory": self.full_backup_dir or None,
             "host": self.host.name,
             "name": name or None,
+            "product": self.requested_product or None,
             "bandwidth": self.bandwidth,
             "reconnect_timeout": self.reconnect_timeout,
         }

@@ -14,7 +14,9 @@ from __future__ import annotations
 from ansible.errors import AnsibleConnectionFailure
 
 from ....module_utils._errors import FleetError, problem_of
+from ....module_utils._product_names import product_of
 from ..._ansible import console
+from ..._inputs import products
 from ..._node.gates import fail_on
 from ..._products.cloudant_db.steps import restored_members
 from ..._records import Facts
@@ -25,6 +27,7 @@ from ..._steps.scope import Role
 from .. import utility
 from ..steps.locks import lost_lock
 from ..steps.review import given_entries
+from ..steps.selection import require_own_lock
 from . import choice, wording
 from .scope import CAUSE, FOUND, RESULT, Restore
 
@@ -38,7 +41,13 @@ def list_backups(node: Restore) -> None:
     # Only a test, so that a refused run writes nothing.
     lock = node.host.dry_run.call(NODE_LOCK, state_dir=node.state_dir, run_id=node.run.id, break_lock=node.break_lock)
     node.has_stale_lock = bool(lock.get("former"))
+    wanted = choice.wanted_products(products.requested(node.variables))
+    node.requested_product = wanted[0] if len(wanted) == 1 else ""
     node.inspect(node.full_backup_name)
+    if not node.requested_product:
+        is_named = bool(node.full_backup_name or node.found["unfinished"])
+        choice.require_meant(node.backup_product, wanted or products.listed(node.variables), is_named)
+    require_own_lock(node.backup_product, lock, node.break_lock)
     node.steps += ["inspected"]
 
 
@@ -215,7 +224,11 @@ def _abandon(node: Restore) -> None:
 
 
 def report(node: Restore) -> None:
-    utility.conclude(node, "restored", _details)
+    entries = []
+    for name in node.run.selected_hosts:
+        facts = node.host.hostvars[name]
+        entries.append(utility.entry(name, facts.get("fleet_outcome"), _details(facts)))
+    utility.conclude(node, "restored", entries)
     blocked = [name for name in node.run.selected_hosts if node.host.hostvars[name].get(CAUSE) == wording.REPLACES]
     if blocked:
         console.show("\n".join(offers({wording.REPLACES: blocked}, set(given_entries(node)))))
@@ -227,6 +240,7 @@ def _details(facts: Facts) -> Facts:
     result = facts.get(RESULT, {})
     return {
         "cause": facts.get(CAUSE) or None,
+        "product": product_of(found.get("manifest", {}).get("product")) or None,
         "backup": found.get("name"),
         "path": found.get("path"),
         "version": found.get("manifest", {}).get("version"),

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from ....module_utils._product_names import LABELS, product_of
 from ..._node.checks import finding
 from ..._records import Facts, Finding
 from ..._report.formatting import names, seconds, timestamp
@@ -18,7 +19,8 @@ def loss(member: str, cluster: Cluster, is_online: bool) -> Finding:
     """Return the blocker. Members that are alike get the same text, which the verdict prints once."""
     found = cluster[member]
     began = min(one["manifest"]["began"] for one in cluster.values())
-    sentences = [f"Restoring {found['name']} loses the writes and other changes since {timestamp(began)}"]
+    product = LABELS[product_of(found["manifest"]["server"]["role"])]
+    sentences = [f"Restoring {found['name']} loses the writes and other changes of {product} since {timestamp(began)}"]
     if is_online:
         sentences.append("influxd-ctl replaces the metadata and _internal, and does not restore subscriptions")
     else:

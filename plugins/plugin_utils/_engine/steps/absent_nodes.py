@@ -94,7 +94,8 @@ def inspect_for_status(fleet: Fleet) -> None:
     found = absence.Found(fleet.host)
     causes = fleet.state_info.get("left_out", ())
     found.hooks = outstanding.DRAIN in causes
-    found.out = outstanding.CHANGE in causes or absence.is_left_out(fleet, node_record(fleet))
+    is_out = outstanding.CHANGE in causes or absence.is_left_out(fleet, node_record(fleet))
+    found.out = bool(found.out) or is_out  # for any of the host's servers
 
 
 def for_status(fleet: Fleet, hosts: Sequence[str]) -> list[OutOfService]:

@@ -23,6 +23,7 @@ from ..._records.change import CLUSTER_REFUSED, Outcome
 from .. import waves
 from ..packages import moves
 from ..rollout import Rollout, State, not_started
+from . import selection
 from .journal import announce
 from .locks import lost_lock
 
@@ -34,6 +35,8 @@ def survey_backup(fleet: Fleet) -> None:
         return
     if any(finding["severity"] == "error" for finding in fleet.findings):
         return
+    if not BY_ROLE[fleet.role].full_backup and selection.shares_host(fleet):
+        return  # fleet_backup_dir is meant for the database beside it
     try:
         if fleet.full_backup_dir or FINDING not in fleet.accept:
             full_backup.survey(fleet, BY_ROLE[fleet.role])

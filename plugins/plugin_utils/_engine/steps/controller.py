@@ -32,6 +32,7 @@ from ..spelling import spelling_warning
 from ..start import refusal, start
 from ..undo import without_bystanders
 from . import review
+from .selection import doubts
 
 HOOKS = ("preflight", "before_node", "after_node", "on_failure", "always")
 
@@ -164,6 +165,10 @@ def plan(fleet: Fleet) -> None:
     """Compute the plan, and select the nodes that the rest of the run works on."""
     run = fleet.run
     nodes = plan_nodes(run.selected_hosts, fleet.host.hostvars, fleet.direction)
+    errors = doubts(run.selected_hosts, fleet.host.hostvars)
+    for node in nodes:
+        if node["name"] in errors:
+            node["findings"].insert(0, errors[node["name"]])
     backups = BackupPlan(nodes, fleet.host.hostvars, has_deadline=bool(run.settings.get("deadline")))
     backups.decide()
     result = _call_planner(fleet, nodes)

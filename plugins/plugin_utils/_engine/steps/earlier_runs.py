@@ -30,7 +30,7 @@ def check(fleet: Fleet) -> None:
     if fleet.direction == "upgrade" and moves(fleet.role):  # a migration stops its source on purpose
         return
     if fleet.direction == "upgrade" and fleet.node.get("version"):
-        attempts = _attempts(fleet)
+        attempts = _attempts(fleet, fleet.product)
         if fleet.is_at_target(fleet.node["version"]):
             _note_upgrade(fleet, attempts)
             _check_relapse(fleet, attempts)
@@ -38,13 +38,27 @@ def check(fleet: Fleet) -> None:
             _note_interruption(fleet, attempts)
             _check_failure(fleet, attempts)
     elif run_ids := fleet.run.info.get("undoes"):
-        _select_for_rollback(fleet, _attempts(fleet), run_ids)
+        _select_for_rollback(fleet, _attempts(fleet, fleet.product), run_ids)
 
 
-def _attempts(fleet: Fleet) -> list[Attempt]:
+def _attempts(fleet: Fleet, product: str) -> list[Attempt]:
     if not fleet.journal_size:
         return []
-    return history.read_attempts(fleet.host.shell(history.query(fleet.state_dir))["stdout"])
+    return history.read_attempts(fleet.host.shell(history.query(fleet.state_dir))["stdout"], product)
+
+
+def has_changed(fleet: Fleet, product: str, run_ids: Sequence[str]) -> bool:
+    """Return whether one of some runs has changed a product on the host."""
+    return not _changed_by(_attempts(fleet, product)).isdisjoint(run_ids)
+
+
+def _changed_by(attempts: Sequence[Attempt]) -> set[str]:
+    """Return the runs that have installed a version, or verified one."""
+    run_ids = set()
+    for attempt in attempts:
+        if attempt.has_installed:
+            run_ids.update([attempt.run_id, *attempt.verified_by])
+    return run_ids
 
 
 def _installation(fleet: Fleet, attempts: Sequence[Attempt]) -> Attempt | None:
@@ -135,11 +149,7 @@ def _outage(fleet: Fleet, node: Facts) -> str:
 
 def _select_for_rollback(fleet: Fleet, attempts: Sequence[Attempt], run_ids: Sequence[str]) -> None:
     """Leave the node nothing to undo, unless one of the runs installed its current version."""
-    changed_by: set[str] = set()
-    for earlier in attempts:
-        if earlier.has_installed:
-            changed_by.update([earlier.run_id, *earlier.verified_by])
-    fleet.is_bystander = changed_by.isdisjoint(run_ids)
+    fleet.is_bystander = _changed_by(attempts).isdisjoint(run_ids)
     if not fleet.node.get("version"):
         return
     attempt = _installation(fleet, attempts)

@@ -18,28 +18,29 @@ from ansible.errors import AnsibleConnectionFailure
 
 from ....module_utils._errors import FleetError
 from ....module_utils._host.outstanding import CHANGE
+from ....module_utils._product_names import ALL, product_of
 from ..._ansible import console
 from ..._ansible.raw import NoResultError
-from ..._node import containers, live_process, lock_commands
+from ..._inputs.products import hosts_of
+from ..._inputs.values import as_list
+from ..._node import live_process, lock_commands
 from ..._node.checks import blocker_messages, of_signatures, without_restart_advice
 from ..._node.fleet import Fleet
 from ..._node.installation import of_conffiles, of_repositories
 from ..._node.sources import PLATFORM_PROBE, packages_of
 from ..._node.state import with_state
-from ..._plan.resolve import role_for
 from ..._records import Facts, Result
 from ..._records.node import LockResult
-from ..._records.run import NodeInfoOptions
+from ..._records.run import CheckedPeer, Peer
 from ..._steps.errors import hook_reason, inspection_finding, reason
-from ..._steps.modules import NODE_LOCK, NODE_STATE_INFO
+from ..._steps.modules import NODE_LOCK
 from ..absence import Found, is_left_out
-from ..detection import detected, is_in_container, machine, role_of
+from ..detection import detected, machine
 from ..hook_findings import hook_failure, read_findings
 from ..hooks import succeeded
 from ..packages import moves
 from ..peers import peer_findings, peer_gate, peers_to_check
-from ..products import INSTALLATIONS, inspection_options
-from . import container, earlier_runs, handback, host_checks, pulse, review
+from . import container, earlier_runs, handback, host_checks, pulse, review, selection
 from .journal import announce
 from .restart import check_start
 
@@ -58,6 +59,7 @@ def connect(fleet: Fleet) -> None:
     """Identify the machine and its product, and select its packages, hooks and peers."""
     found = Found(fleet.host)
     found.reset()
+    selection.Servers(fleet.host).reset()
     review.bind_to_saved_plan(fleet)
     run_start = fleet.run.start
     probe_result = probe_node(fleet)
@@ -74,14 +76,20 @@ def connect(fleet: Fleet) -> None:
 
     if not probe:
         fleet.unreachable = reason(probe_result)
+        selection.check_remote(fleet)
         return
-    if "locked" in probe and not _can_take_lock(fleet):
+    lock: LockResult = {}
+    if "locked" in probe:
+        lock = _test_takeover(fleet)
+    if "reason" in lock:
+        _stay_away(fleet, lock)
         return
     announce(fleet, "preflight", "started")
     try:
-        select_server(fleet)
+        selection.select_server(fleet)
     except AnsibleConnectionFailure as error:  # as a finding, it reaches the plan
         raise FleetError(str(error)) from error
+    selection.require_own_lock(fleet.product, lock, fleet.break_lock)
 
 
 def probe_node(fleet: Fleet) -> Result:
@@ -93,28 +101,20 @@ def probe_node(fleet: Fleet) -> Result:
         return {"msg": str(error), "stdout": ""}
 
 
-def select_server(fleet: Fleet) -> None:
-    """Select the server's container, if it has one, and the role that handles it."""
-    if fleet.container or fleet.image:
-        containers.select(fleet)
-    if fleet.path == "auto":
-        _identify(fleet)
-    if fleet.direction == "upgrade" and not moves(fleet.role):
-        fleet.role = role_for(fleet.role, fleet.target_version)
-
-
-def _can_take_lock(fleet: Fleet) -> bool:
-    """Return whether another run's lock is stale. If not, add the finding that keeps this run away from the node."""
-    found = Found(fleet.host)
+def _test_takeover(fleet: Fleet) -> LockResult:
+    """Return the result of node_lock for another run's lock. It has a reason unless that lock is stale."""
     lock = _test_lock(fleet)
-    is_recovery = fleet.direction == "recover"
-    if is_recovery and pulse.of(lock) and lock["at_risk"]:
+    if fleet.direction == "recover" and pulse.of(lock) and lock["at_risk"]:
         console.show(f"{fleet.host.name}  checking for up to a minute whether run {lock['held_by']['run_id']} is alive")
-        found.lock_age = pulse.silence(lock, lambda: _test_lock(fleet))
+        Found(fleet.host).lock_age = pulse.silence(lock, lambda: _test_lock(fleet))
         lock = _test_lock(fleet)
-    if "reason" not in lock:
-        return True
+    return lock
 
+
+def _stay_away(fleet: Fleet, lock: LockResult) -> None:
+    """Add the finding that keeps this run away from a node that another run has locked."""
+    found = Found(fleet.host)
+    is_recovery = fleet.direction == "recover"
     if CHANGE in lock.get("left_out", ()):
         found.out = True
     if is_recovery and pulse.of(lock) and not lock["at_risk"] and not lock["unfinished"]:
@@ -125,7 +125,6 @@ def _can_take_lock(fleet: Fleet) -> bool:
     else:
         fleet.findings = [inspection_finding(lock)]
         announce(fleet, "preflight", "failed", detected(fleet.node, fleet.findings))
-    return False
 
 
 def _test_lock(fleet: Fleet) -> LockResult:
@@ -143,48 +142,6 @@ def _test_lock(fleet: Fleet) -> LockResult:
     )
 
 
-def _identify(fleet: Fleet) -> None:
-    """Set the role from what the node has. If its server is in a container, select that and look there."""
-    info = fleet.host.call("node_info", survey=False, **_node_info_options(fleet, fleet.host.name))
-    fleet.role = role_of(info, INSTALLATIONS, fleet.direction, fleet.variables["group_names"])
-    if not fleet.runtime and is_in_container(info, fleet.role):
-        fleet.role = ""
-        containers.select(fleet)
-        _identify(fleet)
-    if not fleet.role:
-        products = ", ".join(str(installation["name"]) for installation in INSTALLATIONS)
-        raise FleetError(
-            f"No supported product was found ({products})."
-            " If its package or service has a custom name, set the role's variable, such as influxdb_service or"
-            " influxdb_enterprise_package. Otherwise exclude the host with fleet_hosts"
-        )
-
-
-def _node_info_options(fleet: Fleet, name: str) -> NodeInfoOptions:
-    """Return the options with which node_info looks for every product on a host."""
-    hostvars = fleet.host.hostvars
-    options = inspection_options(INSTALLATIONS, hostvars.get(name, {}), hostvars[fleet.host.name], fleet.variables)
-    first, *others = options["products"]
-    return {
-        "package": first["package"],
-        "program": first["program"],
-        "service": first["service"],
-        "others": others,
-        "state_dir": options["state_dir"],
-    }
-
-
-def read_state(fleet: Fleet) -> None:
-    """Begin the status of a node: read its state directory, and identify its product."""
-    try:
-        fleet.state_info = fleet.host.call(NODE_STATE_INFO, state_dir=fleet.state_dir, accept=fleet.accept)
-        if fleet.container:
-            containers.select(fleet)
-        _identify(fleet)
-    except AnsibleConnectionFailure as error:
-        fleet.state_info = {"unreachable": True, "msg": str(error)}
-
-
 def select_peers(fleet: Fleet) -> None:
     """Select the other nodes that must be idle and healthy: in preflight, and again before the node's change."""
     if fleet.entered:
@@ -197,7 +154,27 @@ def select_peers(fleet: Fleet) -> None:
         peers = []
     else:
         peers = fleet.peers
-    fleet.checked_peers = [{**peer, **_node_info_options(fleet, peer["name"])} for peer in peers]
+    checked_peers = [_with_options(fleet, peer) for peer in peers]
+    fleet.checked_peers = [peer for peer in checked_peers if peer["is_listed"] or not _has_other_product(fleet, peer)]
+
+
+def _with_options(fleet: Fleet, peer: Peer) -> CheckedPeer:
+    name = peer["name"]
+    product = fleet.product
+    is_in_run = peer not in fleet.peers
+    if is_in_run:  # an earlier node, which may have another product
+        product = product_of(fleet.host.hostvars[name].get("fleet_role"))
+    is_declared = name in as_list(fleet.request.get("cluster_members"))
+    is_listed = is_in_run or is_declared or name in hosts_of(product, fleet.variables)
+    return {**peer, **selection.node_info_options(fleet, name), "server": product, "is_listed": is_listed}
+
+
+def _has_other_product(fleet: Fleet, peer: CheckedPeer) -> bool:
+    """Return whether a host that shares the node's fleet_cluster is known as one of other products."""
+    own_group = hosts_of(fleet.product, fleet.variables)
+    if fleet.host.name not in own_group:  # the inventory has its own names for this product's groups
+        return False
+    return any(peer["name"] in hosts_of(product, fleet.variables) for product in ALL)
 
 
 def _is_unwatched(facts: Facts) -> bool:
@@ -269,6 +246,7 @@ def finish_preflight(fleet: Fleet) -> None:
         if finding not in fleet.findings:  # a product may have added it earlier, to save its costly checks
             fleet.findings += [finding]
     fleet.findings += of_signatures([fleet.packages["new"], fleet.packages["old"]])
+    fleet.findings += selection.notes_as_findings(fleet)
     host_checks.check(fleet)
     handback.check(fleet)
     try:

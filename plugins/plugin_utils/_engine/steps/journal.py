@@ -76,7 +76,7 @@ def _entry(fleet: Fleet, phase: str, state: str, detail: str, former: EndedPhase
         "state": state,
         "detail": detail,
         "former": former,
-        "data": _attempt(fleet, phase),
+        "data": {"product": fleet.product, **_attempt(fleet, phase)},
     }
 
 

@@ -38,7 +38,7 @@ def read_health(fleet: Fleet, change: str, **options: Any) -> Result:
         # The engine runs without the role's defaults, which are empty for these.
         login = {option: text(fleet.variables.get(name)) or None for option, name in product.login_variables.items()}
         options["clients"] = {"backup_dir": fleet.backup_dir_of(change), "period": fleet.clients_period, **login}
-    return fleet.host.call("node_health_info", **options, state_dir=fleet.state_dir)
+    return fleet.host.call("node_health_info", **options, state_dir=fleet.state_dir, product=fleet.product or None)
 
 
 def record_clients(fleet: Fleet, health: Facts) -> Finding | None:

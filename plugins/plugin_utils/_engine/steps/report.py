@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps that write reports and the status, and publish them as job artifacts."""
+"""The steps that write reports, and publish them as job artifacts."""
 
 from __future__ import annotations
 
@@ -10,17 +10,14 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from ....module_utils._errors import FleetError
 from ..._ansible import console
 from ..._inputs.values import as_list
-from ..._node import live_process
 from ..._node.fleet import Fleet
 from ..._records import Facts
 from ..._records.plan import PlanRecord
 from ..._records.run import ReportedRun
 from ..._report import earlier, files, out_of_service
 from ..._report.model import build
-from ..._status.node import node_status, objections
 from ..._steps.scope import flag
 from ..results import blamed, progress_nodes, refuse_lost_in_stage, report_nodes, unfinished_nodes
 from ..start import refusal
@@ -120,7 +117,7 @@ def _report(fleet: Fleet, plan: PlanRecord) -> Facts:
         accept=accepted,
         quiet=not plan,
     )
-    return {**result, **_artifact(run.start["job"], result["artifact"])}
+    return {**result, **artifact(run.start["job"], result["artifact"])}
 
 
 def render_report(fleet: Fleet) -> Facts:
@@ -132,36 +129,9 @@ def render_report(fleet: Fleet) -> Facts:
     if not sources:
         return fleet.host.call("fleet_report", source=f"{fleet.report_dir}/report.json", dest=fleet.report_dir)
     result = fleet.host.call("fleet_report", merge=sources, dest=fleet.report_dir)
-    return {**result, "merged": True, **_artifact("fleet_merged", result["artifact"])}
+    return {**result, "merged": True, **artifact("fleet_merged", result["artifact"])}
 
 
-def record_status(fleet: Fleet) -> None:
-    """Set the fact fleet_status from what was detected on the node."""
-    live_process.check(fleet, "while its status was read")
-    error = {"msg": fleet.failure.get("reason")}
-    status = node_status(fleet.host.hostvars[fleet.host.name], fleet.state_info, error)
-    fleet.host.set(fleet_status=status)
-    absent_nodes.inspect_for_status(fleet)
-
-
-def report_status(fleet: Fleet) -> Facts:
-    """Write the status of all nodes, and publish it as an artifact."""
-    hosts = fleet.variables["ansible_play_hosts"]
-    nodes = [fleet.host.hostvars[name]["fleet_status"] for name in hosts]
-    absent = absent_nodes.for_status(fleet, hosts)
-    hops = as_list(fleet.variables["fleet_hops"])
-    result = fleet.host.call("fleet_status", nodes=nodes, dest=fleet.report_dir, hops=hops, out_of_service=absent)
-    return {**result, **_artifact("dbfleet_status", result["status"])}
-
-
-def require_healthy(fleet: Fleet) -> None:
-    """With fleet_status_strict, fail a node whose status has objections."""
-    if not fleet.status_strict:
-        return
-    if problems := objections(fleet.variables["fleet_status"]):
-        raise FleetError(f"{fleet.host.name} fails the strict status: {', '.join(problems)}")
-
-
-def _artifact(name: str, content: Facts) -> Facts:
+def artifact(name: str, content: Facts) -> Facts:
     """Return the keys of a task's result that publish a job artifact, as set_stats does."""
     return {"ansible_stats": {"data": {name: content}, "per_host": False, "aggregate": False}}

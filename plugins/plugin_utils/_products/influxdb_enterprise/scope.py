@@ -9,6 +9,7 @@ from __future__ import annotations
 from functools import cached_property
 from typing import cast
 
+from ....module_utils._product_names import INFLUXDB
 from ..._inputs.values import as_list
 from ..._node.gates import turn
 from ..._node.inventory import members, possible_peers
@@ -92,7 +93,7 @@ class ClusterNode(InfluxServer):
     @cached_property
     def inventory(self) -> list[str]:
         """The cluster's hosts, this one first."""
-        candidates = possible_peers([self.host.name], self.variables)
+        candidates = possible_peers([self.host.name], self.variables, INFLUXDB)
         return members(self.host.name, self.host.hostvars, candidates)
 
     @cached_property

@@ -12,6 +12,7 @@ from functools import partial
 from .....module_utils._couchdb.config.own_settings import formats_path
 from .....module_utils._errors import FleetError
 from .....module_utils._evidence import is_gap
+from .....module_utils._product_names import COUCHDB
 from ...._node import live_process
 from ...._node.changes import open_entry
 from ...._node.inventory import members, possible_peers
@@ -35,7 +36,7 @@ def resolve_address(db: CloudantDb) -> None:
     db.endpoint = {"host": address, "port": db.fleet.outer_port(db.port)}
     # A certificate is issued for the node's name. CouchDB's ini files override this address once they are read.
     db.local_address = {"host": address if db.ssl else "127.0.0.1", "port": db.port, "ssl": db.ssl}
-    db.cluster_hosts = members(host.name, host.hostvars, possible_peers([host.name], host.variables))
+    db.cluster_hosts = members(host.name, host.hostvars, possible_peers([host.name], host.variables, COUCHDB))
 
 
 def inspect_installation(db: CloudantDb) -> None:
@@ -46,6 +47,7 @@ def inspect_installation(db: CloudantDb) -> None:
         package=db.package,
         program=PROGRAM,
         service=db.service,
+        product=COUCHDB,
         state_dir=db.fleet.state_dir,
         wait=db.fleet.swap_timeout,
     )

@@ -9,6 +9,7 @@ from __future__ import annotations
 import posixpath
 
 from .....module_utils._errors import FleetError
+from .....module_utils._product_names import HAPROXY
 from ...._node import before_drain, outage, packages
 from ...._node.changes import downtime
 from ...._node.gates import require_swapped
@@ -34,7 +35,7 @@ def flavour(lb: Balancer) -> HAProxy | CloudantLocal:
 def node_info(lb: Balancer, **options: object) -> Result:
     """Inspect the balancer's package, service and state directory."""
     names = {"package": lb.package, "program": posixpath.basename(lb.program), "service": lb.service}
-    return lb.host.call("node_info", **names, state_dir=lb.fleet.state_dir, **options)
+    return lb.host.call("node_info", **names, product=HAPROXY, state_dir=lb.fleet.state_dir, **options)
 
 
 class Flavour:

@@ -10,6 +10,7 @@ import secrets
 from collections.abc import Sequence
 
 from .....module_utils._errors import FleetError
+from .....module_utils._product_names import COUCHDB
 from ...._node import live_process
 from ...._node.changes import read_note
 from ...._node.inventory import name_for
@@ -31,6 +32,7 @@ def detect(db: Migration) -> None:
         package="couchdb",
         program="beam.smp",
         service="couchdb",
+        product=COUCHDB,
         others=[{"package": "cloudant-dbnode", "program": "beam.smp", "service": "cloudant"}],
         survey=False,
         files=[path],

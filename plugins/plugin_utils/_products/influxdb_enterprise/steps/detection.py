@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import cast
 
+from .....module_utils._product_names import INFLUXDB
 from ...._node import live_process
 from ...._node.packages import describe_target
 from ...._node.state import node_state, record_state
@@ -44,6 +45,7 @@ def inspect_node(db: ClusterNode) -> None:
         "node_info",
         **_installation_names(db, META),
         others=[_installation_names(db, DATA)],
+        product=INFLUXDB,
         environment_prefix="INFLUXDB_",
         files=list(CONFIGURATIONS.values()),
         state_dir=fleet.state_dir,

@@ -10,6 +10,7 @@ import posixpath
 from typing import Any
 
 from .....module_utils._errors import FleetError
+from .....module_utils._product_names import INFLUXDB
 from ...._node.gates import fail_on, poll
 from ...._records import Result
 from ...._steps.errors import ModuleError
@@ -26,6 +27,7 @@ def node_info(db: InfluxLegacy, **options: Any) -> Result:
         package=db.package,
         program=posixpath.basename(db.program),
         service=db.service,
+        product=INFLUXDB,
         state_dir=db.fleet.state_dir,
         **options,
     )

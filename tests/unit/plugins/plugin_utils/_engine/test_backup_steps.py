@@ -119,8 +119,9 @@ def test_a_bad_directory_is_a_finding(directory):
 def test_the_playbook_leaves_the_lock_of_an_interrupted_change():
     results = {"shell": {"stdout": "machine=1 locked"}, "node_lock": {"lock": {"resumes": True}}}
     fleet, modules = member(results=results, direction="backup", run={"fleet_packages_read": {"results": []}})
+    fleet.host.set(__fleet_turn="couchdb")
     with pytest.raises(FleetError, match="unfinished"):
-        backup_role.connect(fleet)
+        backup_role.begin_turn(fleet)
     assert [call["dry_run"] for call in modules.arguments("node_lock")] == [True]
 
 

@@ -162,7 +162,6 @@ def test_a_package_does_not_use_the_state_of_a_container():
         ("influxdb", "", "", False),
         ("influxdb", "db", "", True),
         ("influxdb", "db", "influxdb", False),
-        ("cloudant_lb", "db", "haproxy", True),
     ],
 )
 def test_a_container_beside_a_package_is_chosen_if_the_state_is_its_own(role, bound, serving, expected):

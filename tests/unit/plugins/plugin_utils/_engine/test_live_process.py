@@ -5,7 +5,7 @@
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import change, health, stage
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps.report import record_status
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps.status import record_status
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import live_process
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet

@@ -234,3 +234,19 @@ def test_without_credentials_the_verdict_names_the_missing_check(cluster):
 def test_a_member_with_search_is_told_to_clear_its_indexes(cluster):
     cluster.run()
     assert [name for name in HOSTS if "clear its index directory" in cluster.reason(name)] == ["c"]
+
+
+@pytest.mark.parametrize(
+    ("groups", "settings", "outcome"),
+    [
+        (["couchdb", "haproxy"], {}, "done"),
+        (["couchdb", "influxdb"], {}, "other-server"),
+        (["couchdb", "influxdb"], {"ansible_limit": "couchdb"}, "done"),
+        (["couchdb", "influxdb"], {"fleet_backup_name": "r1"}, "done"),
+        (["influxdb"], {"fleet_backup_name": "r1"}, "other-server"),
+        (["couchdb", "haproxy"], {"ansible_limit": "haproxy"}, "other-server"),
+    ],
+)
+def test_a_backup_is_restored_only_if_its_product_is_meant(cluster, groups, settings, outcome):
+    inventory = dict.fromkeys(["all", *groups], HOSTS)
+    assert cluster.run(group_names=groups, groups=inventory, **settings) == [outcome] * 3

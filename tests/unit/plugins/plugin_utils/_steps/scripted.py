@@ -94,5 +94,6 @@ def scripted(scope, results=None, *, direction="upgrade", run=None, others=None,
     }
     hostvars = {name: {**known, "inventory_hostname": name} for name, known in hosts.items()}
     modules = Modules(results or {})
-    known = {**_defaults(), "fleet_cluster": "a", "fleet_cache_dir": "/cache", **hostvars["a"], "hostvars": hostvars}
+    usual = {"fleet_cluster": "a", "fleet_cache_dir": "/cache", "group_names": [], "groups": {"all": list(hosts)}}
+    known = {**_defaults(), **usual, **hostvars["a"], "hostvars": hostvars}
     return scope(Host(known, lambda value: value, modules, check_mode)), modules

@@ -1,0 +1,249 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Finds the servers of a host, and selects the role and the container of one. servers.py has the rules.
+
+An upgrade, a rollback and a recovery work on one server of each host. status and backup repeat their tasks for each
+product in turn.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ....module_utils._errors import FleetError
+from ....module_utils._product_names import (
+    AMBIGUOUS,
+    COUCHDB,
+    HAPROXY,
+    INFLUXDB,
+    LABELS,
+    how_to_choose,
+    labels,
+    product_of,
+)
+from ..._inputs import products
+from ..._node import containers
+from ..._node.checks import finding
+from ..._node.fleet import Fleet
+from ..._plan.resolve import role_for
+from ..._records import Facts, Finding, HostVars
+from ..._records.node import LockResult, Server
+from ..._records.run import NodeInfoOptions
+from ..._steps.modules import NODE_CONTAINER
+from ..._steps.scope import Fact, Scope
+from .. import servers
+from ..packages import moves
+from ..products import INSTALLATIONS, inspection_options
+from . import earlier_runs
+
+TURNS = "__fleet_servers_turns"
+NOTES = "__fleet_servers_notes"
+RESULTS = "__fleet_servers_results"
+_CHANGED = "__fleet_servers_changed"
+_RIVALS = "__fleet_servers_rivals"
+_CONTAINER_ROLES = {INFLUXDB: "influxdb", COUCHDB: "cloudant_db"}
+"""With these roles, containers.select() looks for one product."""
+
+
+class Servers(Scope):
+    """The servers of a host in a playbook for all products. These facts outlast the work on each server."""
+
+    prefix = "__fleet_servers_"
+
+    chosen = Fact[list[Server]]([])
+    turns = Fact[list[str]]([])  # their products, over which a task loops
+    notes = Fact[list[str]]([])  # about the servers that are left alone
+    changed = Fact[list[str]]([])  # the products that any run has changed
+    rivals = Fact[list[str]]([])  # those that could be meant too, and only were never changed on this host
+    results = Fact[list[Facts]]([])  # of the turns that have ended
+    allows_remote = Fact(True)  # without SSH, the run may still mean the product of fleet_remote_role
+
+
+def select_server(fleet: Fleet) -> None:
+    """Select the one server of an upgrade, a rollback or a recovery."""
+    if fleet.image:
+        containers.select(fleet)
+        if fleet.path == "auto":
+            _identify_in_container(fleet)
+    elif fleet.path == "auto":
+        find_servers(fleet)
+        _enter(fleet, Servers(fleet.host).chosen[0])
+    elif fleet.container and not _names_other_container(fleet):
+        containers.select(fleet)
+    if fleet.direction == "upgrade" and not moves(fleet.role):
+        fleet.role = role_for(fleet.role, fleet.target_version)
+
+
+def shares_host(fleet: Fleet) -> bool:
+    """Return whether the inventory lists the host for another product too, whose variables it then has."""
+    return any(product != fleet.product for product in products.listed(fleet.variables))
+
+
+def _names_other_container(fleet: Fleet) -> bool:
+    """Return whether fleet_container is meant for another server of the host."""
+    if not shares_host(fleet):
+        return False
+    result = fleet.host.attempt(NODE_CONTAINER, name=fleet.container, survey=False, state_dir=fleet.state_dir)
+    return "selection" in result and product_of(result["selection"]["package"]) != fleet.product
+
+
+def find_servers(fleet: Fleet) -> None:
+    """Set the facts of Servers. Raises FleetError if it is not clear which server is meant."""
+    requested = products.requested(fleet.variables)
+    listed = products.listed(fleet.variables)
+    info = _inspect(fleet)
+    found = servers.servers_on(info, fleet.direction, fleet.variables["group_names"])
+    machine = fleet.machine
+    if fleet.container:
+        containers.select(fleet)
+        product = _product_in_container(fleet)
+        found = _with_container(found, info, product, fleet)
+        listed = list(dict.fromkeys([*listed, product]))
+    for product in requested or listed:
+        if product not in [server["product"] for server in found] and _has_stopped_container(fleet, product):
+            found = _with_container(found, info, product, fleet)
+
+    run_ids = fleet.run.info.get("undoes")
+    if run_ids and len(found) > 1:
+        chosen = _changed_by(fleet, found, requested, listed, run_ids)
+    else:
+        package = fleet.packages["new"].get("name") or ""
+        chosen = servers.choose(found, requested, listed, fleet.direction, package)
+
+    scope = Servers(fleet.host)
+    scope.chosen = chosen
+    scope.turns = [server["product"] for server in chosen]
+    scope.notes = servers.passed_over(found, chosen, requested, listed)
+    if fleet.runtime and scope.turns != [_product_in_container(fleet)]:
+        fleet.runtime = {}
+        fleet.machine = machine
+    scope.changed = [server["product"] for server in found if server["was_changed"]]
+    if fleet.direction == "rollback" and not run_ids and chosen[0]["was_changed"]:
+        others = [server["product"] for server in found if server not in chosen]
+        scope.rivals = [product for product in others if product in (requested or listed or others)]
+
+
+def _inspect(fleet: Fleet) -> Facts:
+    return fleet.host.call("node_info", survey=False, **node_info_options(fleet, fleet.host.name))
+
+
+def node_info_options(fleet: Fleet, name: str) -> NodeInfoOptions:
+    """Return the options with which node_info looks for every product on a host."""
+    hostvars = fleet.host.hostvars
+    options = inspection_options(INSTALLATIONS, hostvars.get(name, {}), hostvars[fleet.host.name], fleet.variables)
+    first, *others = options["products"]
+    return {
+        "package": first["package"],
+        "program": first["program"],
+        "service": first["service"],
+        "product": first["product"],
+        "others": others,
+        "state_dir": options["state_dir"],
+    }
+
+
+def _product_in_container(fleet: Fleet) -> str:
+    return product_of(fleet.runtime["selection"]["package"])
+
+
+def _has_stopped_container(fleet: Fleet, product: str) -> bool:
+    """Return whether a product has a container, which node_info sees only by its processes."""
+    if product == HAPROXY or fleet.container:
+        return False
+    programs = containers.PROGRAMS[_CONTAINER_ROLES[product]]
+    result = fleet.host.attempt(NODE_CONTAINER, programs=programs, survey=False, state_dir=fleet.state_dir)
+    return not result.get("failed") or result.get("reason") == "service-not-running"
+
+
+def _with_container(found: Sequence[Server], info: Facts, product: str, fleet: Fleet) -> list[Server]:
+    """Return the servers, with that of a product in a container."""
+    server = servers.describe(info, product, fleet.direction, fleet.variables["group_names"])
+    server["is_in_container"] = True
+    return [*(other for other in found if other["product"] != product), server]
+
+
+def _changed_by(
+    fleet: Fleet, found: Sequence[Server], requested: Sequence[str], listed: Sequence[str], run_ids: Sequence[str]
+) -> list[Server]:
+    """Return the server that one of the runs to undo has changed. If there is none, the host is a bystander."""
+    allowed = [server for server in found if server["product"] in requested] or found
+    changed = [server for server in allowed if earlier_runs.has_changed(fleet, server["product"], run_ids)]
+    if not changed:
+        return [servers.any_of(allowed, listed)]
+    if len(changed) > 1:
+        raise servers.ambiguous(changed, "the runs in fleet_rollback_run have changed each")
+    return changed
+
+
+def forget_previous_turn(fleet: Fleet) -> None:
+    """Reset the facts about the host's previous server in status or backup, if there is one."""
+    if Servers(fleet.host).results:
+        request = fleet.request
+        fleet.reset()
+        fleet.request = request
+
+
+def enter_turn(fleet: Fleet) -> None:
+    """Select the server of the product that is the loop's item."""
+    by_product = {server["product"]: server for server in Servers(fleet.host).chosen}
+    _enter(fleet, by_product[fleet.variables["__fleet_turn"]])
+
+
+def _enter(fleet: Fleet, server: Server) -> None:
+    if not server["is_in_container"]:
+        fleet.role = server["role"]
+        return
+    if not fleet.runtime:
+        fleet.role = _CONTAINER_ROLES[server["product"]]
+        containers.select(fleet)
+    _identify_in_container(fleet)
+
+
+def _identify_in_container(fleet: Fleet) -> None:
+    """Set the role from the selected container's version and records."""
+    product = _product_in_container(fleet)
+    fleet.role = servers.describe(_inspect(fleet), product, fleet.direction, fleet.variables["group_names"])["role"]
+
+
+def check_remote(fleet: Fleet) -> None:
+    """Decide from the inventory alone whether fleet_remote_role applies to a host that cannot be reached."""
+    role = fleet.variables.get("fleet_remote_role")
+    if role:
+        wanted = products.requested(fleet.variables) or products.listed(fleet.variables)
+        Servers(fleet.host).allows_remote = not wanted or product_of(role) in wanted
+
+
+def require_own_lock(product: str, lock: LockResult, break_lock: bool) -> None:
+    """Refuse a stale lock that marks another product's change as unfinished. lock: the result of a takeover."""
+    other = product_of((lock.get("former") or {}).get("path"))
+    is_unfinished = "resumes" in (lock.get("lock") or {})
+    if is_unfinished and other not in ("", product) and not break_lock:
+        raise FleetError(
+            f"An earlier run has left a change of {LABELS[other]} on this host unfinished",
+            remedy=f"first repeat that run, or run dbfleet.upgrade.recover on this host with -e fleet_product={other}",
+            reason=AMBIGUOUS,
+        )
+
+
+def notes_as_findings(fleet: Fleet) -> list[Finding]:
+    return [finding("other-server", "info", note, "") for note in Servers(fleet.host).notes]
+
+
+def doubts(hosts: Sequence[str], hostvars: HostVars) -> dict[str, Finding]:
+    """Return an error for each host whose record points to one product, while other hosts have changed another.
+
+    After a partial upgrade of CouchDB, a rollback must not take InfluxDB on the hosts that the upgrade has not reached.
+    """
+    changed: set[str] = set()
+    for name in hosts:
+        changed.update(hostvars[name].get(_CHANGED, ()))
+    errors = {}
+    for name in hosts:
+        rivals = changed.intersection(hostvars[name].get(_RIVALS, ()))
+        if rivals:
+            own = hostvars[name][TURNS]
+            message = f"Only {labels(own)} was changed on this host, but {labels(rivals)} on others of the run"
+            errors[name] = finding("other-server", "error", message, how_to_choose([*own, *rivals]))
+    return errors
