@@ -23,6 +23,7 @@
   any_errors_fatal: false
   gather_facts: false
   become: false
+  vars_files: [vars/controller_login.yml]
   tasks:
     - name: Start the run
       ansible.builtin.import_role:
@@ -54,6 +55,7 @@
   any_errors_fatal: false
   gather_facts: false
   become: false
+  vars_files: [vars/controller_login.yml]
   tasks:
     - name: Plan the run
       ansible.builtin.import_role:
@@ -86,6 +88,7 @@
   any_errors_fatal: false
   gather_facts: false
   become: false
+  vars_files: [vars/controller_login.yml]
   tasks:
     - name: Queue the waves if every node is ready
       ansible.builtin.import_role:
@@ -131,6 +134,7 @@
   any_errors_fatal: false
   gather_facts: false
   become: false
+  vars_files: [vars/controller_login.yml]
   tasks:
     - name: Report the results
       ansible.builtin.import_role:
@@ -148,6 +152,7 @@
   any_errors_fatal: false
   gather_facts: false
   become: false
+  vars_files: [vars/controller_login.yml]
   tasks:
     - name: Fail unless every planned node is finished and verified
       ansible.builtin.fail:

@@ -22,6 +22,7 @@
   any_errors_fatal: false
   gather_facts: false
   become: false
+  vars_files: [vars/controller_login.yml]
   tasks:
     - name: Start the run
       ansible.builtin.include_role:
@@ -49,6 +50,7 @@
   any_errors_fatal: false
   gather_facts: false
   become: false
+  vars_files: [vars/controller_login.yml]
   tasks:
     - name: Report the results
       ansible.builtin.include_role:

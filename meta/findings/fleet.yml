@@ -364,7 +364,9 @@ path-replaced:
   action: Save it if you need it, and accept the finding.
 peer-unhealthy:
   severity: [blocker, warning]
-  meaning: A member of the cluster outside this run is down, unreachable or has an unfinished change. Or an earlier node stopped during the soak time.
+  meaning: >-
+    A member of the cluster outside this run is down or unreachable, has an unfinished change, or has variables that cannot be read.
+    Or an earlier node stopped during the soak time.
   action: Repair that node first.
 process-foreign:
   severity: error

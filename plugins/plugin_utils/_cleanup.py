@@ -18,6 +18,7 @@ from ._inputs import products
 from ._inputs.accept import ids_for, read_entries
 from ._inputs.values import as_list
 from ._node.gates import fail_on
+from ._node.inventory import UNREADABLE_REMEDY, read_error, unreadable_peers, unreadable_problem
 from ._records import Facts, Result
 from ._report.formatting import names, size
 from ._steps.scope import Fact, Role, Scope, Setting, flag, text
@@ -31,6 +32,7 @@ class Cleanup(Scope):
     remove_newer_data = Setting(flag)
     data_dirs = Setting(as_list)
     state_dir = Setting(text, "fleet_state_dir", STATE_DIR)
+    cluster_members = Setting(as_list, "fleet_cluster_members", [])
     accept_entries = Setting(read_entries, "fleet_accept", [])
 
     survey = Fact[Result]({})  # results of node_cleanup
@@ -53,12 +55,29 @@ def measure(cleanup: Cleanup) -> Facts:
     host = cleanup.host
     host_in_check_mode = host if host.check_mode else host.dry_run
     cleanup.survey = host_in_check_mode.attempt("node_cleanup", **cleanup.options)
+    if problem := _unreadable_peer(cleanup):
+        cleanup.survey = {"failed": True, "msg": f"Nothing was removed: {problem}. What to do: {UNREADABLE_REMEDY}."}
     state_dirs = _peer_state_dirs(cleanup)
     accepted = {peer: ids_for(cleanup.accept_entries, [peer]) for peer in state_dirs}
     lines = []
     if host.check_mode and "removed" in cleanup.survey:
         lines = cleanup_listing(cleanup.survey, is_dry_run=True)
     return {"lines": lines, "options": cleanup.options, "state_dirs": state_dirs, "accepted": accepted}
+
+
+def _unreadable_peer(cleanup: Cleanup) -> str:
+    """Return why a host outside the run, which may be a member of the cluster, cannot be surveyed; or ""."""
+    host = cleanup.host
+    outside = cleanup.variables["__cleanup_outside"]
+    known = cleanup_peers(host.name, host.hostvars, [*cleanup.variables["ansible_play_hosts_all"], *outside])
+    if not known:
+        return ""
+    groups = cleanup.variables["groups"]
+    if cleanup.cluster_members:
+        groups = {"members": [*known, *cleanup.cluster_members]}
+    for name, error in unreadable_peers(known, outside, host.hostvars, groups).items():
+        return unreadable_problem(name, error)
+    return ""
 
 
 def _peer_state_dirs(cleanup: Cleanup) -> dict[str, str]:
@@ -106,7 +125,7 @@ def cleanup_peers(name: str, hostvars: Mapping[str, Facts], hosts: Sequence[str]
     cluster = _cluster(hostvars[name])
     if not cluster:
         return []
-    return [host for host in hosts if _cluster(hostvars[host]) == cluster]
+    return [host for host in hosts if not read_error(host, hostvars) and _cluster(hostvars[host]) == cluster]
 
 
 def cleanup_listing(result: Facts, is_dry_run: bool) -> list[str]:

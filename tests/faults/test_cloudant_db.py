@@ -16,7 +16,7 @@ import yaml
 from conftest import Fleet, packages, refused, wait_for_workers
 from runs import Run
 from swaps import SwapStep, kill_run_and_swap, kill_run_in_swap
-from triggers import kill_at, module, step
+from triggers import kill_at, step
 
 from dbfleet_lab.clients.couch_load import FAILED, Load
 from dbfleet_lab.clients.couchdb_api import PORT, Couch
@@ -269,7 +269,7 @@ def test_a_node_that_an_operator_took_out_keeps_all_others_in_service(three: Clu
 
 def test_a_controller_that_is_killed_in_one_phase_after_the_other(three: Cluster) -> None:
     with three.load() as load:
-        kill_at(three.start(), module("cloudant_maintenance"))
+        kill_at(three.start(), step("cloudant_db.enable_maintenance"))
         kill_at(three.start(), INSTALL)
         kill_run_in_swap(three, three.start(), INSTALL)
         kill_at(three.start(), step("cloudant_db.catch_up"))

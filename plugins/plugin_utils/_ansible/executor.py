@@ -15,13 +15,12 @@ from __future__ import annotations
 
 import copy
 import multiprocessing
-import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import cached_property, partial
-from importlib.util import find_spec
 from typing import Any, NamedTuple
 
+from ansible import constants as C
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 from ansible.plugins import action as action_plugins
 from ansible.plugins.loader import action_loader, connection_loader, module_loader
@@ -29,7 +28,7 @@ from ansible.plugins.loader import action_loader, connection_loader, module_load
 from ...module_utils._runtime import current
 from .._records import Facts, Result
 from .._records.container import Container
-from . import bundles
+from . import bundles, controller
 from .action import Action, Base, hiding_file_content, option_variables, templar_for
 from .bundles import Call
 from .carrier import Carrier
@@ -242,11 +241,17 @@ class Executor:
         return arguments
 
     def _connect(self, task: Any) -> Target:
-        """Connect to the task's delegate with the delegate's own variables, and without become."""
+        """Connect to the task's delegate with the delegate's own variables, and without become. localhost needs no login."""
         manager = task.get_variable_manager()
         node_templar = self._action._templar
         delegated, name = manager.get_delegated_vars_and_hostname(node_templar, task, self._variables)
         delegate_vars = delegated["ansible_delegated_vars"][name]
+        templar = templar_for(self._action, delegate_vars)
+        plugin = "local"
+        if name not in C.LOCALHOST:
+            plugin = templar.template(delegate_vars.get("ansible_connection") or task.get_play().connection)
+        if plugin.rpartition(".")[2] == "local":
+            delegate_vars = delegated["ansible_delegated_vars"][name] = controller.variables(delegate_vars, templar)
         delegate_vars["ansible_become"] = False
         variables = {**self._variables, **delegated}
 
@@ -255,19 +260,15 @@ class Executor:
         context = context.set_task_and_variable_override(task, variables, node_templar)
         context.post_validate(node_templar)
 
-        templar = templar_for(self._action, delegate_vars)
-        context.connection = templar.template(delegate_vars.get("ansible_connection") or task.get_play().connection)
-        connection = connection_loader.get(context.connection, context, ansible_playbook_pid=str(playbook_pid()))
-        # On the controller, discovery may find a Python without the libraries.
-        if connection.transport == "local" and find_spec("influxdb"):
-            delegate_vars.setdefault("ansible_python_interpreter", sys.executable)
+        context.connection = plugin
+        connection = connection_loader.get(plugin, context, ansible_playbook_pid=str(playbook_pid()))
 
         keywords = {key: getattr(context, key) for key in ("remote_user", "port", "timeout", "password")}
-        for plugin in (connection, connection._shell):
+        for configurable in (connection, connection._shell):
             task_keys = {key: value for key, value in keywords.items() if value is not None}
-            names = option_variables(plugin)
+            names = option_variables(configurable)
             var_options = {name: templar.template(delegate_vars[name]) for name in names if name in delegate_vars}
-            plugin.set_options(task_keys=task_keys, var_options=var_options)
+            configurable.set_options(task_keys=task_keys, var_options=var_options)
         return Target(connection, context, variables)
 
 

@@ -9,7 +9,9 @@ the node that has the address, or else the task's node. requires_relay(): must a
 That is so for a node's loopback address, for a gateway that nodes share, and for a container that does not publish its
 API, unless the user names a forwarded port. A shared address that does not identify one node is an error, not a guess.
 
-Addresses are matched as text against the inventory, so a node's other names are unknown. See docs/connectivity.md.
+Addresses are matched as text against the inventory, so a node's other names are unknown, and so is a host whose
+variables cannot be read. Of several hosts with one address, the closest to the task's node counts. See
+docs/connectivity.md.
 """
 
 from __future__ import annotations
@@ -44,6 +46,7 @@ from .action import option_variables, templar_for
 from .processes import temporary_directory
 
 T = TypeVar("T")
+Index = dict[str, dict[str, list[str]]]
 
 SETTINGS = ("influxdb_api", "influxdb_enterprise", "cloudant_db", "cloudant_new")
 """Prefixes of the variables PREFIX_host and PREFIX_port, which override the address of a node's API."""
@@ -215,8 +218,9 @@ class Routes:
             return False
         # A shared address can only mean the task's own node, and only if the task names it once.
         if is_shared and (self._hosts.count(host) > 1 or owner is not self._own):
+            names = sorted(max(aliases, key=self._closeness) for aliases in machines.values())
             raise FleetError(
-                f"The API address {host} is ambiguous: {name_list(sorted(machines.values()))} share it",
+                f"The API address {host} is ambiguous: {name_list(names)} share it",
                 remedy="set cloudant_db_host, cloudant_new_host or influxdb_enterprise_host to each node's inventory name",
                 reason="unreachable",
             )
@@ -252,11 +256,17 @@ class Routes:
             return None
         if host in self._own.addresses:
             return self._own
-        names = list(self._index.get(host, {}).values())
-        return self._node(names[0]) if names else None
+        names = [name for aliases in self._index.get(host, {}).values() for name in aliases]
+        return self._node(max(names, key=self._closeness)) if names else None
+
+    def _closeness(self, name: str) -> tuple[bool, int]:
+        """Return whether a host is in the play, and how many groups it shares with the task's node."""
+        groups = self._task_vars["groups"]
+        shared = [group for group in self._task_vars.get("group_names", ()) if name in groups[group]]
+        return name in self._task_vars.get("ansible_play_hosts_all", ()), len(shared)
 
     @functools.cached_property
-    def _index(self) -> dict[str, dict[str, str]]:
+    def _index(self) -> Index:
         """The inventory's names, by API address and then by SSH endpoint."""
         names = self._task_vars["groups"]["all"]
         # Tasks share it through a file, because building it reads every host's variables.
@@ -265,15 +275,20 @@ class Routes:
             os.replace(self._write(self._build_index(names)), path)
         return dict(json.loads(path.read_text(encoding="utf-8")))
 
-    def _build_index(self, names: list[str]) -> dict[str, dict[str, str]]:
-        index: dict[str, dict[str, str]] = {}
+    def _build_index(self, names: list[str]) -> Index:
+        index: Index = {}
         for name in names:
-            node = self._node(name)
-            if not node.uses_ssh:
+            try:
+                node = self._node(name)
+                addresses = node.addresses
+            except Exception:  # a vault or a template of another team can raise any
+                continue
+            is_controller = name in C.LOCALHOST and node.ssh_host == name
+            if is_controller or not node.uses_ssh:
                 continue
             endpoint = f"{node.ssh_host} {node.ssh_port}"
-            for address in node.addresses:
-                index.setdefault(address, {})[endpoint] = node.name
+            for address in addresses:
+                index.setdefault(address, {}).setdefault(endpoint, []).append(name)
         return index
 
     def _write(self, content: Mapping[str, object]) -> str:

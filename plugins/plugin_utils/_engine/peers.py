@@ -9,6 +9,7 @@ least one therefore sees the other. A peer that another run has locked is an err
 an unfinished change or runs no server blocks an upgrade if it is required, and is otherwise a warning.
 
 Only the inventory and fleet_cluster_members name the peers. Their processes are inspected, but not their APIs.
+A host whose variables cannot be read counts as a peer that cannot be checked, if its groups suggest that it is one.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ from ...module_utils._product_names import concerns
 from .._inputs.values import as_list
 from .._node.changes import is_over
 from .._node.checks import blocking_findings, finding
-from .._node.inventory import clusters
+from .._node.inventory import UNREADABLE_REMEDY, clusters, read_error, unreadable_peers, unreadable_problem
 from .._records import Facts, Finding, HostVars, Severity
 from .._records.change import Outcome
 from .._records.run import CheckedPeer, HostSelection, Peer, PeerLock
@@ -48,12 +49,23 @@ def outside_peers(hosts: Sequence[str], hostvars: HostVars, selection: HostSelec
                 f"AWX job slicing may hide members of the cluster {cluster} from this job",
                 remedy="set Job Slicing to 1 and split the fleet with fleet_slice, or list the members in fleet_cluster_members",
             )
-        names = dict.fromkeys([*outside_by_cluster.get(cluster, ()), *declared])
-        peers: list[Peer] = [{"name": name, "required": name not in excluded} for name in names if name not in in_run]
+        known = [*members, *outside_by_cluster.get(cluster, ())]
+        errors = {name: read_error(name, hostvars) for name in declared if name in hostvars}
+        if not declared and not is_single_host:
+            errors = unreadable_peers(known, outside, hostvars, selection.get("groups", {}))
+        names = [name for name in dict.fromkeys([*known, *declared, *errors]) if name not in in_run]
+        peers = [_peer(name, name not in excluded, errors.get(name, "")) for name in names]
         if peers:
             for host in members:
                 peers_by_host[host] = peers
     return peers_by_host
+
+
+def _peer(name: str, is_required: bool, error: str) -> Peer:
+    peer: Peer = {"name": name, "required": is_required}
+    if error:
+        peer["unreadable"] = error
+    return peer
 
 
 def _declared_members(hosts: Sequence[str], hostvars: HostVars) -> list[str]:
@@ -70,6 +82,16 @@ def peers_to_check(outside: Sequence[Peer], soaked: Sequence[str]) -> list[Peer]
     return [*outside, *soaked_peers]
 
 
+def unreadable_findings(peers: Sequence[Peer], direction: str) -> list[Finding]:
+    """Return the findings about the peers whose variables cannot be read."""
+    findings = []
+    for peer in peers:
+        if error := peer.get("unreadable"):
+            problem = unreadable_problem(peer["name"], error)
+            findings.append(_unhealthy(peer, direction, problem, UNREADABLE_REMEDY, "unchecked"))
+    return findings
+
+
 def peer_findings(locks: Sequence[PeerLock], infos: Sequence[Facts], direction: str) -> list[Finding]:
     """Return the findings from the results of node_lock and node_info on the peers."""
     findings = []
@@ -83,15 +105,15 @@ def peer_findings(locks: Sequence[PeerLock], infos: Sequence[Facts], direction: 
             )
             findings.append(finding("cluster-busy", "error", message, remedy))
         elif problem := _problem(lock, info):
-            # An unhealthy peer does not block a rollback.
-            severity: Severity = "blocker" if peer["required"] and direction == "upgrade" else "warning"
             remedy = f"Repair {name} before another node goes down"
-            findings.append(
-                finding(
-                    "peer-unhealthy", severity, f"{name} {problem.text}", remedy, subjects=[name], kind=problem.kind
-                )
-            )
+            findings.append(_unhealthy(peer, direction, f"{name} {problem.text}", remedy, problem.kind))
     return findings
+
+
+def _unhealthy(peer: Peer, direction: str, message: str, remedy: str, kind: str) -> Finding:
+    # An unhealthy peer does not block a rollback.
+    severity: Severity = "blocker" if peer["required"] and direction == "upgrade" else "warning"
+    return finding("peer-unhealthy", severity, message, remedy, subjects=[peer["name"]], kind=kind)
 
 
 def _is_busy(lock: PeerLock) -> bool:

@@ -149,6 +149,7 @@ class Fleet(Scope):
     packages = Fact[NodePackages]({"new": {}, "old": {}})
     peers = Fact[list[Peer]]([])  # the cluster's members outside this run
     checked_peers = Fact[list[CheckedPeer]]([])
+    unreadable_peers = Fact[list[Peer]]([])  # those that cannot be checked, because of their variables
     hook_files = Fact[dict[str, str]]({})  # the hooks around a change, by name
     preflight_tasks = Fact("")  # the file of the preflight hook
     hook_findings = Fact[object]([])  # set by that hook

@@ -18,10 +18,18 @@ from .._records.plan import PlanEntry, PlanRecord
 from .._steps.host import Host
 from .checks import blocker_messages, blocking_findings
 from .fleet import Fleet
+from .inventory import UNREADABLE_REMEDY, unreadable_problem
 
 _FIRST_SHOWN_RETRY = 2
 _SHOW_EVERY = 10
 """poll() stays silent during a short wait, and then shows the error before every tenth retry."""
+
+
+def require_readable_peers(fleet: Fleet) -> None:
+    """Fail if the inventory may hide a member of the node's cluster."""
+    for peer in fleet.run.start.get("peers", {}).get(fleet.host.name, ()):
+        if error := peer.get("unreadable"):
+            raise FleetError(unreadable_problem(peer["name"], error), remedy=UNREADABLE_REMEDY)
 
 
 def fail_on(problem: str | None) -> None:

@@ -2,16 +2,21 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Groups inventory hosts into clusters, and clusters into slices."""
+"""Groups inventory hosts into clusters, and clusters into slices.
+
+The variables of a host outside the run may be unreadable, as in another team's vault. Such a host counts as a cluster of
+one. unreadable_peers() names those that may belong to a cluster of the run, judging by their groups alone.
+"""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from ...module_utils._errors import FleetError
 from .._inputs.products import hosts_of
 from .._records import Facts, HostVars
+from .._steps.errors import variable_error
 
 ALIASES = {
     "cloudant_db": {
@@ -22,6 +27,19 @@ ALIASES = {
     "cloudant_lb": {"cloudant_lb": "haproxy"},
 }
 """The other names of groups and playbooks, by the group whose hosts use them."""
+PRODUCT_GROUPS = (
+    "cloudant_db",
+    "cloudant_lb",
+    "couchdb",
+    "haproxy",
+    "influxdb",
+    "influxdb_enterprise",
+    "influxdb_legacy",
+)
+UNREADABLE_REMEDY = (
+    "make them readable, as with the vault's password."
+    " If the host is no member, list the members in fleet_cluster_members"
+)
 
 
 def playbook_group(variables: Facts) -> str:
@@ -77,10 +95,55 @@ def cluster_of(name: str, facts: Facts) -> str:
     return str(facts.get("fleet_cluster") or name)
 
 
+def _cluster_or_name(name: str, hostvars: HostVars) -> str:
+    return name if read_error(name, hostvars) else cluster_of(name, hostvars[name])
+
+
+def read_error(name: str, hostvars: HostVars) -> str:
+    """Return why a host's variables or its fleet_cluster cannot be read, or ""."""
+    try:
+        cluster_of(name, hostvars[name])
+    except FleetError as error:  # it names the host, which the callers do too
+        return variable_error(error.__cause__ or error)
+    except Exception as error:  # a template can raise any
+        return variable_error(error)
+    return ""
+
+
+def unreadable_peers(
+    known: Sequence[str], hosts: Sequence[str], hostvars: HostVars, groups: Mapping[str, Sequence[str]]
+) -> dict[str, str]:
+    """Return the error of each host whose cluster is unknown, and may be that of the known members."""
+    neighbors = _neighbors(known, groups)
+    errors = {}
+    for host in hosts:
+        if host in known or host not in neighbors:
+            continue
+        if error := read_error(host, hostvars):
+            errors[host] = error
+        elif "{{" in cluster_of(host, hostvars[host]):  # before ansible-core 2.19, hostvars leaves it unrendered
+            errors[host] = "fleet_cluster uses an undefined variable"
+    return errors
+
+
+def _neighbors(known: Sequence[str], groups: Mapping[str, Sequence[str]]) -> set[str]:
+    """Return the hosts of a cluster's product group. Without one, return those of its smallest groups."""
+    own_groups = [set(groups[name]) for name in PRODUCT_GROUPS if set(known).intersection(groups.get(name, ()))]
+    if not own_groups:
+        common = [set(hosts) for hosts in groups.values() if set(hosts).issuperset(known)]
+        smallest = min(map(len, common), default=0)
+        own_groups = [hosts for hosts in common if len(hosts) == smallest]
+    return set().union(*own_groups)
+
+
+def unreadable_problem(name: str, error: str) -> str:
+    return f"{name} may be a member of the same cluster, but its variables cannot be read: {error}"
+
+
 def members(name: str, hostvars: HostVars, hosts: Sequence[str]) -> list[str]:
     """Return the hosts in the same cluster as name, with name first."""
     cluster = cluster_of(name, hostvars[name])
-    others = [host for host in hosts if host != name and cluster_of(host, hostvars[host]) == cluster]
+    others = [host for host in hosts if host != name and _cluster_or_name(host, hostvars) == cluster]
     return [name, *others]
 
 
@@ -88,7 +151,7 @@ def clusters(hosts: Sequence[str], hostvars: HostVars) -> dict[str, list[str]]:
     """Return the hosts of each cluster."""
     by_cluster: dict[str, list[str]] = {}
     for host in hosts:
-        cluster = cluster_of(host, hostvars[host])
+        cluster = _cluster_or_name(host, hostvars)
         by_cluster.setdefault(cluster, []).append(host)
     return by_cluster
 

@@ -79,6 +79,7 @@ class HostSelection(TypedDict):
     matched: list[str]  # the hosts of the pattern
     limit: list[str] | None  # the hosts that --limit leaves; empty or None without a limit
     group: list[str]  # the playbook's whole group
+    groups: dict[str, list[str]]  # those of the inventory
     named: bool  # the user chose hosts
     default_group: str  # the group's name, unless fleet_hosts is set
     awx_sliced: bool  # AWX has split the inventory among several jobs
@@ -86,7 +87,11 @@ class HostSelection(TypedDict):
     report_dir: str  # used if the settings cannot be read
 
 
-class Peer(TypedDict):
+class _UnreadablePeer(TypedDict, total=False):
+    unreadable: str  # why its variables cannot be read
+
+
+class Peer(_UnreadablePeer):
     """Another node that must be idle and healthy."""
 
     name: str

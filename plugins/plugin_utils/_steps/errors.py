@@ -59,6 +59,12 @@ def reason(result: Facts) -> str:
     return message
 
 
+def variable_error(error: BaseException) -> str:
+    """Return why Ansible cannot load or render a variable, without the lines of a file that it may quote."""
+    first_line = str(error).strip().partition("\n")[0]
+    return reason({"msg": first_line or repr(error)}).removesuffix(".")
+
+
 def error_of(result: Facts) -> FleetError:
     """Return the error of a failed task, with its fields if it is one of this collection."""
     return error_in({**result, "msg": reason(result)})

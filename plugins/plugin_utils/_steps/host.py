@@ -14,13 +14,15 @@ from collections import ChainMap
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, overload
 
+from ansible.errors import AnsibleError
+
 from ...module_utils._errors import FleetError
 from .._ansible.bundles import PREFIX, Call
 from .._ansible.executor import Executor
 from .._deprecated.facts import RELEASED_NAMES
 from .._records import Facts, HostVars, Result
 from .._records.node import Slurped
-from .errors import CRASHED, reason, require_success
+from .errors import CRASHED, reason, require_success, variable_error
 from .modules import SLURP, Module, R
 from .queue import CallQueue
 
@@ -53,6 +55,16 @@ class Lazy(Mapping[str, Any]):
         return len(self._source)
 
 
+class LazyHosts(Lazy):
+    """Ansible's hostvars, whose errors do not name the host."""
+
+    def __getitem__(self, name: str) -> Any:
+        try:
+            return super().__getitem__(name)
+        except AnsibleError as error:
+            raise FleetError(f"The variables of {name} cannot be read: {variable_error(error)}") from error
+
+
 def plain(value: Any) -> Any:
     """Return a copy of a variable's value in built-in containers, with vault secrets decrypted."""
     if isinstance(value, Mapping):
@@ -75,7 +87,7 @@ class Host:
         self._rendered = Lazy(variables, lambda value: plain(render(value)))
         self.variables: Facts = ChainMap(self.facts, self._rendered)  # type: ignore[arg-type]
         """Everything that the task sees, including role defaults and play variables."""
-        self.hostvars: HostVars = Lazy(variables["hostvars"], self._with_own_facts)
+        self.hostvars: HostVars = LazyHosts(variables["hostvars"], self._with_own_facts)
         self.failed_task: Facts = variables.get("ansible_failed_task") or {}
         """In a rescue section: name, action and no_log."""
         self._modules = modules

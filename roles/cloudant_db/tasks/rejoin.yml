@@ -26,35 +26,20 @@
   when: cloudant_db_polls
 
 - name: Disable maintenance mode
-  dbfleet.upgrade.cloudant_maintenance:
-    state: disabled
-    host: "{{ cloudant_db_endpoint.host }}"
-    observers: "{{ cloudant_db_node.nodes[1:] }}"
-    balancers: "{{ (cloudant_db_balancers | from_yaml if cloudant_db_balancers is string else cloudant_db_balancers) or [] }}"
-    server: "{{ [cloudant_db_server, inventory_hostname] | select }}"
-    username: "{{ cloudant_db_admin_user or omit }}"
-    password: "{{ cloudant_db_admin_password or omit }}"
-    interval: 0.2
-    <<: &node
-      port: "{{ cloudant_db_endpoint.port }}"
-      node: "{{ cloudant_db_node.name or omit }}"
-      ssl: "{{ cloudant_db_ssl }}"
-      validate_certs: "{{ cloudant_db_validate_certs }}"
-      ca_path: "{{ cloudant_db_ca_path or omit }}"
-      timeout: "{{ cloudant_db_timeout }}"
-      wait: "{{ cloudant_db_maintenance_wait }}"
-  no_log: true  # display_args_to_stdout would show the password
+  dbfleet.upgrade.fleet_step: {step: cloudant_db.disable_maintenance}
   when: cloudant_db_flavour == 'couchdb' and cloudant_db_node.nodes | length > 1
-  delegate_to: "{{ cloudant_db_delegate }}"
-  become: false
-  vars:
-    ansible_become: false
 
 - name: Disable maintenance mode with CAST
   dbfleet.upgrade.cloudant_maintenance:
     state: disabled
     via: cast
-    <<: *node
+    port: "{{ cloudant_db_endpoint.port }}"
+    node: "{{ cloudant_db_node.name or omit }}"
+    ssl: "{{ cloudant_db_ssl }}"
+    validate_certs: "{{ cloudant_db_validate_certs }}"
+    ca_path: "{{ cloudant_db_ca_path or omit }}"
+    timeout: "{{ cloudant_db_timeout }}"
+    wait: "{{ cloudant_db_maintenance_wait }}"
   when: cloudant_db_flavour == 'cloudant'
 
 - name: Wait until the load balancers show the node as up

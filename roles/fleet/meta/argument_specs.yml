@@ -227,7 +227,9 @@ argument_specs:
         type: bool
         default: false
       fleet_cluster_members:
-        description: Host names of all members of the node's cluster. Needed only if a job's inventory lacks some of them, as with AWX job slicing.
+        description: >-
+          Host names of all members of the node's cluster. Needed only if a job's inventory lacks some of them, as with AWX job slicing,
+          or if the variables of other hosts in the product's group cannot be read.
         type: list
         elements: str
         default: []

@@ -39,6 +39,7 @@
     label: "{{ item.name }}"
   register: __fleet_peer_states
   failed_when: false
+  ignore_errors: true
   ignore_unreachable: true
 
 - name: Check that the peers are idle and healthy

@@ -2,7 +2,7 @@
 - name: Plan
   dbfleet.upgrade.fleet_step: {step: fleet.plan}
   run_once: true
-  delegate_to: localhost
+  delegate_to: "{{ __fleet_controller }}"
   delegate_facts: true
 
 - name: Report a refused plan

@@ -2,7 +2,7 @@
 - name: Report
   dbfleet.upgrade.fleet_step: {step: fleet.report_results}
   run_once: true
-  delegate_to: localhost
+  delegate_to: "{{ __fleet_controller }}"
   delegate_facts: true
 
 - name: Fail unless every planned node is finished and verified

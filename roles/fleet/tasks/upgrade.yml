@@ -3,13 +3,18 @@
 - name: Check whether the wave can start
   dbfleet.upgrade.fleet_step: {step: fleet.open_wave}
   run_once: true
-  delegate_to: localhost
+  delegate_to: "{{ __fleet_controller }}"
   delegate_facts: true
+  # The controller needs no login; see playbooks/vars/controller_login.yml.
+  vars: &no_login {
+    ansible_connection: local, ansible_become: false, ansible_become_password: "", ansible_ssh_user: "", ansible_ssh_pass: "",
+    ansible_ssh_private_key_file: "", ansible_pipelining: false, ansible_remote_tmp: ~/.ansible/tmp, ansible_async_dir: ~/.ansible_async}
 
 - name: Wait for the soak time
   dbfleet.upgrade.fleet_step: {step: fleet.wait_for_soak}
   run_once: true
-  delegate_to: localhost
+  delegate_to: "{{ __fleet_controller }}"
+  vars: *no_login
   when: hostvars['localhost'].fleet_wave_timing.soak > 0
 
 - name: Stage the nodes that a deadline or a retry has put off
@@ -22,8 +27,9 @@
 - name: Decide which nodes start
   dbfleet.upgrade.fleet_step: {step: fleet.start_wave}
   run_once: true
-  delegate_to: localhost
+  delegate_to: "{{ __fleet_controller }}"
   delegate_facts: true
+  vars: *no_login
 
 # Ansible runs the hosts with the same loop item together, and one such group after another.
 - name: Change the wave's nodes, batch by batch

@@ -10,7 +10,7 @@
 - name: Read any saved plan
   dbfleet.upgrade.fleet_step: {step: fleet.read_saved_plan}
   run_once: true
-  delegate_to: localhost
+  delegate_to: "{{ __fleet_controller }}"
   delegate_facts: true
 
 - name: Report a refusal, or that the run has not finished

@@ -1,5 +1,7 @@
 ---
 # The state of a run is kept in the facts of localhost, whether or not localhost is in the play.
+# If the inventory lists it as 127.0.0.1, Ansible reads its facts under that name, but stores them under that of the delegate.
+__fleet_controller: "{{ hostvars['localhost'].inventory_hostname }}"
 __fleet_run: "{{ hostvars['localhost'].fleet_run
   | mandatory('This entry point cannot run alone. Run a whole playbook, such as dbfleet.upgrade.fleet, without --start-at-task.') }}"
 __fleet_upgrades: "{{ __fleet_run.direction == 'upgrade' }}"

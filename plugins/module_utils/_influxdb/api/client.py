@@ -45,14 +45,14 @@ CLUSTER_ARGUMENTS = dict(
 def connect(params):
     # type: (Dict[str, Any]) -> Client
     """Build a client from the module's parameters, without sending a request."""
-    _check_library()
+    check_library()
     transport = _transport(params, params["username"])
     url = connection.base_url(params)
     anonymous = _transport(params, username=None)
     return Client(transport, url, anonymous, patience=params["timeout"])
 
 
-def _check_library():
+def check_library():
     # type: () -> None
     """Fail if the library is missing or too old."""
     if IMPORT_ERROR:

@@ -134,6 +134,7 @@ def _selection(fleet: Fleet) -> HostSelection:
         "matched": matched,
         "limit": variables["ansible_play_hosts_all"] if is_limited else [],
         "group": group,
+        "groups": variables["groups"],
         "named": "fleet_hosts" in variables or is_limited,
         "default_group": "" if "fleet_hosts" in variables else playbook_group(variables),
         "awx_sliced": review.is_awx_sliced(variables),

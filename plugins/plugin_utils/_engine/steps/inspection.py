@@ -13,8 +13,9 @@ probe is recorded as unreachable. The planner, not these steps, refuses the run.
 from __future__ import annotations
 
 import shlex
+from typing import Any
 
-from ansible.errors import AnsibleConnectionFailure
+from ansible.errors import AnsibleConnectionFailure, AnsibleError
 
 from ....module_utils._errors import FleetError
 from ....module_utils._host.outstanding import CHANGE
@@ -32,14 +33,14 @@ from ..._node.state import with_state
 from ..._records import Facts, Result
 from ..._records.node import LockResult
 from ..._records.run import CheckedPeer, Peer
-from ..._steps.errors import hook_reason, inspection_finding, reason
+from ..._steps.errors import hook_reason, inspection_finding, reason, variable_error
 from ..._steps.modules import NODE_LOCK
 from ..absence import Found, is_left_out
 from ..detection import detected, machine
 from ..hook_findings import hook_failure, read_findings
 from ..hooks import succeeded
 from ..packages import moves
-from ..peers import peer_findings, peer_gate, peers_to_check
+from ..peers import peer_findings, peer_gate, peers_to_check, unreadable_findings
 from . import container, earlier_runs, handback, host_checks, pulse, review, selection
 from .journal import announce
 from .restart import check_start
@@ -154,7 +155,14 @@ def select_peers(fleet: Fleet) -> None:
         peers = []
     else:
         peers = fleet.peers
-    checked_peers = [_with_options(fleet, peer) for peer in peers]
+    checked_peers = []
+    fleet.unreadable_peers = [peer for peer in peers if "unreadable" in peer]
+    for peer in peers:
+        try:
+            if "unreadable" not in peer:
+                checked_peers.append(_with_options(fleet, peer))
+        except AnsibleError as error:
+            fleet.unreadable_peers += [{**peer, "unreadable": variable_error(error)}]
     fleet.checked_peers = [peer for peer in checked_peers if peer["is_listed"] or not _has_other_product(fleet, peer)]
 
 
@@ -183,11 +191,20 @@ def _is_unwatched(facts: Facts) -> bool:
     return not is_skipped and not facts.get("fleet_is_watched")
 
 
+def _peer_results(fleet: Fleet, name: str) -> list[Any]:
+    """Return a task's result for each peer. A login that cannot be rendered may fail the task as a whole."""
+    result = fleet.variables[name]
+    if "results" in result:
+        return list(result["results"])
+    return [{**result, "item": peer} for peer in fleet.checked_peers]
+
+
 def judge_peers(fleet: Fleet) -> None:
     """Judge what the tasks have read from the peers: as findings in preflight, and as a gate before the change."""
-    locks = fleet.variables["__fleet_peer_locks"]["results"]
-    infos = fleet.variables["__fleet_peer_states"]["results"]
+    locks = _peer_results(fleet, "__fleet_peer_locks")
+    infos = _peer_results(fleet, "__fleet_peer_states")
     findings = peer_findings(locks, infos, fleet.direction)
+    findings += unreadable_findings(fleet.unreadable_peers, fleet.direction)
     if fleet.entered:
         findings = review.bind_late_findings(fleet, findings)
         fleet.outcome = peer_gate(findings, fleet.accept)
@@ -222,7 +239,7 @@ def record_inspection_failure(fleet: Fleet) -> None:
         fleet.failure = {"reason": reason(result)}
         try:
             fleet.host.shell("true")  # in this playbook, a lost connection fails a step like any other error
-        except (AnsibleConnectionFailure, NoResultError) as error:
+        except (AnsibleError, NoResultError) as error:  # also a wrong password
             fleet.state_info = {**fleet.state_info, "unreachable": True, "msg": str(error)}
     else:
         fleet.findings += [inspection_finding(result, fleet.host.failed_task["name"])]

@@ -58,7 +58,7 @@ def _members(node: DbNode) -> list[str]:
         raise FleetError(
             f"The cluster has {plural(len(members), 'member')} ({name_list(members)}), "
             f"but the inventory gives it {plural(len(hosts), 'host')} ({name_list(hosts)})",
-            remedy="list every member in the inventory, with a fleet_cluster that only they have",
+            remedy="list every member in the inventory, with readable variables and a fleet_cluster that only they have",
         )
     return hosts
 

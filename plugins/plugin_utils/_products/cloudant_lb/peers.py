@@ -21,6 +21,7 @@ from typing import Any, TypedDict
 from urllib.parse import urlsplit
 
 from ....module_utils._errors import error_in
+from ..._node.inventory import read_error
 from ..._records import Facts, HostVars
 
 ADDRESS = re.compile(r"\binet6? ([0-9a-fA-F.:]+)")
@@ -55,6 +56,8 @@ def peer_names(hostvars: HostVars, name: str, cluster: str, groups: Facts | None
         return host in balancer_group or host not in database_group
 
     def is_peer(host: str) -> bool:
+        if read_error(host, hostvars):  # the engine reports it if the host may be a peer
+            return False
         variables = hostvars[host]
         if "cloudant_lb_endpoint" in variables:  # a balancer in this run
             endpoint = variables["cloudant_lb_endpoint"]

@@ -12,6 +12,7 @@ from ansible.module_utils.parsing.convert_bool import boolean
 
 from ....module_utils._errors import FleetError
 from ....module_utils._http import connection
+from ..._node.inventory import read_error
 from ..._records import Facts, HostVars, Result
 
 NEW = "cloudant_new"
@@ -56,7 +57,8 @@ def nodes(hosts: Sequence[str], hostvars: HostVars, prefix: str) -> list[Result]
 def cluster_hosts(name: str, hostvars: HostVars, hosts: Sequence[str]) -> list[str]:
     """Return a host followed by the others with the same fleet_cluster, which can be unset."""
     cluster = hostvars[name].get("fleet_cluster")
-    peers = [host for host in hosts if host != name and hostvars[host].get("fleet_cluster") == cluster]
+    others = [host for host in hosts if host != name and not read_error(host, hostvars)]
+    peers = [host for host in others if hostvars[host].get("fleet_cluster") == cluster]
     return [name, *peers]
 
 

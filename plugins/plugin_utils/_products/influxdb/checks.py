@@ -115,7 +115,8 @@ API_FAILURES: Mapping[str, ApiFailure] = {
     ),
     "library": ApiFailure(
         "api-unreachable",
-        "install influxdb 5.3.0 or newer there, or set influxdb_api_delegate to another host (default: localhost)",
+        "install influxdb 5.3.0 or newer for the Python that runs Ansible."
+        " With another influxdb_api_delegate than localhost, install it for that host's ansible_python_interpreter",
     ),
     "server": ApiFailure(
         "api-unreachable",

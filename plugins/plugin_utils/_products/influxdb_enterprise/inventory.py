@@ -11,6 +11,7 @@ from typing import Any
 
 from ....module_utils._errors import FleetError
 from ..._node.checks import some
+from ..._node.inventory import read_error
 from ..._records import Facts
 from .node import DATA, host_of, http_port_of, member_in, members_of_kind
 
@@ -18,9 +19,16 @@ from .node import DATA, host_of, http_port_of, member_in, members_of_kind
 def hosts_of(hosts: Sequence[str], hostvars: Mapping[str, Facts], cluster_name: str) -> list[str]:
     """Return the hosts whose fleet_cluster has this name. The name may be empty if all hosts are in one cluster."""
     hosts_by_cluster: dict[str, list[str]] = {}
+    errors = []
     for host in hosts:
+        if error := read_error(host, hostvars):
+            errors.append(f"The variables of {host} cannot be read: {error}")
+            continue
         name = str(hostvars[host].get("fleet_cluster") or "")
         hosts_by_cluster.setdefault(name, []).append(host)
+    if errors and not (cluster_name and cluster_name in hosts_by_cluster):
+        remedy = "make them readable, or name the cluster that takes the data in influxdb_to_enterprise_cluster"
+        raise FleetError(errors[0], remedy=remedy)
     if cluster_name in hosts_by_cluster:
         return hosts_by_cluster[cluster_name]
     if len(hosts_by_cluster) == 1 and not cluster_name:

@@ -69,7 +69,6 @@ class ToEnterprise(ProductScope):
     checks_join = Fact(False)  # preflight continues
     replaced_packages = Fact[list[Facts]]([])
     plan = Fact[Result]({})  # that option of influxdb_join
-    endpoints = Fact[Result]({})  # meta_nodes and data_nodes, for add-data
     notes = Fact[list[str]]([])  # about the rebalance or the rollback
     rollback_downtime = Fact[float | None](None)
 

@@ -34,7 +34,7 @@ def test_blocked_host_blocks_only_its_own_cluster(survey, cluster):
 
 def cleanup_of(**variables):
     known = {"fleet_cluster": "east", "ansible_play_hosts_all": ["a"], "__cleanup_outside": [], **variables}
-    return scripted(Cleanup, {"node_cleanup": RESULT}, **known)
+    return scripted(Cleanup, {"node_cleanup": RESULT}, groups={}, **known)
 
 
 def test_a_blocked_member_outside_the_run_prevents_the_removal():

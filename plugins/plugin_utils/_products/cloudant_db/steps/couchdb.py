@@ -33,7 +33,7 @@ from ..balancers import drain_findings, drain_gaps, health_check_findings
 from ..clients import broken_uses, client_findings
 from ..configuration import configuration_findings, edited_default_findings, ready_probe
 from ..scope import CloudantDb
-from .maintenance import DOWN, IN_MAINTENANCE, IN_SERVICE, predict_service, prepare_config
+from .maintenance import DOWN, IN_MAINTENANCE, IN_SERVICE, predict_service, prepare_config, rotation_options
 
 VERIFIED_FILE = re.compile(r"^\S+ +(\w +)?/", re.MULTILINE)
 """Matches a line of dpkg --verify or rpm --verify."""
@@ -58,18 +58,7 @@ def check_maintenance(db: CloudantDb) -> None:
 
 def _check_drain(db: CloudantDb) -> None:
     """Check by a dry run that the peers and the load balancers would see the node's maintenance mode."""
-    result = db.api_client.dry_run.attempt(
-        "cloudant_maintenance",
-        state="enabled",
-        host=db.endpoint["host"],
-        node=db.node["name"] or None,
-        observers=db.node["nodes"][1:],
-        balancers=db.balancers,
-        server=[name for name in (db.server, db.host.name) if name],
-        interval=0.2,
-        wait=db.maintenance_wait,
-        **db.api_options,
-    )
+    result = db.api_client.dry_run.attempt("cloudant_maintenance", state="enabled", **rotation_options(db))
     db.fleet.findings += drain_findings(result) + drain_gaps(result)
 
 

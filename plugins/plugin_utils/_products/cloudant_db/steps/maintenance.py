@@ -23,7 +23,7 @@ from .....module_utils._errors import FleetError, problem_of
 from ...._ansible import console
 from ...._node import live_process, outage
 from ...._node.gates import fail_on, poll, require_no_blockers
-from ...._records import Result
+from ...._records import Facts, Result
 from ...._records.change import Service
 from ...._steps.errors import ModuleError, error_of, reason
 from ...._steps.modules import NODE_SERVICE
@@ -210,6 +210,28 @@ def _set_debconf(db: CloudantDb, mode: str) -> Result:
     return db.host.call(
         "ansible.builtin.debconf", name=db.package, question=DEBCONF_QUESTION, value=mode, vtype="select"
     )
+
+
+def rotation_options(db: CloudantDb) -> Facts:
+    """Return the options with which cloudant_maintenance waits for the peers and the load balancers."""
+    return {
+        "host": db.endpoint["host"],
+        "node": db.node["name"] or None,
+        "observers": db.node["nodes"][1:],
+        "balancers": db.balancers,
+        "server": [name for name in (db.server, db.host.name) if name],
+        "interval": 0.2,
+        "wait": db.maintenance_wait,
+        **db.api_options,
+    }
+
+
+def enable_maintenance(db: CloudantDb) -> None:
+    db.api_client.call("cloudant_maintenance", state="enabled", **rotation_options(db))
+
+
+def disable_maintenance(db: CloudantDb) -> None:
+    db.api_client.call("cloudant_maintenance", state="disabled", **rotation_options(db))
 
 
 def continue_undrained(db: CloudantDb) -> None:

@@ -50,6 +50,13 @@ def await_sync(db: CloudantDb) -> None:
     catch_up_unverified(db, db.stranded)
 
 
+def release_stranded(db: CloudantDb) -> None:
+    """Disable the node's maintenance mode, through a peer if it has one."""
+    nodes = db.node["nodes"]
+    options = {**db.api_options, "host": nodes[-1]["host"], "port": nodes[-1]["port"], "wait": db.maintenance_wait}
+    db.api_client.call("cloudant_maintenance", state="disabled", node=db.stranded, up=nodes[0], **options)
+
+
 def report_recovery(db: CloudantDb) -> None:
     _report(db, f"It was returned to service through {db.node['nodes'][-1]['host']}")
 

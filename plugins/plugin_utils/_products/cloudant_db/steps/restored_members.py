@@ -10,6 +10,7 @@ import time
 from collections.abc import Sequence
 
 from ...._node.fleet import Fleet
+from ...._node.gates import require_readable_peers
 from ...._node.inventory import members
 from ...._records import Facts
 from ..detection import PORT
@@ -28,6 +29,7 @@ _OPTIONS = {
 
 def in_inventory(fleet: Fleet) -> list[str]:
     """Return the hosts of the node's fleet_cluster. A host of another product may use the same name."""
+    require_readable_peers(fleet)
     groups = fleet.variables["groups"]
     candidates = [*groups.get("cloudant_db", ()), *groups.get("couchdb", ())]
     if fleet.host.name not in candidates:

@@ -14,6 +14,7 @@ from .....module_utils._backup.location import path_of
 from .....module_utils._errors import FleetError
 from .....module_utils._text import plural
 from ...._node.checks import some
+from ...._node.gates import require_readable_peers
 from ...._node.product import FullBackup
 from ...._node.readiness import PROBE_SECONDS
 from ...._records.full_backup import BackupContents, BackupProof, BackupServer, CopiedBackup
@@ -39,6 +40,7 @@ def contents(db: ClusterNode) -> BackupContents:
             "InfluxDB Cluster has no full backup: its influxd-ctl lacks the commands backup and restore",
             remedy="do not set fleet_backup_dir for these hosts. Export the data with influx_inspect on each data node",
         )
+    require_readable_peers(db.fleet)
     server: BackupServer = {
         "service": node["service"]["name"],
         "ready": ready(node, "", PROBE_SECONDS),

@@ -128,9 +128,14 @@ def _require_no_writes(db: ToEnterprise) -> None:
 
 
 def locate_directories(db: ToEnterprise) -> None:
-    """Read where the server's directories are now, and list the endpoints for adding the data node."""
+    """Read where the server's directories are now."""
     modules.read_join(db)
-    db.endpoints = modules.endpoints(db)
+
+
+def add_data_node(db: ToEnterprise) -> None:
+    # force only waives unreadable statistics. A node that reports shards is still refused.
+    options = modules.member_options(db, "present", force=True, accept=[])
+    db.cluster_client.call("influxdb_cluster_member", **options)
 
 
 def select_data_nodes(db: ToEnterprise) -> None:

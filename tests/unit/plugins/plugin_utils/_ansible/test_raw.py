@@ -126,5 +126,9 @@ def test_no_other_code_runs_a_raw_command():
     assert {name for name, call in calls if not call.startswith('"true"')} == {"action.py"}
 
     task = re.compile(r"ansible\.(builtin|legacy)\.(raw|script)\b")  # ansible-lint refuses the short names
-    files = [*PLUGINS.rglob("*.py"), *PLUGINS.parent.glob("roles/*/tasks/*.yml"), *PLUGINS.parent.glob("playbooks/*")]
+    files = [
+        *PLUGINS.rglob("*.py"),
+        *PLUGINS.parent.glob("roles/*/tasks/*.yml"),
+        *PLUGINS.parent.glob("playbooks/*.yml"),
+    ]
     assert [file.name for file in files if task.search(file.read_text())] == []

@@ -94,7 +94,8 @@ def routes(monkeypatch, tmp_path, inventory):
     manager = action._task.get_variable_manager()
     manager._inventory.get_host = lambda name: name
     manager.get_vars = lambda play, host, task: inventory[host]
-    variables = {**inventory["own"], "inventory_hostname": "own", "groups": {"all": list(inventory)}}
+    groups = {"all": list(inventory), "db": ["own", "peer"]}
+    variables = {**inventory["own"], "inventory_hostname": "own", "groups": groups, "group_names": ["db"]}
     return ssh_routes.Routes(action, variables)
 
 
@@ -109,6 +110,10 @@ def routes(monkeypatch, tmp_path, inventory):
         ({"own": {**LOCAL, "influxdb_api_port": 18086}}, "127.0.0.1", False, ("own", True, "")),
         ({"own": GATEWAY}, "192.0.2.1", False, ("own", True, "")),
         ({"own": GATEWAY, "peer": OWN}, "192.0.2.1", True, ("own", True, "")),
+        ({"own": GATEWAY, "unreadable": None, "peer": OWN}, "192.0.2.1", True, ("own", True, "")),
+        ({"own": GATEWAY, "other": {"ansible_port": "ssh"}}, "192.0.2.1", False, ("own", True, "")),
+        ({"own": OWN, "alias": LOCAL, "peer": LOCAL, "later": LOCAL}, "127.0.0.1", True, ("peer", True, "")),
+        ({"own": OWN, "127.0.0.1": {}}, "127.0.0.1", False, None),
         ({"own": CONTAINER}, "192.0.2.1", True, ("own", False, "172.17.0.2")),
         ({"own": {**CONTAINER, "influxdb_api_port": 18086}}, "192.0.2.1", False, ("own", True, "")),
     ],

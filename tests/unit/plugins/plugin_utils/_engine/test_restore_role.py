@@ -86,6 +86,7 @@ class Cluster:
         run = {"fleet_asked_hosts": selected, "fleet_settings": {"plan_only": False}}
         others = {name: {"fleet_cluster": "east"} for name in inventory}
         settings = {"fleet_accept": ["restore-replaces"], "groups": {"all": inventory}, **settings}
+        run["fleet_start"] = {"peers": {}}
         template, _modules = scripted(Restore, direction="restore", run=run, others=others)
         self.variables = {**template.variables, **settings}
         self.facts = self.variables["hostvars"]
