@@ -111,7 +111,7 @@ class Base(ActionBase):
 
     def _low_level_execute_command(self, cmd: str, sudoable: bool = True, **options: Any) -> Result:
         """Frame Ansible's own commands for the temporary directory, whose path it takes from the session's last line."""
-        if sudoable or options:  # a module, whose result Ansible finds itself, or a frame of shell()
+        if sudoable or any(options.values()):  # a module, whose result Ansible finds itself, or a frame of shell()
             return dict(super()._low_level_execute_command(cmd, sudoable=sudoable, **options))
         frame = Frame(cmd)
         try:

@@ -42,6 +42,7 @@ def session(request, monkeypatch):
     monkeypatch.setattr(ActionBase, "_low_level_execute_command", execute)
     context = SimpleNamespace(no_log=False, remote_user="")
     connection = SimpleNamespace(_play_context=context, _shell=shell_loader.get("sh"), transport="other", become=None)
+    connection.is_pipelining_enabled = lambda wrap_async: False
     session = SimpleNamespace(login=NOISY, length=None, action=Action(Task(), connection, context, None, None, None))
     return session
 
