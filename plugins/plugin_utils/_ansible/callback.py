@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 from ansible.plugins.callback.default import CallbackModule as Default
 
-from .compatibility import ANSIBLE_CORE
+from .compatibility import ANSIBLE_CORE, warn_if_callback_lacks_names
 
 
 class Event(NamedTuple):
@@ -46,6 +46,10 @@ def rescuing_task(task: Any) -> Any:
 
 class Callback(Default):
     """Lets a subclass keep the default callback informed of what it does not print."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        warn_if_callback_lacks_names(self)
 
     @property
     def display(self) -> Any:
