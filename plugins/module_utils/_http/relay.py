@@ -25,6 +25,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 MARKER = b"dbfleet-relay "
 """Precedes the status line: 0, or an errno and its text. Login scripts may print before it."""
 CHUNK = 65536
+HEADER = struct.Struct("!I")
+"""The length of each chunk of the server's bytes. What a logout script prints after the last one is no valid length."""
 STDIN, STDOUT = 0, 1
 LOOPBACK = "127.0.0.1"
 
@@ -49,7 +51,7 @@ def serve(host, port, is_own, timeout):
     server.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     os.write(STDOUT, MARKER + b"0\n")
     threading.Thread(target=_copy_and_exit, args=(STDIN, server.fileno())).start()
-    _copy_and_exit(server.fileno(), STDOUT)
+    _copy_and_exit(server.fileno(), STDOUT, has_headers=True)
 
 
 def own_address(host, port):
@@ -106,14 +108,16 @@ def _decode_address(digits, family):
     return socket.inet_ntop(family, struct.pack("={0}I".format(len(words)), *words))
 
 
-def _copy_and_exit(source, target):
-    # type: (int, int) -> None
+def _copy_and_exit(source, target, has_headers=False):
+    # type: (int, int, bool) -> None
     """Copy between two descriptors until the source ends or either fails, and then end the process."""
     try:
         while True:
             data = os.read(source, CHUNK)
             if not data:
                 break
+            if has_headers:
+                data = HEADER.pack(len(data)) + data
             while data:
                 written = os.write(target, data)
                 data = data[written:]

@@ -23,10 +23,11 @@ import os
 import socket
 import subprocess
 import tempfile
+import threading
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from .relay import MARKER
+from .relay import CHUNK, HEADER, MARKER
 
 try:
     from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
@@ -41,6 +42,8 @@ LOGIN_TIMEOUT = 20
 """Seconds that ssh gets in addition to the request's timeout."""
 BOOTSTRAP = "import sys; exec(sys.stdin.read(int(sys.stdin.readline())))"
 """The Python command that a relay's argv has to run."""
+SHOWN_LINES = 3
+"""The last line of a failed session may be that of a logout script."""
 CONNECTED = "0"
 """The relay's status line after a success. Any other has an errno and its text."""
 
@@ -133,7 +136,7 @@ def _direct(host, port, timeout):
 
 def _relayed(relay, host, port, timeout):
     # type: (Dict[str, Any], str, int, float) -> Any
-    """Return a socket to the standard input and output of ssh, which exits when the socket is closed."""
+    """Return a socket that leads through ssh, which exits when the socket is closed."""
     program = _relay_program(relay, host, port, timeout)
     our_end, ssh_end = socket.socketpair()
     our_end.settimeout(timeout + LOGIN_TIMEOUT)
@@ -144,14 +147,84 @@ def _relayed(relay, host, port, timeout):
             )
         status = _start_relay(our_end, program)
         if status == CONNECTED:
-            our_end.settimeout(timeout)
-            return our_end
+            return _without_logout_output(our_end, timeout)
         our_end.close()
         process.terminate()
         process.wait()
         errors.seek(0)
         ssh_output = to_native(errors.read())
     raise _relay_error(relay["node"], status, ssh_output)
+
+
+def _without_logout_output(session, timeout):
+    # type: (Any, float) -> Any
+    """Return a socket that carries only the server's bytes, given that of a session whose relay has connected."""
+    session.settimeout(None)
+    client, client_peer = socket.socketpair()
+    client_peer.settimeout(None)
+    client.settimeout(timeout)
+
+    def forward():
+        # type: () -> None
+        with contextlib.closing(session), contextlib.closing(client_peer):
+            requests = _start_thread(_forward_requests, client_peer, session)
+            _forward_responses(session, client_peer)
+            _shut_down(session, socket.SHUT_RDWR)
+            _shut_down(client_peer, socket.SHUT_RDWR)
+            requests.join()
+
+    _start_thread(forward)
+    return client
+
+
+def _start_thread(function, *arguments):
+    # type: (Any, *Any) -> threading.Thread
+    thread = threading.Thread(target=function, args=arguments)
+    thread.daemon = True
+    thread.start()
+    return thread
+
+
+def _forward_requests(client, session):
+    # type: (Any, Any) -> None
+    try:
+        for data in iter(lambda: client.recv(CHUNK), b""):
+            session.sendall(data)
+    except EnvironmentError:
+        pass  # a response may still be on its way
+    _shut_down(session, socket.SHUT_WR)
+
+
+def _forward_responses(session, client):
+    # type: (Any, Any) -> None
+    """Forward the relay's chunks, until the session ends or continues with something else."""
+    try:
+        while True:
+            (length,) = HEADER.unpack(_receive(session, HEADER.size))
+            if length > CHUNK:
+                return
+            client.sendall(_receive(session, length))
+    except (EnvironmentError, EOFError):
+        return
+
+
+def _receive(session, length):
+    # type: (Any, int) -> bytes
+    data = b""
+    while len(data) < length:
+        received = session.recv(length - len(data))
+        if not received:
+            raise EOFError()
+        data += received
+    return data
+
+
+def _shut_down(connected, how):
+    # type: (Any, int) -> None
+    try:
+        connected.shutdown(how)
+    except EnvironmentError:
+        pass  # the other end is closed
 
 
 def _relay_program(relay, host, port, timeout):
@@ -164,13 +237,13 @@ def _relay_program(relay, host, port, timeout):
 
 def _relay_error(node, status, ssh_output):
     # type: (str, Optional[str], str) -> EnvironmentError
-    """Return the error in a relay's status line. Without one, return the last message of ssh as EHOSTUNREACH."""
+    """Return the error in a relay's status line. Without one, return the last messages of ssh as EHOSTUNREACH."""
     if status:
         number, text = status.split(" ", 1)
         code = int(number)
     else:
         lines = [line for line in ssh_output.splitlines() if line.strip() and not line.startswith("debug")]
-        text = lines[-1] if lines else "no response"
+        text = "; ".join(lines[-SHOWN_LINES:]) or "no response"
         code = errno.EHOSTUNREACH
     return socket.error(code, "{0}, through SSH to {1}".format(text.rstrip("."), node))
 

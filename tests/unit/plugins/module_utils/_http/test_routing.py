@@ -23,7 +23,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import relay
 class Routes(object):
     def __init__(self, directory):
         self.directory = directory
-        self.argv = ["sh", "-c", 'printf "Welcome\\nto db1"; exec "$@"', "sh", sys.executable, "-c", routing.BOOTSTRAP]
+        login = 'printf "Welcome\\nto db1"; "$@"; echo Goodbye'
+        self.argv = ["sh", "-c", login, "sh", sys.executable, "-c", routing.BOOTSTRAP]
 
     def requires_relay(self, _host):
         return False
@@ -74,6 +75,18 @@ def test_all_bytes_and_the_end_of_the_stream_are_relayed(routes, port, address, 
     assert b"".join(iter(lambda: receiver.recv(65536), b"")) == data
 
 
+def test_closing_the_socket_ends_its_threads(routes, port):
+    server = listen("127.0.0.1", port)
+    before = set(threading.enumerate())
+    connected = routing.connect("127.0.0.2", port, 60)
+    threads = set(threading.enumerate()) - before
+    connected.close()
+    assert threads and server.accept()[0].recv(1) == b""
+    for thread in threads:
+        thread.join(60)
+        assert not thread.is_alive()
+
+
 def test_a_filtered_port_is_tried_once(routes, port, monkeypatch):
     attempts = []
 
@@ -101,6 +114,9 @@ def test_an_api_that_stops_accepting_direct_connections_is_unreachable(routes, p
 
 def test_errors_name_the_cause_and_the_node(routes, port):
     with pytest.raises(socket.error, match="Connection refused, through SSH to db1"):
+        routing.connect("127.0.0.2", port, 60)
+    routes.argv = ["sh", "-c", "echo Python not found >&2; echo Goodbye >&2"]
+    with pytest.raises(socket.error, match="Python not found"):
         routing.connect("127.0.0.2", port, 60)
     routes.argv = ["sh", "-c", "echo Permission denied. >&2"]
     with pytest.raises(socket.error, match="Permission denied, through SSH to db1"):
