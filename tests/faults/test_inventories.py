@@ -40,18 +40,21 @@ def write_variables(fleet, name, text):
 
 def test_every_playbook_runs_on_its_group(fleet):
     one = fleet("--data", "none", "--cluster", "alone")
+    one.sh("influx1", "mkdir /backup")
     share(one)
     limit = ("--limit", "influxdb")
     for playbook, options in [
         ("rehearse", ()),
         ("influxdb", ()),
         ("status", limit),
+        ("backup", (*limit, "-e", "fleet_backup_dir=/backup")),
         ("rollback", limit),
+        ("restore", (*limit, "-e", "fleet_backup_dir=/backup", "-e", "fleet_accept=restore-replaces")),
         ("cleanup", limit),
     ]:
         run = one.run(*options, playbook=playbook)
         assert run.code == 0, run.text
-    assert one.version("influx1") == "1.3.9"
+    assert one.version("influx1") == "1.4.3"
 
 
 def test_an_unreadable_member_of_a_cluster_is_a_finding_and_an_unrelated_host_is_not(fleet):

@@ -14,7 +14,7 @@ import re
 from collections.abc import Mapping, Sequence
 
 from ...module_utils._errors import FleetError
-from .._inputs.products import hosts_of
+from .._inputs.products import GROUPS, hosts_of
 from .._records import Facts, HostVars
 from .._steps.errors import variable_error
 
@@ -27,15 +27,7 @@ ALIASES = {
     "cloudant_lb": {"cloudant_lb": "haproxy"},
 }
 """The other names of groups and playbooks, by the group whose hosts use them."""
-PRODUCT_GROUPS = (
-    "cloudant_db",
-    "cloudant_lb",
-    "couchdb",
-    "haproxy",
-    "influxdb",
-    "influxdb_enterprise",
-    "influxdb_legacy",
-)
+PRODUCT_GROUPS = [group for groups in GROUPS.values() for group in groups]
 UNREADABLE_REMEDY = (
     "make them readable, as with the vault's password."
     " If the host is no member, list the members in fleet_cluster_members"

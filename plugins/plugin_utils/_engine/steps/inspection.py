@@ -156,11 +156,13 @@ def select_peers(fleet: Fleet) -> None:
     else:
         peers = fleet.peers
     checked_peers = []
-    fleet.unreadable_peers = [peer for peer in peers if "unreadable" in peer]
+    fleet.unreadable_peers = []
     for peer in peers:
+        if "unreadable" in peer:
+            fleet.unreadable_peers += [peer]
+            continue
         try:
-            if "unreadable" not in peer:
-                checked_peers.append(_with_options(fleet, peer))
+            checked_peers.append(_with_options(fleet, peer))
         except AnsibleError as error:
             fleet.unreadable_peers += [{**peer, "unreadable": variable_error(error)}]
     fleet.checked_peers = [peer for peer in checked_peers if peer["is_listed"] or not _has_other_product(fleet, peer)]

@@ -347,7 +347,10 @@ def stranded_node(accept, security=()):
 def test_a_node_without_ssh_catches_up_before_it_returns(accept, syncs):
     db, modules = stranded_node([*accept, "verification-partial"])
     remote.await_sync(db)
+    remote.release_stranded(db)
     remote.report_recovery(db)
+    released = modules.arguments("cloudant_maintenance")[-1]
+    assert (released["state"], released["node"], released["host"]) == ("disabled", "couchdb@a", "b")
     assert [one["node"] for one in modules.arguments("cloudant_sync")] == ["couchdb@a"] * syncs
     assert {arguments["delegate"] for _name, arguments in modules.calls} == {"localhost"}
     assert db.fleet.unreachable == "No route. It was returned to service through b"
