@@ -34,7 +34,9 @@ plugin_routing:
     influxdb_metastore_backup: {action_plugin: dbfleet.upgrade.resumable}
     influxdb_migrate_data: {action_plugin: dbfleet.upgrade.influxdb_migrate_data}
     influxdb_shard_space: {action_plugin: dbfleet.upgrade.resumable}
+    node_cleanup: {action_plugin: dbfleet.upgrade.resumable}
     node_hold: {action_plugin: dbfleet.upgrade.resumable}
+    node_info: {action_plugin: dbfleet.upgrade.resumable}
 
 # For module_defaults, as in group/dbfleet.upgrade.couchdb. Every module of a product's group takes username, password, ssl,
 # validate_certs and ca_path. A new member must take all options that the others share, or it breaks released playbooks.

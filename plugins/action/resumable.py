@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The action of the node's modules that are tasks of a change, so that they can be set aside like its steps."""
+"""The action of the node's modules that are tasks of a change, so that they can be set aside like its steps.
+
+Modules that run on a peer have it too, for that host's login: see _ansible/delegation.py.
+"""
 
 from __future__ import annotations
 

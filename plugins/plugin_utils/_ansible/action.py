@@ -12,6 +12,7 @@ import json
 import re
 import shlex
 from collections.abc import Callable, Iterator
+from functools import partial
 from os.path import splitext
 from typing import Any
 
@@ -23,6 +24,7 @@ from ansible.utils.display import Display
 from ...module_utils._errors import FleetError, without_aliases
 from .._records import Result
 from .bundles import PREFIX
+from .delegation import use_own_login
 from .keepalive import SshSettings, digest, has_our_defaults
 from .processes import temporary_directory
 from .raw import Frame, NoResultError
@@ -74,6 +76,8 @@ class Base(ActionBase):
     """Gives the actions what Ansible has only under private names."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
+        if task_vars and self._task.delegate_to:
+            use_own_login(self._connection, self._task.delegate_to, task_vars, partial(templar_for, self))
         if task_vars and has_our_defaults(task_vars):
             limit_waits(self._connection, SshSettings(task_vars, self._templar))
         result: Result = super().run(tmp, task_vars)

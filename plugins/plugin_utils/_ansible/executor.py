@@ -28,7 +28,7 @@ from ansible.plugins.loader import action_loader, connection_loader, module_load
 from ...module_utils._runtime import current
 from .._records import Facts, Result
 from .._records.container import Container
-from . import bundles, controller
+from . import bundles, controller, delegation
 from .action import Action, Base, hiding_file_content, option_variables, templar_for
 from .bundles import Call
 from .carrier import Carrier
@@ -246,6 +246,8 @@ class Executor:
         node_templar = self._action._templar
         delegated, name = manager.get_delegated_vars_and_hostname(node_templar, task, self._variables)
         delegate_vars = delegated["ansible_delegated_vars"][name]
+        if delegation.has_own_login(name, self._variables):
+            delegate_vars["inventory_hostname"] = name
         templar = templar_for(self._action, delegate_vars)
         plugin = "local"
         if name not in C.LOCALHOST:

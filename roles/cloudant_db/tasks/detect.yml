@@ -4,8 +4,7 @@
   dbfleet.upgrade.fleet_step: {step: cloudant_db.inspect_installation}
 
 - name: Read the members' Erlang names, if their API does not report them
-  ansible.builtin.slurp:
-    src: "{{ cloudant_db_etc_dir }}/vm.args"
+  dbfleet.upgrade.fleet_step: {step: cloudant_db.read_vm_args}
   loop: "{{ cloudant_db_unnamed_hosts }}"
   register: __cloudant_db_vm_args
   failed_when: false

@@ -4,8 +4,9 @@
 
 # A task of its own, because a step cannot become root on another host.
 - name: Read each balancer's IP addresses, and check its keepalived
-  ansible.builtin.command:
-    argv: "{{ item.argv }}"
+  dbfleet.upgrade.fleet_step: {step: fleet.run_command}
+  vars:
+    __fleet_command: "{{ item.argv }}"
   loop: "{{ cloudant_lb_probes }}"
   delegate_to: "{{ item.host }}"
   register: __cloudant_lb_probed

@@ -116,6 +116,7 @@ PRODUCT = Product(
     steps=(
         detection.resolve_address,
         detection.inspect_installation,
+        detection.read_vm_args,
         detection.detect,
         detection.predict_restart,
         preflight,

@@ -18,7 +18,7 @@ from ...._node.changes import open_entry
 from ...._node.inventory import members, possible_peers
 from ...._node.packages import describe_target
 from ...._node.state import api_answer, node_state, record_state
-from ...._records import Facts, Finding
+from ...._records import Facts, Finding, Result
 from ...cloudant.local import cut_off, erlang_names
 from .. import formats
 from ..compatibility import start_findings
@@ -56,6 +56,11 @@ def inspect_installation(db: CloudantDb) -> None:
         db.unnamed_hosts = db.cluster_hosts
     else:
         db.unnamed_hosts = []
+
+
+def read_vm_args(db: CloudantDb) -> Result:
+    """Return the vm.args of the task's delegate, as slurp does. It sets no facts, so its task may have a loop."""
+    return db.host.attempt("ansible.builtin.slurp", src=f"{db.server_etc_dir}/vm.args")
 
 
 def detect(db: CloudantDb) -> None:
