@@ -91,7 +91,7 @@ class Host:
 def start_host(fleet, versions=LAB_VERSIONS) -> Host:
     beside = f"influxdb={versions['influxdb'][0]},haproxy"
     options = ("--product", "couchdb", "--version", versions["couchdb"][0], "--beside", beside)
-    couch = fleet(*options, "--untidy", "warnings", kind=Cluster)
+    couch = fleet(*options, "--untidy", "warnings,logins", kind=Cluster)
     return Host(couch, couch.as_kind(Fleet), versions)
 
 

@@ -6,8 +6,8 @@
 
 _inputs/products.py says what is requested and what is listed. Only requested servers are candidates. Among several:
 
-- status and backup take all that are listed, or that a run has changed and that are still in use. If none is listed,
-  they take every running database too.
+- status and backup take all that are listed. If none is, they take the databases that are in use, and an HAProxy in use
+  that a run has changed.
 - recover takes the one with unfinished work.
 - A rollback takes the one that a run has changed, and an upgrade the one that its package is for. If the inventory
   lists only another, both could be meant.
@@ -76,7 +76,7 @@ def choose(
     servers: Sequence[Server], requested: Sequence[str], listed: Sequence[str], direction: str, package: str = ""
 ) -> list[Server]:
     """Return the servers to work on. package: the name of an upgrade's. Raises FleetError if that is not clear."""
-    candidates = _candidates(servers, requested, listed)
+    candidates = candidates_among(servers, requested, listed)
     if direction == "backup":  # HAProxy has none
         candidates = _prefer(candidates, _is_database)
     if len(candidates) == 1:
@@ -116,7 +116,7 @@ def any_of(servers: Sequence[Server], listed: Sequence[str]) -> Server:
     return _prefer(known, lambda server: server["is_running"])[0]
 
 
-def _candidates(servers: Sequence[Server], requested: Sequence[str], listed: Sequence[str]) -> list[Server]:
+def candidates_among(servers: Sequence[Server], requested: Sequence[str], listed: Sequence[str]) -> list[Server]:
     """Return the servers that the run may mean. One that is wanted and missing is never replaced by a database."""
     if not servers:
         installations = ", ".join(str(installation["name"]) for installation in INSTALLATIONS)
@@ -145,14 +145,10 @@ def _candidates(servers: Sequence[Server], requested: Sequence[str], listed: Seq
 
 def _usual(servers: Sequence[Server], listed: Sequence[str]) -> list[Server]:
     """Return the servers that the inventory or earlier runs show to be the operator's."""
-    has_listed = any(server["product"] in listed for server in servers)
-    usual = []
-    for server in servers:
-        is_in_use = server["is_running"] or server["has_work"]
-        is_expected = server["was_changed"] or (not has_listed and _is_database(server))
-        if server["product"] in listed or (is_in_use and is_expected):
-            usual.append(server)
-    return usual or [servers[0]]
+    if known := [server for server in servers if server["product"] in listed]:
+        return known
+    in_use = [server for server in servers if server["is_running"] or server["has_work"]]
+    return [server for server in in_use if _is_database(server) or server["was_changed"]] or [servers[0]]
 
 
 def _takes(server: Server, package: str) -> bool:

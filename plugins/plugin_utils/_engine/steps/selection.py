@@ -104,7 +104,12 @@ def find_servers(fleet: Fleet) -> None:
     for product in requested or listed:
         if product not in [server["product"] for server in found] and _has_stopped_container(fleet, product):
             found = _with_container(found, info, product, fleet)
+    if listed:
+        own = [*requested, *listed]
+        found = [server for server in found if server["product"] in own or not _has_own_entry(fleet, server)] or found
 
+    scope = Servers(fleet.host)
+    scope.changed = [server["product"] for server in found if server["was_changed"]]  # also if the host is refused
     run_ids = fleet.run.info.get("undoes")
     if run_ids and len(found) > 1:
         chosen = _changed_by(fleet, found, requested, listed, run_ids)
@@ -112,17 +117,31 @@ def find_servers(fleet: Fleet) -> None:
         package = fleet.packages["new"].get("name") or ""
         chosen = servers.choose(found, requested, listed, fleet.direction, package)
 
-    scope = Servers(fleet.host)
     scope.chosen = chosen
     scope.turns = [server["product"] for server in chosen]
     scope.notes = servers.passed_over(found, chosen, requested, listed)
     if fleet.runtime and scope.turns != [_product_in_container(fleet)]:
         fleet.runtime = {}
         fleet.machine = machine
-    scope.changed = [server["product"] for server in found if server["was_changed"]]
     if fleet.direction == "rollback" and not run_ids and chosen[0]["was_changed"]:
         others = [server["product"] for server in found if server not in chosen]
         scope.rivals = [product for product in others if product in (requested or listed or others)]
+
+
+def _has_own_entry(fleet: Fleet, server: Server) -> bool:
+    """Return whether the inventory lists a server under another name of the same machine."""
+    hostvars = fleet.host.hostvars
+    address = _address(fleet.host.name, hostvars)
+    return any(_address(name, hostvars) == address for name in products.hosts_of(server["product"], fleet.variables))
+
+
+def _address(name: str, hostvars: HostVars) -> tuple[str, str]:
+    """Return the address and the port of a host's login, as far as they can be read."""
+    try:
+        variables = hostvars[name]
+        return str(variables.get("ansible_host") or name), str(variables.get("ansible_port") or "")
+    except Exception:  # another team's template can raise any
+        return name, ""
 
 
 def _inspect(fleet: Fleet) -> Facts:
@@ -168,7 +187,7 @@ def _changed_by(
     fleet: Fleet, found: Sequence[Server], requested: Sequence[str], listed: Sequence[str], run_ids: Sequence[str]
 ) -> list[Server]:
     """Return the server that one of the runs to undo has changed. If there is none, the host is a bystander."""
-    allowed = [server for server in found if server["product"] in requested] or found
+    allowed = servers.candidates_among(found, requested, listed) if requested else found
     changed = [server for server in allowed if earlier_runs.has_changed(fleet, server["product"], run_ids)]
     if not changed:
         return [servers.any_of(allowed, listed)]

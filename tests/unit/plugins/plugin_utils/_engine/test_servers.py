@@ -5,6 +5,7 @@
 """Which server of a host each playbook works on, and what it makes of the others."""
 
 import json
+from contextlib import suppress
 
 import pytest
 
@@ -106,8 +107,8 @@ def test_a_rollback_takes_the_server_that_is_meant(servers, groups, limit, expec
         ({INFLUX: "", COUCH: ""}, BOTH, COUCH, [COUCH], [COUCH]),
         ({INFLUX: "", COUCH: "", PROXY: ""}, [*BOTH, PROXY], "a", BOTH, [*BOTH, PROXY]),
         ({INFLUX: "", COUCH: ""}, [COUCH], "a", [COUCH], [COUCH]),
-        ({INFLUX: "changed", COUCH: ""}, [COUCH], "a", BOTH, BOTH),
-        ({INFLUX: "changed stopped", COUCH: ""}, [COUCH], "a", [COUCH], [COUCH]),
+        ({INFLUX: "changed", COUCH: ""}, [COUCH], "a", [COUCH], [COUCH]),
+        ({COUCH: "", PROXY: "changed"}, [], "a", [COUCH], [COUCH, PROXY]),
         ({INFLUX: "", COUCH: "", PROXY: ""}, [], "a", BOTH, BOTH),
         ({INFLUX: "stopped", COUCH: ""}, [], "a", [COUCH], [COUCH]),
         ({INFLUX: "", PROXY: ""}, [PROXY], "a", [INFLUX], [PROXY]),
@@ -175,11 +176,25 @@ def test_the_rollback_of_one_product_leaves_the_history_of_another():
     assert [(attempt.run_id, attempt.stands) for attempt in history.read_attempts(output, COUCH)] == [("r2", False)]
 
 
+def test_a_run_does_not_stand_in_for_a_selected_product_that_is_missing():
+    results = {"shell": {"stdout": journal_output(upgrade_entry("r1", INFLUX))}}
+    run = {"fleet_run": {"id": "r3", "direction": "rollback", "undoes": ["r1"]}}
+    settings = {"results": results, "run": run, "fleet_journal_size": 1, "ansible_limit": COUCH}
+    assert chosen("rollback", node_info(influxdb="changed", haproxy=""), BOTH, **settings) == "refused"
+
+
+@pytest.mark.parametrize(("address", "expected"), [("10.0.0.1", [COUCH]), ("10.0.0.2", "refused")])
+def test_a_server_with_an_inventory_name_of_its_own_is_not_meant(address, expected):
+    settings = {"others": {"b": {"ansible_host": address}}, "inventory": {INFLUX: ["b"]}, "ansible_host": "10.0.0.1"}
+    assert chosen("rollback", node_info(influxdb="changed", couchdb="changed"), [COUCH], **settings) == expected
+
+
 def test_a_rollback_does_not_take_another_product_where_a_partial_upgrade_has_not_arrived():
     facts = {}
     for name, couchdb in (("reached", "changed"), ("spared", "")):
-        fleet = host("rollback", node_info(influxdb="" if couchdb else "changed", couchdb=couchdb), BOTH)
-        selection.find_servers(fleet)
+        fleet = host("rollback", node_info(influxdb="changed", couchdb=couchdb), BOTH)
+        with suppress(FleetError):
+            selection.find_servers(fleet)
         facts[name] = fleet.host.facts
     assert selection.doubts(["spared"], facts) == {}
     assert "fleet_product=couchdb" in selection.doubts(["reached", "spared"], facts)["spared"]["remedy"]
