@@ -28,9 +28,10 @@ compile_once()
 
 MASK = "********"
 MESSAGE_KEY = re.compile(
-    r"(^|_)(msg|message|error|exception|warning|problem|reason|refusal|log|stdout|stderr|output)s?(_|$)|_parts$"
+    r"(^|_)(msg|message|error|exception|warning|problem|reason|refusal|failure|objection|log|stdout|stderr|output)s?(_|$)"
+    r"|_parts$"
 )
-"""Keys of a result below which sentences may quote a server or a program."""
+"""Keys of a result below which sentences may quote a server or a program. Any other key needs FleetError.fields()."""
 DATA_KEYS = ("metadata", "fingerprint", "security", "uses")
 """Keys below which everything is data: a database called "logs" holds no messages."""
 IDENTIFIER = re.compile(r"[\w.@:/$()+-]*\Z", re.UNICODE)
@@ -174,9 +175,8 @@ def without_secrets(result, params, secrets):
     # type: (Dict[str, Any], Dict[str, Any], Iterable[str]) -> Dict[str, Any]
     """Return a module's result with its invocation, masked in place of Ansible's no_log masking."""
     masker = _Masker(secrets, is_failure=bool(result.get("failed")))
-    masked = {key: masker.mask_result(value, key, in_message=False) for key, value in result.items()}
-    masked["invocation"] = {"module_args": masker.mask_arguments(params)}
-    return masked
+    masked = masker.mask_result(result, key="", in_message=False)
+    return dict(masked, invocation={"module_args": masker.mask_arguments(params)})
 
 
 class _Masker(object):
@@ -215,7 +215,7 @@ class _Masker(object):
             return value
         in_message = in_message or bool(MESSAGE_KEY.search(self._to_text(key)))
         if isinstance(value, dict):
-            return {name: self.mask_result(child, _child_key(key, name), in_message) for name, child in value.items()}
+            return self._mask_record(value, key, in_message)
         if isinstance(value, (list, tuple, set)):
             element_key = key if key in DATA_KEYS else ""
             return [self.mask_result(child, element_key, in_message) for child in value]
@@ -225,13 +225,20 @@ class _Masker(object):
             # Callers compare the reason of a failure with fixed words, such as "credentials".
             is_message = self._is_failure and in_message and key != "reason"
         else:
-            is_fleet_error = ". Expected: " in text or ". What to do: " in text
-            is_message = self._is_failure or in_message or is_fleet_error
+            is_message = self._is_failure or in_message
         masked = text
         for secret in self._secrets:
             if secret in masked:
                 masked = _mask_word(masked, secret) if is_message else _mask_url(masked, secret)
         return value if masked == text else masked
+
+    def _mask_record(self, record, key, in_message):
+        # type: (Dict[Any, Any], Any, bool) -> Dict[Any, Any]
+        masked = {}
+        for name, child in record.items():
+            is_error = self._to_text(name) + "_parts" in record  # see FleetError.fields()
+            masked[name] = self.mask_result(child, _child_key(key, name), in_message or is_error)
+        return masked
 
 
 def _child_key(parent, name):

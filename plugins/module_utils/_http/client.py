@@ -15,6 +15,7 @@ __metaclass__ = type
 import base64
 import collections
 import contextlib
+import socket
 import ssl
 
 try:
@@ -83,13 +84,14 @@ class HttpClient(object):
         except TLS_ERRORS as error:
             self.close()
             if "timed out" in str(error):  # Python 2.7 raises no socket.timeout with TLS
-                raise connection.unreachable(self.url, str(error), self._server)
+                raise connection.Unreachable(self.url, str(error), self._server, has_timed_out=True)
             raise connection.untrusted(self.url, str(error))
         except (EnvironmentError, HTTPException) as error:
             self.close()
             # An HTTPException may quote the URL, which can hold a password with InfluxDB 0.8.
             cause = str(error) if isinstance(error, EnvironmentError) else ""
-            raise connection.unreachable(self.url, cause or type(error).__name__, self._server)
+            has_timed_out = isinstance(error, socket.timeout)
+            raise connection.Unreachable(self.url, cause or type(error).__name__, self._server, has_timed_out)
 
     def close(self):
         # type: () -> None

@@ -175,15 +175,19 @@ def untrusted(url, text):
     return FleetError(message, "a valid certificate", failure.remedy, reason="tls")
 
 
-def unreachable(url, words, server):
-    # type: (str, str, str) -> FleetError
-    """Return the error for a failed connection. words: the cause; server: the expected product."""
-    return FleetError(
-        "{0} does not respond: {1}".format(url, words),
-        server,
-        "start it, or check host, port, ssl and firewall; timeout is in seconds",
-        reason="unreachable",
-    )
+class Unreachable(FleetError):
+    """A request got no response. url has no path; words: the cause; server: the expected product."""
+
+    def __init__(self, url, words, server, has_timed_out=False):
+        # type: (str, str, str, bool) -> None
+        super(Unreachable, self).__init__(
+            "{0} does not respond: {1}".format(url, words),
+            server,
+            "start it, or check host, port, ssl and firewall; timeout is in seconds",
+            reason="unreachable",
+        )
+        self.url = url
+        self.has_timed_out = has_timed_out
 
 
 def root_cause(error):

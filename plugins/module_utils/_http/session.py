@@ -156,7 +156,16 @@ def request_errors(url, server):
     except TLS_ERRORS as error:
         raise connection.untrusted(url, _tls_cause(error))
     except NETWORK_ERRORS as error:
-        raise connection.unreachable(url, connection.root_cause(error), server)
+        raise connection.Unreachable(url, connection.root_cause(error), server, _is_timeout(error))
+
+
+def _is_timeout(error):
+    # type: (BaseException) -> bool
+    """Return whether an exception is a timeout, or wraps one, as requests does while it sends or reads a body."""
+    # Not urllib3's TimeoutError, which a refused connection is too.
+    if isinstance(error, (requests.exceptions.Timeout, urllib3.exceptions.ReadTimeoutError, socket.timeout)):
+        return True
+    return any(_is_timeout(cause) for cause in error.args if isinstance(cause, BaseException))
 
 
 def _tls_cause(error):
@@ -171,9 +180,6 @@ def _tls_cause(error):
 def is_retryable(error):
     # type: (Exception) -> bool
     """Return whether the connection was refused or reset. Timeouts and TLS failures are not worth a retry."""
-    if isinstance(error, (TLS_ERRORS, requests.exceptions.Timeout)):
-        return False
-    # requests reports a timeout within the body as a ConnectionError. The server is then still at work on the request.
-    if any(isinstance(cause, urllib3.exceptions.ReadTimeoutError) for cause in error.args):
+    if isinstance(error, TLS_ERRORS) or _is_timeout(error):  # after a timeout, the server may still be at work
         return False
     return isinstance(error, requests.exceptions.ConnectionError)

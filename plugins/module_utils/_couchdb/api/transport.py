@@ -83,10 +83,9 @@ class Transport(object):
         """Send body as JSON and return the response of any status. With stream, a successful body is a file object."""
         try:
             return self._request(method, url, body, anonymous, headers, stream)
-        except FleetError as error:
+        except connection.Unreachable as error:
             path = url[len(self._url) :].partition("?")[0]
-            has_timed_out = error.facts.get("reason") == "unreachable" and "timed out" in str(error)
-            if not has_timed_out or not DESIGN_FUNCTION.search(path):
+            if not error.has_timed_out or not DESIGN_FUNCTION.search(path):
                 raise
             problem = "{0} did not answer {1} within {2} seconds".format(self._url, path, self._params["timeout"])
             raise FleetError(problem, remedy=SLOW_FUNCTION_REMEDY, reason="unreachable", is_slow_function=True)

@@ -16,6 +16,7 @@ __metaclass__ = type
 from functools import partial
 
 from ..._errors import FleetError
+from ..._http.connection import Unreachable
 
 try:
     from typing import Any, Callable  # noqa: F401 (read by type comments)
@@ -72,7 +73,7 @@ class PatientClient(object):
         while True:
             try:
                 return request(*arguments, **options)
-            except FleetError as error:
+            except Unreachable as error:
                 if not self._is_stall(error):
                     raise
                 self._sleep(PAUSE)
@@ -80,25 +81,28 @@ class PatientClient(object):
                     raise self._final_error(error)
 
     def _is_stall(self, error):
-        # type: (FleetError) -> bool
+        # type: (Unreachable) -> bool
         """Return whether a request got no response although its server is up."""
-        if error.facts.get("reason") != "unreachable":
-            return False
-        if self._is_of_node_local_port(error) and "timed out" not in error.problem:  # the port is closed
+        if self._is_of_node_local_port(error) and not error.has_timed_out:  # the port is closed
             return False
         return bool(self._client.responds())
 
     def _final_error(self, error):
-        # type: (FleetError) -> FleetError
+        # type: (Unreachable) -> FleetError
         """Return the error for a stall that has lasted. The node-local port does not depend on other members."""
         if self._is_of_node_local_port(error):
             return error
         return stalled(self._client.url)
 
     def _is_of_node_local_port(self, error):
-        # type: (FleetError) -> bool
+        # type: (Unreachable) -> bool
         """Before 3.0, shards are read on a port of their own."""
-        return not error.problem.startswith(self._client.url + " ")
+        return _port_of(error.url) != _port_of(self._client.url)
+
+
+def _port_of(url):
+    # type: (str) -> str
+    return url.rpartition(":")[2]
 
 
 def stalled(url):

@@ -86,7 +86,10 @@ def test_the_invocation_has_no_secret_anywhere():
         ("1", {"msg": "1.8.1 refuses '1'"}, {"msg": "1.8.1 refuses '********'"}),
         ("pw", {"msg": "u%3Apw a\\npw"}, {"msg": "u%3A******** a\\n********"}),
         (u"long s\xe9cret", {"nodes": [{"error": u"xlong s\xe9cretx"}]}, {"nodes": [{"error": "x********x"}]}),
-        ("pw", {"any": ["Refused pw. What to do: x"]}, {"any": ["Refused ********. What to do: x"]}),
+        ("pw", {"failures": {"_design/a": "Refused pw"}}, {"failures": {"_design/a": "Refused ********"}}),
+        ("pw", {"service": {"objection": "Refused pw"}}, {"service": {"objection": "Refused ********"}}),
+        ("pw", {"a": {"b": "No pw", "b_parts": {}}}, {"a": {"b": "No ********", "b_parts": {}}}),
+        ("pw", {"metadata": ["pw. What to do: x"]}, {"metadata": ["pw. What to do: x"]}),
         ("admin", {"urls": ["http://admin:admin@db"]}, {"urls": ["http://admin:********@db"]}),
         (
             "server",

@@ -13,7 +13,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.transport import Transport
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare.view_samples import ViewSampler
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import unreachable
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import Unreachable
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb.api.scripted import Scripted, failing
 
 SCRATCH = "/_node/n/dbfleet_view_check_"
@@ -93,7 +93,7 @@ def test_a_lost_connection_is_no_result_of_a_view():
 
 def test_a_view_that_hangs_is_named_and_not_taken_for_a_dead_server(monkeypatch):
     def time_out(*_arguments):
-        raise unreachable("http://db:5984", "timed out", "CouchDB")
+        raise Unreachable("http://db:5984", "timed out", "CouchDB", has_timed_out=True)
 
     monkeypatch.setattr(Transport, "_send", time_out)
     params = {"host": "db", "port": 5984, "ssl": False, "ca_path": None, "username": "", "timeout": 30}

@@ -15,7 +15,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import stalled_logins
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.baseline import Baseline, shard_differences
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import unreachable
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import Unreachable
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import cloudant_baseline
 
 NAME = "couchdb@one"
@@ -174,7 +174,7 @@ class StallingServer(Server):
     def node_local(self, *arguments):
         self.requests += 1
         if self.requests % 2:
-            raise unreachable(self.url, "timed out", "CouchDB")
+            raise Unreachable(self.url, "timed out", "CouchDB", has_timed_out=True)
         return Server.node_local(self, *arguments)
 
 

@@ -16,7 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.stal
     PatientClient,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import unreachable
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import Unreachable
 
 TIMEOUT = 30
 
@@ -26,10 +26,10 @@ class SilentMember(object):
 
     url = "http://db1:5984"
 
-    def __init__(self, is_up=True, silent_url=url, cause="Read timed out"):
+    def __init__(self, is_up=True, silent_url=url, has_timed_out=True):
         self.is_up = is_up
         self.silent_url = silent_url
-        self.cause = cause
+        self.has_timed_out = has_timed_out
         self.requests = 0
 
     def responds(self):
@@ -37,7 +37,7 @@ class SilentMember(object):
 
     def time_out(self, *_arguments):
         self.requests += 1
-        raise unreachable(self.silent_url, self.cause, "CouchDB")
+        raise Unreachable(self.silent_url, "no response", "CouchDB", self.has_timed_out)
 
     shard_info = node_local = request = time_out
 
@@ -67,22 +67,27 @@ def test_no_request_begins_after_a_pause_that_passes_the_limit():
 
 def test_a_read_of_the_node_local_port_is_repeated_and_its_error_names_that_port():
     member = SilentMember(silent_url="http://db1:5986")
-    assert failure(member, "shard_info") == "http://db1:5986 does not respond: Read timed out"
+    assert failure(member, "shard_info") == "http://db1:5986 does not respond: no response"
     assert member.requests == 3
+
+
+def test_the_spelling_of_the_host_does_not_make_it_the_node_local_port():
+    member = SilentMember(silent_url="http://DB1:5984", has_timed_out=False)
+    assert failure(member, "shard_info").startswith("http://db1:5984 is up, but")
 
 
 @pytest.mark.parametrize(
     "member, call",
     [
         (SilentMember(is_up=False), ("shard_info",)),
-        (SilentMember(silent_url="http://db1:5986", cause="[Errno 111] Connection refused"), ("shard_info",)),
+        (SilentMember(silent_url="http://db1:5986", has_timed_out=False), ("shard_info",)),
         (SilentMember(), ("node_local", "PUT")),
         (SilentMember(), ("request", "GET")),
     ],
     ids=["frozen", "closed port", "write", "any cost"],
 )
 def test_other_requests_fail_at_once(member, call):
-    assert failure(member, *call) == member.silent_url + " does not respond: " + member.cause
+    assert failure(member, *call) == member.silent_url + " does not respond: no response"
     assert member.requests == 1
 
 
