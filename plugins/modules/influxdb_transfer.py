@@ -22,6 +22,7 @@ description:
     part of the measurement on the target. Nothing is ever deleted on the target.
   - Works shard by shard in a detached process, which survives a lost connection. Shards unchanged since their transfer are skipped,
     so run the module again after an interruption, or to send later writes.
+  - If a playbook of the collection has locked the node, the process ends when that run loses the lock.
   - Values that cannot be transferred are counted, named and saved in RV(unsent_dir). The module sends all others and then fails.
   - While it copies a shard from before an increase of the shard duration, the target's retention policy has that shorter shard duration.
 attributes:

@@ -16,6 +16,7 @@ from migration import rows
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import detach
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer import compare, transfer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
 from dbfleet_lab.datasets.production_model import WEEK
@@ -132,3 +133,37 @@ def test_an_abandoned_comparison_does_not_block_the_next_run(migration, monkeypa
     with pytest.raises(FleetError, match="0 of 3"):
         migration.compare(spawn=detach, limit=0)
     assert migration.transfer()["stored_values"] == 6
+
+
+def lock_node(migration, run_id):
+    migration.directory.mkdir(exist_ok=True)
+    write_json(str(migration.directory / "lock"), {"run_id": run_id})
+
+
+def test_a_transfer_ends_when_its_run_loses_the_lock(migration, monkeypatch):
+    lock_node(migration, "canceled")
+    hold(monkeypatch, transfer.Transfer, lambda job: job.state.is_cancelled())
+    assert migration.failure(spawn=detach, limit=0)["reason"] == "limit"
+    (migration.directory / "lock").unlink()
+    assert migration.failure(begin=False)["reason"] == "interrupted"
+    assert len(rows(migration.target)) < 6
+
+
+def test_the_run_that_takes_the_lock_over_finishes_the_transfer(migration, monkeypatch):
+    lock_node(migration, "canceled")
+    with monkeypatch.context() as patch:
+        # The old job is still there when the next run calls.
+        hold(patch, transfer.Transfer, lambda job: job.state.read("cancel"))
+        assert migration.failure(spawn=detach, limit=0)["reason"] == "limit"
+    lock_node(migration, "next")
+    assert migration.transfer()["started"]
+    assert migration.counts() == (0, 0, 0)
+
+
+def test_a_transfer_that_began_without_a_lock_is_joined_by_a_run(migration, monkeypatch, tmp_path):
+    hold(monkeypatch, transfer.Transfer, lambda _job: (tmp_path / "go").exists())
+    assert migration.failure(spawn=detach, limit=0)["reason"] == "limit"
+    lock_node(migration, "next")
+    assert migration.failure(limit=0)["started"] is False
+    (tmp_path / "go").touch()
+    assert migration.transfer(begin=False)["stored_values"] == 6

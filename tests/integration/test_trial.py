@@ -21,7 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import dr
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.removal import clean
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import memory
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import control, resources, supervisor
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.server import Server
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._runtime.host import Launcher
@@ -167,6 +167,22 @@ def test_an_abandoned_trial_removes_itself(trial, monkeypatch):
     os.utime(trial.path / "lease", (expired, expired))
     until(lambda: not trial.path.exists())
     assert is_gone(pid)
+
+
+@pytest.mark.parametrize("is_released", [False, True], ids=["taken over", "released"])
+def test_a_trial_removes_itself_when_its_run_loses_the_lock(trial, monkeypatch, is_released):
+    lock = trial.path.parent / "lock"
+    lock.parent.mkdir(exist_ok=True)
+    write_json(str(lock), {"run_id": "canceled"})
+    with monkeypatch.context() as patch:
+        pid = trial.hold(patch)
+    if is_released:
+        lock.unlink()
+    else:
+        write_json(str(lock), {"run_id": "next"})
+    until(lambda: not trial.path.exists())
+    assert is_gone(pid)
+    assert coverage(trial.run(run_id="next")["comparison"]) == "same"
 
 
 def test_the_server_does_not_outlive_the_worker(trial, monkeypatch):

@@ -83,7 +83,7 @@ class Job(object):
 
     def _start(self, work_id, work):
         # type: (str, Callable[[Meter], Dict[str, Any]]) -> None
-        own_run = self._locking_run()
+        own_run = node_lock.holding_run(self._state_dir)
 
         def report(progress):
             # type: (Dict[str, Any]) -> None
@@ -109,12 +109,7 @@ class Job(object):
         poll = read_json(self._poll)
         if poll.get("id") != work_id or time.time() - poll["time"] > self._patience:
             return True
-        return self._locking_run() != own_run
-
-    def _locking_run(self):
-        # type: () -> str
-        """Return the id of the run that has locked the node, or ""."""
-        return str(read_json(os.path.join(self._state_dir, node_lock.NAME)).get("run_id", ""))
+        return node_lock.is_lost(self._state_dir, own_run)
 
 
 def bounded(work, directory, seconds=RESPONSE_SECONDS):

@@ -96,6 +96,22 @@ def read(state_dir):
     return {"run_id": "", "unreadable": True}
 
 
+def holding_run(state_dir):
+    # type: (str) -> str
+    """Return the id of the run that holds the lock, or ""."""
+    lock = read(state_dir)
+    return lock["run_id"] if lock else ""
+
+
+def is_lost(state_dir, run_id):
+    # type: (str, str) -> bool
+    """Return whether a run no longer holds the lock. Detached work that only reads, copies or prepares must then end.
+
+    run_id is what holding_run() returned when the work began. Work that began without a lock cannot lose it.
+    """
+    return bool(run_id) and holding_run(state_dir) != run_id
+
+
 def last_heartbeat(state_dir, lock):
     # type: (str, Dict[str, Any]) -> float
     """Return the time of the holder's last renewal or journal entry, by the node's clock."""

@@ -6,6 +6,7 @@
 
 The job runs in a detached process, which survives a lost connection. It holds the lock of the state directory for as
 long as it lives, so only one job runs on a node, and a free lock without a finished record means that it has died.
+A job ends when the run that started it loses the node's lock. The next run continues from the saved state.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -30,8 +31,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 IDENTITY = ("data_nodes", "databases", "retention_policy", "start", "end", "accept", "conflicts")
 """The options in which a call must match a running job to join it."""
-NEXT_RUN = {"transfer": "joins the running job", "comparison": "restarts the comparison"}
-"""What another run does with a job that is still running, by the job's name."""
+NEXT_RUN = {"transfer": "continues the transfer", "comparison": "restarts the comparison"}
+"""What another run does with an unfinished job, by the job's name."""
 
 
 def too_late(job_name, limit, progress):
@@ -70,19 +71,20 @@ class Call(object):
         if self._check_mode:
             return self._predict()
         make_dir(self._state.directory)
-        self._end_abandoned_comparison()
-        if self._lock.take(self._identity):
+        if self._params["begin"] and self._is_running_job_abandoned():
+            self._state.cancel(self._params["patience"] + self._params["timeout"])
+        if self._lock.take(dict(self._identity, run=self._state.own_run)):
             try:
                 if self._params["begin"]:
                     self._begin()
             finally:
                 self._lock.release()  # a spawned process still holds it
-        elif self._lock.holder() == self._identity:
+        elif self._running_identity() == self._identity:
             self._started = False
             self._has_work = True
         else:
             raise FleetError(
-                "Another transfer or comparison runs on this node, with {0}".format(self._lock.holder()),
+                "Another transfer or comparison runs on this node, with {0}".format(self._running_identity()),
                 "none, or one with the same options",
                 "wait for its end, and run again",
                 reason="running",
@@ -98,11 +100,19 @@ class Call(object):
             job.run()
         return self._outcome(job.record)
 
-    def _end_abandoned_comparison(self):
-        # type: () -> None
-        """Cancel a comparison that an interrupted run left behind. It would block this run, and be out of date."""
-        if self._params["begin"] and self._lock.holder().get("job") == "comparison":
-            self._state.cancel(self._params["patience"] + self._params["timeout"])
+    def _is_running_job_abandoned(self):
+        # type: () -> bool
+        """Return whether a job that an interrupted run has left must end first, instead of being joined."""
+        holder = self._lock.holder()
+        if holder.get("job") == "comparison":  # it would be out of date
+            return True
+        return self._state.has_lost_lock(holder.get("run", ""))
+
+    def _running_identity(self):
+        # type: () -> Dict[str, Any]
+        identity = self._lock.holder()
+        identity.pop("run", None)
+        return identity
 
     def _begin(self):
         # type: () -> None

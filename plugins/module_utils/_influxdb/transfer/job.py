@@ -213,7 +213,8 @@ class Job(object):
     def _stop_if_cancelled(self):
         # type: () -> None
         if self.state.is_cancelled():
-            raise FleetError("The {0} was superseded by a later run".format(self.NAME), reason="interrupted")
+            problem = "The {0} was canceled, because its run has ended or another has taken over".format(self.NAME)
+            raise FleetError(problem, remedy="run again", reason="interrupted")
 
     def retried(self, action, *arguments):
         # type: (Callable[..., Any], *Any) -> Any

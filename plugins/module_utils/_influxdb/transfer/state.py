@@ -24,6 +24,7 @@ import os
 
 from ansible.module_utils.common.text.converters import to_native
 
+from ..._host import lock as node_lock
 from ..._host.job import Lock, wait_until
 from ..._host.paths import os_path
 from ..._host.store import make_dir, read_json, write_json
@@ -67,7 +68,9 @@ class State(object):
 
     def __init__(self, params, check_mode):
         # type: (Dict[str, Any], bool) -> None
-        self.directory = os.path.join(os_path(params["state_dir"]), "transfer")
+        self._state_dir = os_path(params["state_dir"])
+        self.own_run = node_lock.holding_run(self._state_dir)
+        self.directory = os.path.join(self._state_dir, "transfer")
         self.unsent_dir = os.path.join(self.directory, "unsent")
         self.lock = Lock(os.path.join(self.directory, "lock"))
         self._target = params["data_nodes"]
@@ -102,7 +105,14 @@ class State(object):
 
     def is_cancelled(self):
         # type: () -> bool
-        return not self.check_mode and bool(self.read(CANCEL))
+        """Return whether the job was asked to stop, or its run has lost the node's lock."""
+        if self.check_mode:
+            return False
+        return bool(self.read(CANCEL)) or self.has_lost_lock(self.own_run)
+
+    def has_lost_lock(self, run_id):
+        # type: (str) -> bool
+        return node_lock.is_lost(self._state_dir, run_id)
 
     def finished(self):
         # type: () -> Dict[str, Any]

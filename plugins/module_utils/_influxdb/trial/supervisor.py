@@ -5,9 +5,9 @@
 """The background process that enforces a trial's limits and removes it, however the worker or the controller ends.
 
 It forks the worker, and stops the trial if the trial server exceeds its memory limit, if the node runs short of memory
-or disk space, if the controller stops renewing the lease, or on SIGTERM. The worker and its servers are one process
-group, which is killed in every case, even if the supervisor is killed itself. A server for users' queries is
-expendable: if it takes too much memory, it is killed alone, and only its query stays unfinished.
+or disk space, if the controller stops renewing the lease, if its run loses the node's lock, or on SIGTERM. The worker
+and its servers are one process group, which is killed in every case, even if the supervisor is killed itself. A server
+for users' queries is expendable: if it takes too much memory, it is killed alone, and only its query stays unfinished.
 
 The result is written only after the servers and their data are gone. It has no comparison if there was a problem,
 except for one during the queries, which leaves only those unchecked. A supervisor that is killed leaves its files
@@ -24,10 +24,11 @@ import subprocess
 import time
 
 from ..._errors import abridged
+from ..._host import lock as node_lock
 from ..._host import procfs
 from ..._host.job import fork
 from ..._host.memory import node_memory
-from ..._host.paths import status
+from ..._host.paths import os_path, status
 from ..._host.store import read_json, write_json
 from . import queries, resources
 from .backup_worker import BackupWorker
@@ -56,6 +57,8 @@ class Supervisor(object):
         self._params = params
         self._workspace = workspace
         self._plan = plan
+        self._state_dir = os_path(params["state_dir"])
+        self._own_run = node_lock.holding_run(self._state_dir)
         self._memory_limit = plan["memory_limit_bytes"]
         self._peak_memory = 0
         self._servers = {}  # type: Dict[int, Any]
@@ -82,9 +85,11 @@ class Supervisor(object):
 
     def _is_wanted(self):
         # type: () -> bool
-        """Return whether the controller has renewed the lease in time, and no SIGTERM has come."""
+        """Return whether the controller has renewed the lease in time and still has its lock, and no SIGTERM has come."""
         lease = status(self._workspace.lease, True)
         if lease is None or self._is_terminated:
+            return False
+        if node_lock.is_lost(self._state_dir, self._own_run):
             return False
         expiry = lease.st_mtime + self._params["reconnect_timeout"] + LEASE_MARGIN  # type: float
         return time.time() < expiry

@@ -66,7 +66,8 @@ def test_the_limit_is_that_of_the_whole() -> None:
     late = answer(1, failed=True, reason="limit", msg="After 20 seconds")
     result, _said, _asked = follow([dict(late), dict(late)], 14.0)
     assert (
-        result["msg"].startswith("After 14 seconds 1 of 2 shards are done") and "joins the running job" in result["msg"]
+        result["msg"].startswith("After 14 seconds 1 of 2 shards are done")
+        and "continues the transfer" in result["msg"]
     )
 
 
