@@ -63,6 +63,7 @@ v2:
     - Empty unless C(influxdb2) is installed. Only C(msg) if its settings cannot be read.
     - Otherwise C(settings), C(config_path), C(has_config), C(shards) as M(dbfleet.upgrade.influxdb_shard_info) returns them, and
       C(server) with the C(version) or with C(msg) and C(reason).
+    - C(use_hashed_tokens) is that setting, or null if neither the configuration nor the environment has it.
     - If the configuration is newer than the process, C(server.pending) names the settings that a restart would change.
       C(server.pending_subjects) has their keys.
     - C(server.start_obstacles) lists the C(tasks), C(buckets) and C(directories) with which the server would not start again.

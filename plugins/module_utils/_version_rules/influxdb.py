@@ -166,9 +166,11 @@ V2_7 = TABLE.row((2, 7), new_tsi1_format=False, misread_files=())
 LOGIN_CHECKS_LENGTH = V2_7.begins("A password of under 8 characters fails, also for a converted user.", at=(2, 7, 6))
 
 V2_8 = TABLE.row((2, 8), new_tsi1_format=False, misread_files=())
+CAN_HASH_TOKENS = V2_8.begins("With use-hashed-tokens, a start replaces the stored tokens with their hashes.")
 
 V2_9 = TABLE.row((2, 9), new_tsi1_format=False, misread_files=())
 BOUNDED_QUEUE_AGE = V2_9.begins("A replication's maxAgeSeconds is at most 60 days, and 0 means a week, not forever.")
+HASHES_TOKENS_BY_DEFAULT = V2_9.begins("use-hashed-tokens is on by default (influxdata/influxdb#27388).")
 STRICTER_HARDENING = V2_9.begins("With hardening-enabled, Flux refuses more address ranges as destinations.")
 
 # Limits that belong to no series.

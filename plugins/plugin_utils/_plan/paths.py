@@ -80,10 +80,6 @@ _NO_COMPACTION = Note(
     crosses=(1, 11),
     packages_only=True,
 )
-_HASHES_TOKENS = Note(
-    "From 2.9, tokens are stored as hashes. They keep working, but the API and the web interface no longer show them.",
-    crosses=(2, 9),
-)
 
 # Versions that several paths refuse as targets, each with its reason.
 _BAD_ENTERPRISE_1_3 = {
@@ -182,7 +178,6 @@ PATHS: tuple[Path, ...] = (
         best="2.9.1",
         steps=(_STAGE, _BACKUP, Step("install the new version, and start it"), _VERIFY),
         skip=_BAD_OSS_2,
-        notes=(_HASHES_TOKENS,),
     ),
     Path(
         id="influxdb_to_2",
@@ -210,7 +205,10 @@ PATHS: tuple[Path, ...] = (
             ),
             Note("2.x has no backup port 8088."),
             Note("The package of 2.x has no influx command."),
-            _HASHES_TOKENS,
+            Note(
+                "From 2.9, tokens are stored as hashes. They keep working, but the API and the web interface no longer show them.",
+                crosses=(2, 9),
+            ),
         ),
     ),
     Path(

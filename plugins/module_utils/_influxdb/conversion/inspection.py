@@ -122,6 +122,7 @@ def describe_server(params, service):
         "settings": dict(summary, config_files=config_candidates),
         "config_path": config_path,
         "has_config": bool(existing_configs) and os.path.getsize(config_path) > 0,
+        "use_hashed_tokens": settings.configured_flag("use-hashed-tokens", environment, procfs.read_text(config_path)),
         "other_bolt": has_other_bolt,
         "storage_error": storage_error,
         "shards": shards,

@@ -24,7 +24,7 @@ from ..._host import procfs
 from ..._runtime.current import runtime
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -45,6 +45,7 @@ Others, such as INFLUXD_OPTS, have no effect.
 """
 _LINE = re.compile(r"""([\w-]+): *(?:"(.*)"|'(.*)'|(.*))$""")
 """A key, and its value in double quotes, in single quotes or in none."""
+_TRUE = ("1", "t", "true")
 _ESCAPES = re.compile(r"(?:\\[ -~][0-9A-F]*)+")
 
 
@@ -137,6 +138,23 @@ def config_files(environment):
     else:
         candidates = [os.path.join(config_path, name) for name in CONFIG_NAMES]
     return [runtime().layout.host_path(path) for path in candidates]
+
+
+def configured_flag(key, environment, config_text):
+    # type: (str, Dict[str, str], str) -> Optional[bool]
+    """Return a boolean setting as the operator has given it, or None if the default applies.
+
+    The installed binary cannot tell: it omits the settings of later versions, and prints a default like any value.
+    """
+    value = environment.get(variable(key))
+    if not value:
+        # A key of TOML, YAML or JSON, with no comment sign before it.
+        assignment = r"""^(?:[^#\n]*[{,])?\s*["']?%s["']?\s*[=:]\s*["']?(\w+)""" % re.escape(key)
+        match = re.search(assignment, config_text, re.MULTILINE | re.IGNORECASE)
+        if not match:
+            return None
+        value = match.group(1)
+    return value.lower() in _TRUE
 
 
 def read(program, environment, account):

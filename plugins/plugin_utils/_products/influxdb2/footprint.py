@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ....module_utils._version_rules.influxdb import V1_PREFIX
-from ..._node.product import Routine, if_rolled_back, package_footprint, recorded_change, swap_footprint
+from ....module_utils._version_rules.influxdb import CAN_HASH_TOKENS, HASHES_TOKENS_BY_DEFAULT, V1_PREFIX, V2
+from ..._node.product import Routine, crosses, if_rolled_back, package_footprint, recorded_change, swap_footprint
 from ..._records import Facts
 from ..influxdb.footprint import (
     RESTORES_SNAPSHOT,
@@ -29,6 +29,10 @@ CARRIES_BACK = (
     "Copies the changed shards to 1.x and rewrites meta.db, and moves the replaced shard files to PATH.dbfleet-aside"
 )
 RETIRES_V2 = "Moves the files of 2.x to PATH.dbfleet-newer-N, and removes its configuration and the directory node.json"
+HASHES_TOKENS = (
+    "Replaces the stored API tokens with hashes. They keep working, but the API and the web interface no longer show them."
+    " Save those that you need before the upgrade, or set use-hashed-tokens to false"
+)
 
 
 def of_upgrade(facts: Facts) -> Iterator[str]:
@@ -36,6 +40,8 @@ def of_upgrade(facts: Facts) -> Iterator[str]:
     yield from _verification(facts)
     servers = facts.get("influxdb2_servers") or {}
     if "meta_dir" not in servers.get("old", {}).get("settings", ()):
+        if _begins_to_hash_tokens(facts):
+            yield HASHES_TOKENS
         yield from _backfill_of_tasks(facts)
         yield from if_rolled_back(DOWNGRADES_METADATA)
         return
@@ -46,6 +52,17 @@ def of_upgrade(facts: Facts) -> Iterator[str]:
         yield f"Writes {', '.join([*staged_files, *data_paths])}"
     yield "Creates a directory node.json beside meta.db, which keeps 1.x from starting"
     yield from if_rolled_back([CARRIES_BACK, RETIRES_V2, *_backfill_on_1x(facts)])
+
+
+def _begins_to_hash_tokens(facts: Facts) -> bool:
+    node = facts.get("influxdb2_node") or {}
+    configured = node.get("use_hashed_tokens")
+    had_tokens = crosses(facts, V2.at).before
+    if configured is False or not had_tokens:
+        return False
+    rule = CAN_HASH_TOKENS if configured else HASHES_TOKENS_BY_DEFAULT
+    hashes = crosses(facts, rule.at)
+    return hashes.after and not hashes.before
 
 
 def of_rollback(facts: Facts) -> Iterator[str]:

@@ -23,6 +23,7 @@ class Node2(InfluxNode, total=False):
     changes: dict[str, Facts]  # servers.json by the id of its change
     custom_start_files: list[str]
     has_config: bool
+    use_hashed_tokens: bool | None  # None unless the configuration has that setting
     other_bolt: bool  # the server has another bolt file open than its configuration names
     storage_error: str  # why it is unknown which files the server has open
     wrote: list[str] | None  # the version that last wrote the data and its place, if the server does not serve it
@@ -61,6 +62,7 @@ def node_record(node_info: Facts, backup_kind: str) -> Node2:
         **cast(Node2, node),
         "wrote": v2.get("wrote"),
         "has_config": v2.get("has_config", True),
+        "use_hashed_tokens": v2.get("use_hashed_tokens"),
         "other_bolt": v2.get("other_bolt", False),
         "storage_error": v2.get("storage_error", ""),
         "pending": server.get("pending", []),

@@ -142,3 +142,28 @@ def test_the_rollback_of_a_container_announces_the_edit_of_its_definition():
     last = {"id": "influxdb-1.8.10-1.12.4", "source": "1.8.10", "target": "1.12.4"}
     facts = {**FACTS, "fleet_runtime": container, "fleet_kept": {"last": last}}
     assert "Edits the image in /srv/compose.yml" in footprint(facts, "rollback")
+
+
+@pytest.mark.parametrize(
+    ("source", "target", "configured", "is_shown"),
+    [
+        ("2.7.12", "2.9.1", None, True),
+        ("2.8.0", "2.9.1", None, True),
+        ("2.7.12", "2.8.0", True, True),
+        ("2.7.12", "2.9.1", False, False),
+        ("2.7.12", "2.8.0", None, False),
+        ("2.8.0", "2.9.1", True, False),
+        ("2.9.0", "2.9.1", None, False),
+        ("1.8.10", "2.9.1", None, False),
+    ],
+)
+def test_the_console_says_when_stored_tokens_become_hashes(source, target, configured, is_shown):
+    facts = {
+        **FACTS,
+        "fleet_role": "influxdb2",
+        "fleet_node": {"version": source},
+        "fleet_wish": {"target_version": target},
+        "influxdb2_node": {"use_hashed_tokens": configured},
+    }
+    on_console = [line for line in footprint(facts) if not isinstance(line, Routine)]
+    assert any("tokens with hashes" in line for line in on_console) == is_shown

@@ -144,3 +144,20 @@ def test_the_api_is_addressed_as_a_local_client_reaches_it(values, address, http
 def test_a_named_port_is_refused():
     with pytest.raises(FleetError, match="a host and a port number"):
         settings.summary(dict(PATHS, **{"http-bind-address": ":http"}))
+
+
+@pytest.mark.parametrize(
+    "variable, config, expected",
+    [
+        ("", 'bolt-path = "/b"\n', None),
+        ("", 'bolt-path = "/b"\nuse-hashed-tokens = false  # for now\n', False),
+        ("", "# use-hashed-tokens = false\n# a, use-hashed-tokens = false\n", None),
+        ("", 'use-hashed-tokens: "True"\n', True),
+        ("", '{"bolt-path": "/b", "use-hashed-tokens": false}', False),
+        ("0", "use-hashed-tokens = true\n", False),
+        ("true", "", True),
+    ],
+)
+def test_a_configured_flag_is_told_from_its_default(variable, config, expected):
+    environment = {"INFLUXD_USE_HASHED_TOKENS": variable}
+    assert settings.configured_flag("use-hashed-tokens", environment, config) is expected
