@@ -7,13 +7,14 @@
 import json
 import shlex
 import shutil
+import time
 
 import pytest
-from conftest import installation
+from conftest import installation, wait_for_workers
 from runs import launch
 from test_cloudant_db import INSTALL, MAINTENANCE, NODES, OK, OLD, Cluster, Watch, noticed_nothing, package
 from test_locks import NEW_CONTAINER
-from triggers import kill_at
+from triggers import kill_at, step, wait_for
 
 from dbfleet_lab.shell import wait_until
 
@@ -45,3 +46,24 @@ def test_the_printed_command_returns_the_member_from_a_new_container(fleet, monk
     assert recovery.report["run"]["out_of_service"] == []
     assert [three.installed(node) for node in NODES[1:]] == peers
     noticed_nothing(load, three.couches())
+
+
+@pytest.mark.parametrize("playbook", ["recover", "cloudant_db"])
+def test_the_reports_have_the_backups_and_the_outage_of_a_killed_run(fleet, playbook):
+    options = ("--product", "couchdb", "--nodes", "3", "--balancers", "0")
+    three = fleet(*options, kind=Cluster, fleet_rollback_package=package(OLD))
+    for name in NODES:
+        three.sh(name, "mkdir /srv/backups")
+    killed = three.start(fleet_backup_dir="/srv/backups")
+    kill_at(killed, INSTALL)
+    wait_for_workers(three)
+    assert [name for name in NODES if killed.nodes[name].get("full_backup")] == list(NODES)
+
+    out_before = time.time()
+    time.sleep(20)
+    following = three.start("--limit", "db1", playbook=playbook)
+    wait_for(following, step("cloudant_db.verify_cluster"))  # it ends the outage
+    outage = time.time() - out_before
+    following.wait()
+    assert (following.code, three.up()) == (0, [OK] * 3), following.text
+    assert following.nodes["db1"]["downtime"] >= outage - 1

@@ -103,14 +103,22 @@ def progress_nodes(hostvars: HostVars, plan: PlanRecord, under_way: Sequence[str
         name = entry["name"]
         facts = hostvars[name]
         if name in under_way:
-            nodes.append({"name": name, "outcome": {"status": "unknown", "reason": UNFINISHED}})
+            nodes.append(_node_without_result(name, facts, {"status": "unknown", "reason": UNFINISHED}))
         elif entry["state"] == "upgrade" and state_of(facts) == State.PENDING:
-            nodes.append({"name": name, "outcome": {"status": "planned"}})
+            nodes.append(_node_without_result(name, facts, {"status": "planned"}))
         elif is_large(plan["nodes"]):
             nodes.append(_report_node(name, ChainMap(DETAILS, facts), entry))  # type: ignore[arg-type]
         else:
             nodes.append(_report_node(name, facts, entry))
     return nodes
+
+
+def _node_without_result(host: str, facts: Facts, outcome: Outcome) -> NodeResults:
+    """Return a node whose change has not ended. Its full backup counts even if the run gets no further."""
+    node: NodeResults = {"name": host, "outcome": outcome}
+    if full_backup := finished_backup(facts):
+        node["full_backup"] = full_backup
+    return node
 
 
 def blamed(failed_nodes: Sequence[str], remaining_hosts: Sequence[str]) -> list[str]:

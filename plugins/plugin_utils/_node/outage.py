@@ -7,6 +7,9 @@
 Every swap counts by itself. A product that keeps clients away for longer calls begin() and end() around that time, and
 a swap within it is not counted twice. The total is marked as a lower bound if the start of an outage is unknown, or if
 one has not ended. The fact fleet_outage is {} until something is counted.
+
+A killed run cannot report its outage. So a product stores the start on the node before it keeps clients away, and the
+run that finds the node still out of service calls resume().
 """
 
 from __future__ import annotations
@@ -28,9 +31,9 @@ def begin(fleet: Fleet, is_exact: bool = True, ends_with_swap: bool = False, sin
         fleet.outage = {**fleet.outage, "is_held": True}
 
 
-def resume(fleet: Fleet, since: float) -> None:
-    """Continue an outage that an earlier run left open, unless this run already counts one."""
-    if not fleet.outage:
+def resume(fleet: Fleet, since: float | None) -> None:
+    """Continue an outage whose start an earlier run has recorded on the node, unless this run already counts one."""
+    if since and not fleet.outage:
         _open(fleet, min(since, time.time()), is_exact=False)
 
 

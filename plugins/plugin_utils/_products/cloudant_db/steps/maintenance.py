@@ -88,8 +88,7 @@ def write_record(db: CloudantDb) -> None:
     is_in_service = db.up_status == "ok"
     # A lockout refuses the run, which does not show that the node is out of service.
     if not is_in_service and not is_lockout(db.response.get("msg", "")):
-        if out_since := node["resume"].get("out_since"):
-            outage.resume(db.fleet, out_since)
+        outage.resume(db.fleet, node["resume"].get("out_since"))
         outage.begin(db.fleet, is_exact=False, ends_with_swap=db.is_single)
     if node["resume"]:
         return
@@ -198,6 +197,7 @@ def disable_debconf(db: CloudantDb) -> None:
         db.debconf_mode = previous_answers.get(DEBCONF_QUESTION, "")
     if not db.is_single:
         outage.begin(db.fleet)  # the next task takes the node out of service
+        record_outage(db)
 
 
 def restore_debconf(db: CloudantDb) -> None:
@@ -373,12 +373,20 @@ def mark_unverified(db: CloudantDb) -> None:
 
 
 def record_outage(db: CloudantDb) -> None:
-    """Record since when a node that this run leaves out of service has been out, for the downtime of the next run."""
+    """Record since when the node has been out of service, for the downtime of the next run if this one leaves it so."""
     record = _current_record(db)
     since = db.fleet.outage.get("since")
     if record and since:
         with suppress(ModuleError):  # it must not hide the failure
             db.fleet.record_open("cloudant_db", {**record, "unverified": db.unverified, "out_since": since})
+
+
+def forget_outage(db: CloudantDb) -> None:
+    """Remove the start of the outage from the record of a member that serves again, with the step's next call."""
+    record = _current_record(db)
+    if record and not db.is_single:
+        in_service = {**record, "unverified": db.unverified}
+        db.host.call_later("node_record", state_dir=db.fleet.state_dir, open={"cloudant_db": in_service})
 
 
 def _current_record(db: CloudantDb) -> Result:

@@ -40,7 +40,7 @@ from ..health import answers_clients, exposes_shards, is_isolated, of_cluster, r
 from ..lockout import is_lockout
 from ..scope import CloudantDb
 from ..verification import difference_message, fingerprint, may_answer, unaccepted
-from .maintenance import IN_SERVICE, enter_nolb, mark_unverified, set_mode, settle_config, withdraw
+from .maintenance import IN_SERVICE, enter_nolb, forget_outage, mark_unverified, set_mode, settle_config, withdraw
 
 REJOIN_RETRIES = 30
 MIN_POLL_SECONDS = 2
@@ -291,6 +291,7 @@ def _record_return(db: CloudantDb) -> None:
     db.admitted = False
     db.is_nolb = False
     outage.end(db.fleet)
+    forget_outage(db)
     if db.fleet.safe_state:
         db.fleet.safe_state = IN_SERVICE
 

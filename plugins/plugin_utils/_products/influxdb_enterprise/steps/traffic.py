@@ -14,6 +14,7 @@ not drained, as in a joint rollback, has no such protection.
 
 from __future__ import annotations
 
+import time
 from collections.abc import Sequence
 
 from .....module_utils._errors import FleetError
@@ -84,6 +85,7 @@ def _should_drain(db: ClusterNode) -> bool:
 def drain(db: ClusterNode) -> None:
     """Drain the node before its change. In an automatic rollback, a failure to do so is ignored."""
     if db.node["out"]:  # the node is already out of rotation
+        outage.resume(db.fleet, open_entry(db.node, "influxdb_enterprise").get("out_since"))
         outage.begin(db.fleet, is_exact=False)
     if not _should_drain(db):
         return
@@ -102,7 +104,8 @@ def _mark_and_drain(db: ClusterNode) -> None:
     db.node = with_drain_list(db.node, results)
     if not db.node["out"]:
         return
-    marker = {"balancers": db.node["out"], "change": db.fleet.plan_node["backup_id"]}
+    out_since = db.fleet.outage.get("since") or time.time()
+    marker = {"balancers": db.node["out"], "change": db.fleet.plan_node["backup_id"], "out_since": out_since}
     db.fleet.record_open("influxdb_enterprise", marker)
     outage.begin(db.fleet)
     _set_state(db, "drain")

@@ -37,13 +37,14 @@ def prepare_rollback(db: InfluxLegacy) -> None:
     """Record the service of a finished upgrade and mark it as unfinished, and begin counting the downtime."""
     _require_all_members(db)
     server.read_addresses(db)
-    if not db.node["resume"] and not db.fleet.failure:  # the upgrade had finished
-        if db.node["server"]:
-            server.observe_service(db, "recorded")
-        server.write_marker(db)
+    was_finished = not db.node["resume"] and not db.fleet.failure
+    if was_finished and db.node["server"]:
+        server.observe_service(db, "recorded")
     note_earlier_outage(db)
     if db.is_cluster:
         outage.begin(db.fleet)
+    if was_finished:
+        server.write_marker(db)
     db.procedure = {"stops": db.is_cluster}
     db.fleet.steps += ["rollback begun"]
 

@@ -121,9 +121,11 @@ def observe_service(db: InfluxLegacy, state: str) -> None:
 
 
 def write_marker(db: InfluxLegacy) -> None:
-    """Mark the planned change as unfinished on the node."""
+    """Mark the planned change as unfinished on the node, with the start of any outage and the version at that time."""
     planned = db.fleet.plan_node
-    marker = {"id": planned["backup_id"], "source": planned["from"], "target": planned["to"]}
+    marker: dict[str, object] = {"id": planned["backup_id"], "source": planned["from"], "target": planned["to"]}
+    if out_since := db.fleet.outage.get("since"):
+        marker.update(out_since=out_since, out_version=db.node["installed"])
     db.fleet.record_open("influxdb_legacy", marker)
 
 

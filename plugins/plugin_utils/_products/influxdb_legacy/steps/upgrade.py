@@ -17,6 +17,7 @@ from __future__ import annotations
 from .....module_utils._errors import FleetError
 from .....module_utils._text import plural
 from ...._node import outage, packages
+from ...._node.changes import open_entry
 from ...._node.gates import require_swapped, require_together
 from ..node import backup_paths, ready, swap_due
 from ..scope import InfluxLegacy
@@ -30,7 +31,6 @@ def begin(db: InfluxLegacy) -> None:
     require_together(fleet, "backed up")
     require_together(fleet, "package manager idle")
     server.read_addresses(db)
-    server.write_marker(db)
     note_earlier_outage(db)
     fleet.swap = {"outcome": "begun", "downtime": 0.0, "steps": [], "notes": [], "error": ""}
 
@@ -53,15 +53,21 @@ def begin(db: InfluxLegacy) -> None:
     is_down_beyond_swap = db.is_cluster or db.migrates
     if is_swap_due and is_down_beyond_swap and not applies_wal:
         outage.begin(fleet)
+    server.write_marker(db)
     # The others swap beside a member that runs the new version. One that is down may be part of an unfinished rollback.
     if not is_swap_due and is_running:
         fleet.steps += ["stopped"]
 
 
 def note_earlier_outage(db: InfluxLegacy) -> None:
-    """Begin an outage of unknown length if the run found the node down, or closed to clients."""
-    if db.is_closed or not db.node["service"]["active"]:
-        outage.begin(db.fleet, is_exact=False)
+    """Begin an outage if the run found the node down, or closed to clients."""
+    if not db.is_closed and db.node["service"]["active"]:
+        return
+    marker = open_entry(db.node, "influxdb_legacy")
+    # Otherwise another version may have served since that outage, as it does during the migration.
+    if db.is_closed or marker.get("out_version") == db.node["installed"]:
+        outage.resume(db.fleet, marker.get("out_since"))
+    outage.begin(db.fleet, is_exact=False)
 
 
 def precopy(db: InfluxLegacy) -> None:
@@ -84,6 +90,7 @@ def turn_clients_away(db: InfluxLegacy) -> None:
         db.host.call("node_hold", state="released", state_dir=db.fleet.state_dir)
         db.host.call("ansible.builtin.service", name=db.service, state="started")
     outage.begin(db.fleet)
+    server.write_marker(db)
 
 
 def record_wal_applied(db: InfluxLegacy) -> None:

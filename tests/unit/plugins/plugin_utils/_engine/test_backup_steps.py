@@ -12,7 +12,7 @@ import yaml
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import backup_role
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.results import finished_backup
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.results import finished_backup, progress_nodes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import backup
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import FullBackup
@@ -151,3 +151,15 @@ def test_a_task_for_all_hosts_runs_even_if_the_first_is_not_selected(role):
 
     path = Path(backup_role.__file__).parents[3] / "roles" / role / "tasks/main.yml"
     check(yaml.safe_load(path.read_text(encoding="utf-8")), inherits_condition=False)
+
+
+def test_the_report_of_a_killed_run_has_the_backups_of_nodes_without_a_result():
+    finished = {"fleet_ready": True, "fleet_backup_progress": "finished", "fleet_full_backup": {"path": "/backup"}}
+    hostvars = {"changing": finished, "waiting": finished, "copied": {**finished, "fleet_backup_progress": "copied"}}
+    plan = {"nodes": [{"name": name, "state": "upgrade"} for name in hostvars]}
+    nodes = progress_nodes(hostvars, plan, under_way=["changing"])
+    assert [(node["outcome"]["status"], "full_backup" in node) for node in nodes] == [
+        ("unknown", True),
+        ("planned", True),
+        ("planned", False),
+    ]

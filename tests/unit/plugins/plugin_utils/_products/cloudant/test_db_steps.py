@@ -545,9 +545,10 @@ def test_replicas_catch_up_over_http_from_version_3(replicated, version, polls, 
 def test_a_partial_comparison_stays_open_for_the_next_run(skipped, unverified):
     results = {"cloudant_cluster_info": HEALTHY, "node_service": {"objection": ""}}
     db, modules = node(results, cloudant_db_record=HEALTHY, fleet_standing=maintenance.IN_MAINTENANCE)
+    db.maintenance = RESUME
     db.baseline = {"replicated": False, "before": {}, "after": {"views": 0}, "not_compared": skipped, "notes": []}
     rejoin.verify_cluster(db)
-    assert (db.unverified, bool(written(modules))) == (unverified, unverified)
+    assert (db.unverified, written(modules)[-1]["unverified"]) == (unverified, unverified)
     assert db.fleet.safe_state.startswith("The node is back in service")
     assert [one["state"] for one in modules.arguments("cloudant_config")] == ["settled"]
 
@@ -786,3 +787,21 @@ def test_a_planned_swap_of_a_member_is_prepared_before_its_drain(monkeypatch, st
     step(db)
     assert [name for name in modules.names if name in results] == calls
     assert all(call["state"] == "prepared" for call in modules.arguments("node_swap"))
+
+
+@pytest.mark.parametrize(("has_returned", "downtime"), [(False, 180), (True, None)])
+def test_the_next_run_counts_the_outage_of_a_run_that_was_killed(monkeypatch, has_returned, downtime):
+    results = {"cloudant_cluster_info": HEALTHY, "node_service": {"objection": ""}}
+    killed, modules = node(results, cloudant_db_record=HEALTHY, fleet_node={"package_manager": "rpm"})
+    killed.maintenance = RESUME
+    killed.baseline = {"replicated": False, "before": {}, "after": {"views": 0}, "not_compared": [], "notes": []}
+    monkeypatch.setattr(time, "time", lambda: 1000.0)
+    maintenance.disable_debconf(killed)
+    if has_returned:
+        rejoin.verify_cluster(killed)
+
+    monkeypatch.setattr(time, "time", lambda: 1180.0)
+    found = {**NODE, "resume": written(modules)[-1]}
+    following, _modules = node({"cloudant_node_info": server("maintenance_mode")}, cloudant_db_node=found)
+    maintenance.write_record(following)
+    assert outage.total(following.fleet)["downtime"] == downtime

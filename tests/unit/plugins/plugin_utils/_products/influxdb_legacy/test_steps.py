@@ -3,11 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 import json
+import time
 from contextlib import nullcontext
 
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy.node import TEMPORARY
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy.scope import InfluxLegacy
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy.steps import (
@@ -317,3 +319,27 @@ def test_detection_leaves_the_readiness_probe_for_the_engine(monkeypatch):
     db, _modules = member({"node_info": info, "influxdb_legacy_info": ANSWER}, **variables)
     inspection.detect(db)
     assert db.ready_probe["url"] == "http://127.0.0.1:8086/ping"
+
+
+@pytest.mark.parametrize(
+    ("address", "is_active", "installed", "downtime"),
+    [
+        (CLOSED, True, "0.8.3", 180),
+        (OPEN, False, "0.7.3", 180),
+        (OPEN, False, "0.8.3", None),
+        (OPEN, True, "0.7.3", None),
+    ],
+    ids=["closed", "stopped", "crashed in the migration", "serves"],
+)
+def test_the_next_run_counts_the_outage_of_a_run_that_was_killed(monkeypatch, address, is_active, installed, downtime):
+    monkeypatch.setattr(server, "place_config", lambda *_arguments: None)
+    killed, modules = member()
+    monkeypatch.setattr(time, "time", lambda: 1000.0)
+    upgrade.turn_clients_away(killed)
+
+    monkeypatch.setattr(time, "time", lambda: 1180.0)
+    state = {"open": modules.arguments("node_record")[-1]["open"]}
+    found = {**known(), "state": state, "service": {"active": is_active}, "installed": installed}
+    following, _modules = member(influxdb_legacy_node=found, influxdb_legacy_address=address)
+    upgrade.note_earlier_outage(following)
+    assert outage.total(following.fleet)["downtime"] == downtime
