@@ -17,13 +17,12 @@ from collections.abc import Mapping, Sequence
 from ._inputs import products
 from ._inputs.accept import ids_for, read_entries
 from ._inputs.values import as_list
+from ._node.fleet import STATE_DIR
 from ._node.gates import fail_on
 from ._node.inventory import UNREADABLE_REMEDY, read_error, unreadable_peers, unreadable_problem
 from ._records import Facts, Result
 from ._report.formatting import names, size
 from ._steps.scope import Fact, Role, Scope, Setting, flag, text
-
-STATE_DIR = "/var/lib/dbfleet"
 
 
 class Cleanup(Scope):

@@ -18,7 +18,7 @@ import pytest
 from conftest import Fleet, packages, refused
 from runs import Run, phrase
 from swaps import SwapStep, kill_run_and_swap, kill_run_in_swap
-from triggers import Moment, after, kill_at, step
+from triggers import Moment, after, kill_at, paused_at, step
 
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.clients.influxdb_load import BUSY_TIMEOUT, Prober, Writer
@@ -319,6 +319,22 @@ def test_rebalance_compares_on_every_run(cluster: Cluster) -> None:
         run = cluster.run(playbook="influxdb_rebalance")
         assert run.code != 0
         assert f"data2:8088 {phrase('lacks values that')} data1:8088" in run.error_of("influxdb_rebalance.apply")
+
+
+def test_a_rebalance_and_an_upgrade_exclude_each_other(cluster: Cluster) -> None:
+    rebalance = cluster.start("--limit", "!meta3", playbook="influxdb_rebalance")
+    with paused_at(rebalance, step("influxdb_rebalance.plan")):
+        assert cluster.run("--limit", "meta3").is_stopped_by("cluster-busy")
+    require_equal_replicas(rebalance.wait())
+
+    upgrade = cluster.start("--limit", "meta3")
+    with paused_at(upgrade, step("fleet.open_wave")):
+        run_id = upgrade.report["run"]["id"]
+        assert run_id in cluster.run(playbook="influxdb_rebalance").error_of("influxdb_rebalance.lock")
+        limited = cluster.run("--limit", "!meta3", playbook="influxdb_rebalance")
+        assert run_id in limited.error_of("influxdb_rebalance.plan")
+    assert upgrade.wait().statuses() == {"meta3": "done"}, upgrade.text
+    assert [name for name in cluster.hosts if cluster.sh(name, "find /var/lib/dbfleet -maxdepth 1 -name lock")] == []
 
 
 def test_stale_gossip_neither_stops_the_upgrade_nor_skips_the_verification(cluster: Cluster) -> None:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import copy
 import os
 from collections.abc import Callable
+from contextlib import ExitStack
 from dataclasses import replace
 from typing import Any
 
@@ -25,7 +26,7 @@ from test_influxdb_to_enterprise import (
     production_server,
     real_server,
 )
-from triggers import kill_at, step
+from triggers import kill_at, paused_at, step
 
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.clients.influxdb_api import Influx
@@ -241,3 +242,21 @@ def test_killed_runs_resume_in_both_directions(fleet: Callable[..., Any]) -> Non
     verified(server.move(playbook="recover"))
     assert (server.version("old1"), server.sh("old1", FILES)) == ("1.4.3", files)
     assert server.state().split() == ["active", "enabled"]
+
+
+def test_a_server_does_not_join_during_a_rebalance(fleet: Callable[..., Any]) -> None:
+    server = simulated(fleet, "debian12")
+    assert server.cluster
+    prepare(server)
+    add_names(server)
+    join = server.move()
+    with ExitStack() as stack:
+        with paused_at(join, step("influxdb_to_enterprise.locate_directories")):
+            rebalance = server.cluster.start(playbook="influxdb_rebalance")
+            stack.enter_context(paused_at(rebalance, step("influxdb_rebalance.plan")))
+        assert join.wait().statuses() == {"old1": "rolled_back"}, join.text
+        assert "influxdb_rebalance" in join.nodes["old1"]["reason"]
+        assert server.move().wait().is_stopped_by("cluster-busy")
+    assert rebalance.wait().code == 0, rebalance.text
+    later = server.move("--check").wait()
+    assert (later.code, later.findings("peer-unhealthy")) == (0, []), later.text

@@ -9,7 +9,11 @@ Give step() and module() a literal name, so that tests/unit/test_fault_tests.py 
 
 from __future__ import annotations
 
+import os
+import signal
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 
 from runs import Json, Run
@@ -76,3 +80,14 @@ def wait_for(run: Run, *moments: Moment) -> None:
 def kill_at(run: Run, *moments: Moment) -> None:
     wait_for(run, *moments)
     run.kill()
+
+
+@contextmanager
+def paused_at(run: Run, *moments: Moment) -> Iterator[None]:
+    """Suspend the run's controller for the block. It keeps its locks."""
+    wait_for(run, *moments)
+    os.killpg(run.process.pid, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        os.killpg(run.process.pid, signal.SIGCONT)

@@ -67,7 +67,8 @@ def test_no_step_is_repeated_by_its_task():
     steps = [task for task in tasks if "dbfleet.upgrade.fleet_step" in task]
     assert steps
     repeated = {task["dbfleet.upgrade.fleet_step"]["step"] for task in steps if {"loop", "until"} & set(task)}
-    assert repeated == {"fleet.run_command", "cloudant_db.read_vm_args"}  # they set none
+    without_facts = {"fleet.run_command", "cloudant_db.read_vm_args", "influxdb_to_enterprise.require_idle_peer"}
+    assert repeated == without_facts
 
 
 def actions_from(files):

@@ -29,6 +29,7 @@ from .steps import (
     status,
 )
 from .usage import check_usage
+from .utility import unlock
 
 FLEET = Role(
     name="fleet",
@@ -92,6 +93,7 @@ FLEET = Role(
         status.require_healthy,
         stage_installer,
         check_usage,
+        unlock,
     ),
 )
 

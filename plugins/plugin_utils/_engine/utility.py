@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps that the playbooks backup and restore share. The run's direction is the playbook's name.
+"""The steps that the playbooks backup and restore share, and unlock(), with which every playbook releases a node.
 
-Each is one play, in which a lost connection fails a step like any other error, so that every node reaches the verdict.
-A node has succeeded only if its outcome says so.
+In backup and restore, the run's direction is the playbook's name. Each is one play, in which a lost connection fails a
+step like any other error, so that every node reaches the verdict. A node has succeeded only if its outcome says so.
 """
 
 from __future__ import annotations
@@ -58,17 +58,20 @@ def begin(fleet: Fleet) -> None:
 def lock(fleet: Fleet) -> None:
     """Lock the node. The lock is renewed until unlock(). A dry run only checks that it can be taken."""
     host = fleet.host.dry_run if is_dry_run(fleet) else fleet.host
-    fleet.lock = host.call(
+    result = host.call(
         NODE_LOCK, state_dir=fleet.state_dir, run_id=fleet.run.id, path=fleet.direction, break_lock=fleet.break_lock
     )
+    if not is_dry_run(fleet):
+        fleet.lock = result
 
 
 def unlock(fleet: Fleet) -> None:
     """Release the node's lock. If that fails, the outcome stands, and the next run takes the lock over."""
-    if not fleet.lock or is_dry_run(fleet):
+    own_lock = fleet.lock.get("lock")
+    if not own_lock:
         return
     try:
-        fleet.host.call(NODE_LOCK, state_dir=fleet.state_dir, run_id=fleet.run.id, state="free")
+        fleet.host.call(NODE_LOCK, state_dir=fleet.state_dir, run_id=own_lock["run_id"], state="free")
     except (FleetError, AnsibleConnectionFailure) as error:
         console.show(f"{fleet.host.name} could not be unlocked: {error}")
 

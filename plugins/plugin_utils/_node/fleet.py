@@ -10,8 +10,10 @@ fleet.findings += [finding]: a change in place, such as append(), does not reach
 
 from __future__ import annotations
 
+import random
 from collections import ChainMap
 from collections.abc import Iterable, Mapping
+from datetime import datetime
 from functools import cached_property
 
 from ...module_utils._errors import FleetError
@@ -54,6 +56,13 @@ from .._records.run import BatchInfo, CheckedPeer, HostSettings, Peer, RunInfo, 
 from .._steps.modules import NODE_COPIES
 from .._steps.scope import Fact, LargeFact, Scope, Setting, flag, raw, text
 from .._versions import is_ahead
+
+STATE_DIR = "/var/lib/dbfleet"
+
+
+def new_run_id(now: datetime) -> str:
+    """Return an id that sorts by the start of its run."""
+    return f"{now:%Y%m%dT%H%M%SZ}-{random.SystemRandom().randrange(99999)}"
 
 
 class Run(Scope):
@@ -119,7 +128,7 @@ class Fleet(Scope):
     rank = Setting(int)
     accept_entries = Setting(read_entries, "fleet_accept", [])
     rollback = Setting(text)
-    state_dir = Setting(text)
+    state_dir = Setting(text, default=STATE_DIR)  # a rebalance loads no defaults of the role fleet
     full_backup_dir = Setting(backup_directory, "fleet_backup_dir", "")
     full_backup_name = Setting(backup_name, "fleet_backup_name", "")
     cache_dir = Setting(text)

@@ -164,6 +164,7 @@ class Lock(TypedDict, total=False):
     acquired: float
     renewed: float
     pulse: int  # the seconds between renewals while the node is at risk
+    resumes: bool  # it was taken from a run that had left its change unfinished
     unreadable: bool
 
 

@@ -4,6 +4,7 @@ argument_specs:
     short_description: Copy shards until each has the replication factor of its retention policy
     description:
       - Run it on all meta and data nodes. It uses the connection variables of P(dbfleet.upgrade.influxdb_enterprise#role).
+      - It locks the nodes as an upgrade does, with C(fleet_state_dir) and C(fleet_break_lock).
     author: dbfleet contributors
     options:
       influxdb_rebalance_remove:

@@ -14,5 +14,9 @@
           dbfleet.upgrade.fleet_step: {step: influxdb_rehearse.try_restart}
 
       always:
-        - name: Remove the trial, and unlock the node
+        - name: Remove the trial
           dbfleet.upgrade.fleet_step: {step: influxdb_rehearse.clean_up}
+
+  always:
+    - name: Unlock the node
+      dbfleet.upgrade.fleet_step: {step: fleet.unlock}

@@ -11,11 +11,10 @@ A dry run or a refused plan leaves no planned nodes, and the plays that change n
 
 from __future__ import annotations
 
-import random
 from datetime import datetime, timezone
 
 from ..._ansible import console
-from ..._node.fleet import Fleet
+from ..._node.fleet import Fleet, new_run_id
 from ..._node.inventory import playbook_group, possible_peers
 from ..._records import Facts
 from ..._records.packages import PackageRequest, RequestedPackage
@@ -102,7 +101,7 @@ def start_run(fleet: Fleet) -> None:
     now = datetime.now(timezone.utc)
     selection = _selection(fleet)  # before this run becomes the latest
     run.info = {
-        "id": f"{now:%Y%m%dT%H%M%SZ}-{random.SystemRandom().randrange(99999)}",
+        "id": new_run_id(now),
         "started": now.timestamp(),
         "path": fleet.path,
         "direction": fleet.variables.get("fleet_direction", "upgrade"),

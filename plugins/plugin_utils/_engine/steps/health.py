@@ -21,10 +21,10 @@ from ..._products.registry import BY_ROLE
 from ..._records import Result
 from ..._records.change import HealthOptions
 from ..hooks import succeeded
+from ..utility import unlock
 from . import relapse
 from .handback import node_record
 from .journal import announce, journal_failure
-from .locks import unlock
 from .stage import interruption_of_stage
 
 RETRY_SECONDS = 5

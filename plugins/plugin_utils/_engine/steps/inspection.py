@@ -151,7 +151,7 @@ def select_peers(fleet: Fleet) -> None:
             hostvars = fleet.host.hostvars
             soaked = [name for name in fleet.plan_node["after"] if _is_unwatched(hostvars[name])]
         peers = peers_to_check(fleet.peers, soaked)
-    elif fleet.direction == "upgrade" and fleet.is_at_target(fleet.node["version"]):
+    elif fleet.direction == "upgrade" and fleet.is_at_target(fleet.node["version"]) and not moves(fleet.role):
         peers = []
     else:
         peers = fleet.peers

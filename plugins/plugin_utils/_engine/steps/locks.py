@@ -16,7 +16,6 @@ from ansible.module_utils.common.validation import check_type_path
 
 from ....module_utils._errors import FleetError
 from ....module_utils._host import lock
-from ..._ansible import console
 from ..._ansible.raw import NoResultError
 from ..._node import lock_commands
 from ..._node.fleet import Fleet
@@ -55,16 +54,6 @@ def lock_gate(fleet: Fleet) -> Outcome:
     if loss := lost_lock(fleet):
         return {"status": "held" if fleet.lock_lost else "refused", "phase": "gate", "reason": f"Not started. {loss}"}
     return {}
-
-
-def unlock(fleet: Fleet) -> None:
-    """Release the lock, if the run has taken one. That of an unreachable node expires."""
-    if not fleet.lock:
-        return
-    try:
-        fleet.host.call("node_lock", state_dir=fleet.state_dir, run_id=fleet.run.id, state="free")
-    except AnsibleConnectionFailure:
-        console.show(f"{fleet.host.name}  the lock could not be released, because the node is unreachable")
 
 
 def record_loss(fleet: Fleet, message: str) -> None:

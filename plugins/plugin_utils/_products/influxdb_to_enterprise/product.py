@@ -69,6 +69,7 @@ PRODUCT = Product(
         join.stage_config,
         join.begin_join,
         join.locate_directories,
+        join.require_idle_peer,
         join.add_data_node,
         join.select_data_nodes,
         join.import_metadata,

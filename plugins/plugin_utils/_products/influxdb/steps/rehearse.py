@@ -64,7 +64,7 @@ def lock(db: InfluxDB) -> None:
     if db.node["version"] == fleet.requested_version:  # detection read only a newer package
         db.candidate = describe_target(fleet)
     fail_on(trial_refusal(db.node, fleet.requested_version, db.candidate))
-    db.host.call(
+    result = db.host.call(
         NODE_LOCK,
         state_dir=fleet.state_dir,
         run_id=trial_id(db),
@@ -72,6 +72,8 @@ def lock(db: InfluxDB) -> None:
         path="influxdb_rehearse",
         break_lock=fleet.break_lock,
     )
+    if not db.host.check_mode:
+        fleet.lock = result
 
 
 def _run_trial(db: InfluxDB, **options: Any) -> Result:
@@ -139,10 +141,8 @@ def _find_request_log(db: InfluxDB) -> list[Finding]:
 
 
 def clean_up(db: InfluxDB) -> None:
-    """Remove the trial, and unlock the node."""
+    """Remove the trial."""
     db.host.call("influxdb_trial", state="absent", state_dir=db.fleet.state_dir)
-    if not db.host.check_mode:
-        db.host.call(NODE_LOCK, state_dir=db.fleet.state_dir, run_id=trial_id(db), state="free")
     _fail_if_interrupted(db)
 
 

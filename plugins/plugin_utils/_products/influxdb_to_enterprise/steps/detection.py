@@ -7,8 +7,10 @@
 from __future__ import annotations
 
 from .....module_utils._errors import FleetError
+from .....module_utils._influxdb.join.record import JOINED
 from ...._node.packages import describe_target
 from ...._records import Facts, Result
+from ...._records.run import Peer
 from ...influxdb.scope import InfluxDB
 from ...influxdb_enterprise.inventory import hosts_of
 from ..join_facts import is_member, join_changes, join_node
@@ -44,6 +46,8 @@ def detect(db: ToEnterprise) -> None:
         fleet.phases = ["upgrade", "copy", "compare", "finish"]
         if move["release"] and not db.join:
             describe_target(fleet, version=move["release"])
+        if fleet.direction == "upgrade" and db.join.get("phase") != JOINED:
+            fleet.peers = [*fleet.peers, *_cluster_peers(db)]
         fleet.node = join_node(fleet.node, db.join, fleet.packages["new"], db.hosts)
         fleet.recovery = join_changes(fleet.recovery, db.join)
         if db.join:
@@ -53,6 +57,14 @@ def detect(db: ToEnterprise) -> None:
         db.move = with_metadata(move, modules.stored_metadata(db), db.databases)
     else:
         fleet.phases = ["copy", "compare", "finish"]
+
+
+def _cluster_peers(db: ToEnterprise) -> list[Peer]:
+    """Return the hosts whose locks keep a join from beginning, such as those of a rebalance.
+
+    Once the server is a data node, a rebalance needs its lock too. The cluster's API shows the health of these hosts.
+    """
+    return [{"name": name, "required": False} for name in db.hosts if name != db.host.name]
 
 
 def _connection_settings(variables: Facts) -> Result:

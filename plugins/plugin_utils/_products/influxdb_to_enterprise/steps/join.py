@@ -14,13 +14,16 @@ from __future__ import annotations
 import posixpath
 from typing import Any
 
+from ansible.errors import AnsibleConnectionFailure
+
 from .....module_utils._errors import FleetError
+from .....module_utils._host.lock import holder
 from ...._node import outage
 from ...._node.gates import fail_on
 from ...._records import Facts
 from ...._records.packages import StagedPackage
 from ...._steps.errors import ModuleError
-from ...._steps.modules import NODE_PACKAGE, NODE_SERVICE
+from ...._steps.modules import NODE_LOCK, NODE_PACKAGE, NODE_SERVICE
 from .. import join_facts, migration
 from ..join_config import node_config
 from ..scope import ToEnterprise, login
@@ -136,6 +139,22 @@ def add_data_node(db: ToEnterprise) -> None:
     # force only waives unreadable statistics. A node that reports shards is still refused.
     options = modules.member_options(db, "present", force=True, accept=[])
     db.cluster_client.call("influxdb_cluster_member", **options)
+
+
+def require_idle_peer(db: ToEnterprise) -> None:
+    """Fail if another run has locked the host of the cluster to which the task is delegated."""
+    fleet = db.fleet
+    peer = db.variables["item"]
+    options = {"state_dir": peer["state_dir"], "run_id": fleet.run.id, "break_lock": fleet.break_lock}
+    try:
+        tested = db.host.dry_run.attempt(NODE_LOCK, **options)
+    except AnsibleConnectionFailure:  # preflight has warned of a host that cannot be checked
+        return
+    if "held_by" in tested:
+        raise FleetError(
+            f"{peer['name']}, a member of the cluster, is locked by {holder(dict(tested['held_by']))}",
+            remedy="wait for that run to end, and run again",
+        )
 
 
 def select_data_nodes(db: ToEnterprise) -> None:

@@ -122,4 +122,4 @@ def test_an_unreachable_node_keeps_its_lock_without_failing_the_run(capsys):
     fleet, modules = node()
     modules.results["node_lock"] = lose_connection
     health.release(fleet)
-    assert "the lock could not be released" in capsys.readouterr().out
+    assert "could not be unlocked" in capsys.readouterr().out

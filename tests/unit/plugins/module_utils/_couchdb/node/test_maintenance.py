@@ -14,6 +14,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.flag import CastFlag
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import Unreachable
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb.answers import (
     NODE_LOCAL,
     answer,
@@ -637,7 +638,7 @@ def test_only_databases_without_a_complete_ring_are_named(monkeypatch):
 
 def test_a_request_that_is_cut_off_counts_as_a_change(monkeypatch):
     def cut_off(client, *_arguments):
-        raise FleetError(client.url + " does not respond: timed out", reason="unreachable")
+        raise Unreachable(client.url, "timed out", "CouchDB", has_timed_out=True)
 
     monkeypatch.setattr(Client, "set_config", cut_off)
     with pytest.raises(FleetError) as caught:

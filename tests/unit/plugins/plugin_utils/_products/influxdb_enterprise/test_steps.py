@@ -4,9 +4,14 @@
 
 """The decisions in the steps of the roles influxdb_enterprise and influxdb_rebalance."""
 
+import time
+
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import utility
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise.scope import ClusterNode
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise.steps import (
     cluster,
@@ -252,9 +257,7 @@ def test_replicas_are_compared_since_the_oldest_baseline_unless_a_node_lost_data
 def test_a_rebalance_plan_is_a_change_only_in_check_mode(check_mode):
     planned = {"truncated": [], "plan": [], "data_nodes": {}, "without_room": [7], "unread": []}
     results = {"influxdb_cluster_info": {"members": [], "meta_nodes": []}, "influxdb_cluster_rebalance": planned}
-    db, modules = scripted(
-        rebalance.Rebalance, results, check_mode=check_mode, ansible_play_hosts_all=["a"], fleet_cluster=""
-    )
+    db, modules = rebalanced(results, check_mode=check_mode, influxdb_rebalance_is_ready=True)
     rebalance.plan(db)
     assert modules.arguments("influxdb_cluster_rebalance")[0]["dry_run"] is not check_mode
     with pytest.raises(FleetError, match="these shards: 7"):
@@ -265,6 +268,76 @@ def test_only_the_first_host_of_a_cluster_rebalances():
     db, modules = scripted(rebalance.Rebalance, others={"b": {}}, ansible_play_hosts_all=["b", "a"], fleet_cluster="")
     rebalance.plan(db)
     assert (modules.calls, db.summary) == ([], [])
+
+
+def rebalanced(results=None, outside=(), **variables):
+    """Return the host a of a rebalance. outside holds the results of node_lock on members that are not in the run."""
+    usual = {
+        "ansible_play_hosts_all": ["a"],
+        "groups": {},
+        "fleet_cluster": "",
+        "__influxdb_rebalance_run": {"id": "r2"},
+        "__influxdb_rebalance_outside_locks": {"results": [{**one, "item": {"name": "b"}} for one in outside]},
+    }
+    return scripted(rebalance.Rebalance, results, **{**usual, **variables})
+
+
+FREE = {"lock": {"run_id": "r2"}, "former": None}
+INTERRUPTED = {"lock": {"run_id": "r2", "resumes": True}, "former": {"run_id": "r1"}}
+
+
+@pytest.mark.parametrize(("check_mode", "dry_runs"), [(False, [True, False, False]), (True, [True])])
+def test_a_rebalance_holds_the_lock_until_it_is_unlocked(check_mode, dry_runs):
+    db, modules = rebalanced({"node_lock": FREE}, check_mode=check_mode)
+    rebalance.lock(db)
+    utility.unlock(Fleet(db.host))
+    assert [(call["run_id"], call["dry_run"]) for call in modules.arguments("node_lock")] == [
+        ("r2", dry_run) for dry_run in dry_runs
+    ]
+    assert db.is_ready
+
+
+def test_a_rebalance_leaves_the_lock_of_an_interrupted_change():
+    db, modules = rebalanced({"node_lock": INTERRUPTED})
+    with pytest.raises(FleetError, match="left unfinished by run r1"):
+        rebalance.lock(db)
+    utility.unlock(Fleet(db.host))
+    assert [call["dry_run"] for call in modules.arguments("node_lock")] == [True]
+
+
+def test_a_rebalance_reads_the_locks_of_its_own_cluster_outside_the_run():
+    others = {"b": {"fleet_state_dir": "/b"}, "c": {"fleet_cluster": "another"}}
+    groups = {"influxdb_enterprise": ["a", "b", "c", "unreadable"]}
+    db, _modules = rebalanced({"node_lock": FREE}, others=others, groups=groups)
+    assert rebalance.lock(db)["outside"] == [{"name": "b", "state_dir": "/b"}]
+
+
+@pytest.mark.parametrize(
+    ("case", "error"),
+    [
+        ({"ansible_play_hosts_all": ["a", "b"], "others": {"b": {}}}, "b could not be locked"),
+        ({"outside": [{"held_by": {"run_id": "r1"}}]}, "b, a member of the same cluster, is locked by run r1"),
+        ({"outside": [INTERRUPTED]}, "b was left unfinished"),
+    ],
+)
+def test_no_rebalance_while_another_run_has_a_member(case, error):
+    db, modules = rebalanced(influxdb_rebalance_is_ready=True, **case)
+    with pytest.raises(FleetError, match=error):
+        rebalance.plan(db)
+    assert modules.calls == []
+
+
+def test_the_next_run_counts_the_drain_of_a_run_that_was_killed(monkeypatch):
+    results = {"node_swap": {}, "haproxy_server": ENABLED, "node_record": {}}
+    killed, modules = node(results, influxdb_enterprise_balancers=BALANCERS[:1])
+    monkeypatch.setattr(time, "time", lambda: 1000.0)
+    traffic.drain(killed)
+
+    monkeypatch.setattr(time, "time", lambda: 1180.0)
+    found = record(out=BALANCERS[:1], state={"open": modules.arguments("node_record")[0]["open"]})
+    recovery, _modules = node(own=found, direction="recover")
+    traffic.drain(recovery)
+    assert outage.total(recovery.fleet)["downtime"] == 180
 
 
 @pytest.mark.parametrize(("group", "expected"), [([], ["a", "b"]), (["c"], ["a", "b"]), (["a"], ["a"])])
