@@ -5,3 +5,5 @@ bugfixes:
     full restore, a restore of the saved metadata, a shard conversion or a metastore migration is resumed.
   - A snapshot restore and a rollback from InfluxDB 2 work if a database or shard directory is a mount point. A mount that would
     make them, a full restore or an upgrade to InfluxDB 2 fail is refused before the stop.
+  - InfluxDB 2 is no longer killed while its unit's ``ExecStop=`` drains it, or while a dependent unit stops. For all products,
+    the reported downtime of an upgrade, rollback or restore no longer includes the time in which the stopping server still responds.

@@ -21,6 +21,8 @@ from dbfleet_lab.datasets.influxdb2_fixture import ORG, TOKEN, UNMAPPED
 pytestmark = pytest.mark.vendor
 
 DAY = 86400 * 10**9
+DRAIN = 40
+"""Seconds: longer than a server gets after SIGINT."""
 DROP_INS = "/etc/systemd/system/influxdb.service.d"
 WITH_DEPENDENT = """
 printf '[Unit]\\nRequires=influxdb.service\\nAfter=influxdb.service\\n[Service]\\nExecStart=sleep infinity
@@ -73,6 +75,20 @@ def test_units_keep_their_definition_and_their_order(fleet):
     assert [one.sh(node, UNIT) for node in one.hosts] == units
     one.sh(NODE, "test -e /run/flushed && systemctl is-active collector")
     assert "Scheduled restart job" not in one.sh("influx2", "journalctl -u influxdb")
+
+
+@needs_real_servers
+def test_a_drain_is_neither_cut_short_nor_counted_as_downtime(fleet):
+    one = start(fleet, OLD, "--nodes", "2")
+    drain = f'sh -c "sleep {DRAIN}; curl -f localhost:8086/ping && touch /run/drained"'
+    one.sh(NODE, f"mkdir -p {DROP_INS}; printf '[Service]\\nExecStop=+{drain}\\n' > {DROP_INS}/drain.conf")
+    one.sh(NODE, "systemctl daemon-reload")
+    one.restart(WITH_OWN_STOP, "influx2")
+    one.sh("influx2", WITH_DEPENDENT.replace("sleep 1;", f"sleep {DRAIN};"))
+    run = verified(one.run())
+    one.sh(NODE, "test -e /run/drained")
+    one.sh("influx2", "test -e /run/flushed && systemctl is-active collector")
+    assert all(run.nodes[node]["swap"]["downtime"] < DRAIN for node in one.hosts)
 
 
 def with_stop_signal(server):

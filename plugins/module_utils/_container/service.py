@@ -243,6 +243,8 @@ class UnitService(_ContainerService, Systemd):
 
     def prepare_clean_stop(self, clean_stop):
         # type: (CleanStop) -> Callable[[], None]
+        if self._is_drained(clean_stop):
+            return self._prepare_stop()
         self._unit.add_stop_settings(EXPECTED_EXIT)
         return super(UnitService, self).prepare_clean_stop(clean_stop)
 

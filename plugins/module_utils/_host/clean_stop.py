@@ -9,7 +9,8 @@ exit in time gets SIGTERM, as it would in a plain restart. Its shutdown closes t
 a limit for slow readers and scrapers (cmd/influxd/launcher). So it gets more than GRACE only while SIGTERM would do harm.
 
 systemd sends the SIGINT under a drop-in in /run. In a container, under an init script, and in a unit with its own stop
-command or further processes, the swap suspends automatic restarts and signals the server itself.
+command or further processes, the swap suspends automatic restarts and signals the server itself. But if that would move
+a drain in ExecStop= into the downtime, and SIGTERM does no harm, the unit stops as in a plain restart.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -30,7 +31,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 GRACE = 2.5
 """Seconds after the port has closed. InfluxDB 2 gives the requests under way 2 seconds."""
 LIMIT = 30.0
-"""Seconds. InfluxDB's init script allows as much."""
+"""Seconds after the signal. InfluxDB's init script allows as much."""
 PAUSE = 0.005
 INSPECTION_PAUSE = 0.25
 
@@ -41,7 +42,7 @@ class CleanStop(object):
     def __init__(self, process, has_unsaved_state):
         # type: (procfs.Process, Callable[[], bool]) -> None
         self.process = process
-        self._has_unsaved_state = has_unsaved_state
+        self.has_unsaved_state = has_unsaved_state
         self._listeners = self._open_files().intersection(procfs.listeners(process.pid))
         self.has_timed_out = False
 
@@ -54,21 +55,37 @@ class CleanStop(object):
         # type: () -> None
         send_signal(self.process, signal.SIGINT)
 
+    def await_signal(self, is_sent, limit):
+        # type: (Callable[[], bool], float) -> bool
+        """Wait while the server serves, and its manager has not signaled it yet. Return False after limit seconds."""
+        deadline = monotonic() + limit
+        while not self._exits_soon() and self._listens() and not is_sent():
+            if monotonic() >= deadline:
+                return False
+        return True
+
     def await_exit(self):
         # type: () -> None
-        """Wait until the process has exited, or send it SIGTERM."""
+        """After the signal, wait until the process has exited, or send it SIGTERM."""
         deadline = monotonic() + LIMIT
         closed_at = None
-        while not wait_until(lambda: not procfs.alive(self.process), INSPECTION_PAUSE, pause=PAUSE):
-            # The server still serves while systemd stops the units that depend on it.
-            if closed_at is None and not self._listeners.issubset(self._open_files()):
+        while not self._exits_soon():
+            if closed_at is None and not self._listens():
                 closed_at = monotonic()
             is_overdue = closed_at is not None and monotonic() >= closed_at + GRACE
             self.has_timed_out = monotonic() >= deadline
             # The state is inspected only now, because the last requests may have changed it.
-            if self.has_timed_out or (is_overdue and not self._has_unsaved_state()):
+            if self.has_timed_out or (is_overdue and not self.has_unsaved_state()):
                 send_signal(self.process, signal.SIGTERM)
                 return
+
+    def _exits_soon(self):
+        # type: () -> bool
+        return bool(wait_until(lambda: not procfs.alive(self.process), INSPECTION_PAUSE, pause=PAUSE))
+
+    def _listens(self):
+        # type: () -> bool
+        return self._listeners.issubset(self._open_files())
 
     def _open_files(self):
         # type: () -> Set[str]

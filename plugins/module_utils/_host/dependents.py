@@ -43,7 +43,7 @@ class Dependents(object):
         active = [unit for unit in self._all() if self._is_active(unit)]
         if not active:
             return
-        names = sorted(set(active + self._remembered()))
+        names = sorted(set(active + self.remembered()))
         links.make_dirs(os.path.dirname(self._path), 0o755)
         with links.create(self._path, 0o644) as stream:
             stream.write("\n".join(names).encode("ascii"))
@@ -51,13 +51,14 @@ class Dependents(object):
     def start(self):
         # type: () -> None
         """Start the remembered units without waiting for them, unless that would also start the service."""
-        names = self._remembered()
+        names = self.remembered()
         if names and self._is_active(self._unit):
             self._run(["systemctl", "start", "--no-block", "--"] + names)
             files.remove_file(self._path)
 
-    def _remembered(self):
+    def remembered(self):
         # type: () -> List[str]
+        """Return the units that start() will start."""
         return procfs.read_text(self._path).split()
 
     def _is_active(self, unit):

@@ -25,7 +25,7 @@ import signal
 from ansible.module_utils.common.text.converters import to_native
 
 from .._errors import FleetError
-from . import activity, links, procfs, service_info, unit_start
+from . import activity, links, procfs, service_info, unit_files, unit_start
 from .command import run_command
 from .dependents import Dependents
 from .error_output import excerpt
@@ -82,8 +82,17 @@ EXPECTED_EXIT = [
 
 Unlike Restart=no, these lists add up, so an operator's drop-in does not override them.
 """
-STOPS_SERVER = re.compile(r"argv\[\]=[^;]*(kill|\bstop\b)")
-"""Recognizes an ExecStop= that would send its own signal."""
+MAY_SIGNAL = re.compile(r"kill|\bstop\b")
+"""Recognizes a command of ExecStop= that may send its own signal."""
+ONLY_STOPS = re.compile(
+    r"(?:(?:\S*/)?(?:env|(?:ba)?sh -c) +)?"  # an optional wrapper
+    r"(?:(?:\S*/)?(?:kill|killall|pkill|start-stop-daemon|docker|docker-compose|podman|podman-compose) "
+    r"|/etc/(?:rc\.d/)?init\.d/\S+ stop$)"
+)
+"""Recognizes a command of ExecStop= that begins by stopping the server. Any other may need it to serve, as a drain does."""
+RUNS_IN_CONTAINER = re.compile(r" (?:exec|run) ")
+BEFORE_SIGNAL = ("running", "reload", "stop")
+"""The values of SubState while a stop waits for the dependent units, or for ExecStop=."""
 
 TIME_SPAN_PART = re.compile(r"([\d.]+)(ms|min|s|h|d)\b")
 SECONDS = {"ms": 0.001, "s": 1, "min": 60, "h": 3600, "d": 86400}
@@ -341,7 +350,8 @@ class Systemd(object):
 
         Where it can, systemd sends the signal, because it stops the dependent units and runs ExecStop= first.
         """
-        is_sent_by_systemd = self._leaves_signal_to_systemd(clean_stop.process.pid)
+        is_drained = self._is_drained(clean_stop)
+        is_sent_by_systemd = self._leaves_signal_to_systemd(clean_stop.process.pid, is_drained)
         self._unit.allow_stops()
         if is_sent_by_systemd:
             self._unit.add_stop_settings(EXPECTED_EXIT + ["KillSignal=SIGINT"])
@@ -350,21 +360,51 @@ class Systemd(object):
         else:
             self._unit.add_stop_settings(EXPECTED_EXIT)
 
-        def stop():
+        def stop_through_systemd():
             # type: () -> None
-            if is_sent_by_systemd:
-                self._run_stop(["--no-block"])
-            else:
-                clean_stop.interrupt()
+            self._run_stop(["--no-block"])
+            if not clean_stop.await_signal(lambda: self._property("SubState") not in BEFORE_SIGNAL, STOP_LIMIT):
+                _require_stopped(self.name, None)
             clean_stop.await_exit()
             self.stop()
 
-        return stop
+        def stop_directly():
+            # type: () -> None
+            clean_stop.interrupt()
+            clean_stop.await_exit()
+            self.stop()
 
-    def _leaves_signal_to_systemd(self, pid):
-        # type: (int) -> bool
-        """Return whether KillSignal= would be the first signal for a process, and would reach no other process."""
-        if STOPS_SERVER.search(self._property("ExecStop")) or self._property("KillMode") == "none":
+        if is_sent_by_systemd:
+            return stop_through_systemd
+        if is_drained:
+            return self.stop
+        # They may need the server while they stop. After its exit, their stop would also be downtime.
+        dependents = self._dependents.remembered()
+        if dependents:
+            self.run_unblocked(["systemctl", "stop", "--"] + dependents, STOP_LIMIT)
+        return stop_directly
+
+    def _stop_commands(self):
+        # type: () -> List[str]
+        shown = unit_files.properties(self._run(["systemctl", "show", "-p", "ExecStop", self.name]).out)
+        return [" ".join(command) for command in unit_files.commands(shown, "ExecStop")]
+
+    def _is_drained(self, clean_stop):
+        # type: (CleanStop) -> bool
+        """Return whether ExecStop= must run while the server serves, even if the server then gets SIGTERM.
+
+        After a signal of ours, systemd would still run it, as downtime. Only unsaved state is worth that.
+        """
+        commands = self._stop_commands()
+        if not commands or _only_stops(commands[0]):
+            return False
+        return not clean_stop.has_unsaved_state()
+
+    def _leaves_signal_to_systemd(self, pid, is_drained):
+        # type: (int, bool) -> bool
+        """Return whether KillSignal= would reach only this process. Unless is_drained, it must be its first signal."""
+        may_signal = any(MAY_SIGNAL.search(command) for command in self._stop_commands())
+        if (may_signal and not is_drained) or self._property("KillMode") == "none":
             return False
         # Another process may ignore SIGINT, and hold up the stop.
         return self.state().pid == pid and self.pids(since=0) == [pid]
@@ -411,6 +451,11 @@ class Systemd(object):
 def unit_name(service):
     # type: (str) -> str
     return service if "." in service else service + ".service"
+
+
+def _only_stops(command):
+    # type: (str) -> bool
+    return bool(ONLY_STOPS.match(command)) and not RUNS_IN_CONTAINER.search(command)
 
 
 def _seconds(time_span):

@@ -317,12 +317,12 @@ class ContainerHost(Host):
         # type: (Dict[str, Any]) -> None
         write_json(os.path.join(self._workspace, MODEL), model, durable=True)
 
-    def stop(self):
-        # type: () -> None
+    def stop(self, served_until=lambda _moment: None):
+        # type: (Callable[[float], None]) -> None
         self.node.packages.definition = Plain(self.container, {}, [])  # any container stops like a plain one
         self.control.hooks = self.product.stop_hooks()
         if self._unit or self.container.server():
-            self.control.stop()
+            self.control.stop(served_until=served_until)
         self.start_bar.close()
         self.node.service.reload()
 

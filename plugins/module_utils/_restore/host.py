@@ -271,11 +271,11 @@ class Host(object):
 
     # The service
 
-    def stop(self):
-        # type: () -> None
-        """Stop the server, whatever its state, and keep it from starting until start()."""
+    def stop(self, served_until=lambda _moment: None):
+        # type: (Callable[[float], None]) -> None
+        """Stop the server, whatever its state, and keep it from starting until start(). served_until: see Control."""
         self.control.hooks = self.product.stop_hooks()
-        self.control.stop()
+        self.control.stop(served_until=served_until)
         self.start_bar.close()
         self.node.service.reload()
 

@@ -242,7 +242,7 @@ class Restore(object):
         record = self.record
         if not record.has(REPLACED):  # each process stops it, in case someone has started it meanwhile
             self._show("stopping the service")
-            self.host.stop()
+            self.host.stop(self._record_last_response)
         if not record.has(STOPPED):
             record.add(STOPPED)
         if state == STOPPED:
@@ -258,6 +258,11 @@ class Restore(object):
         downtime = round(responded_at - record["stopped_at"], 2) if record["former"]["serves"] else None
         process = [self.host.current()["version"]] + self.host.process()
         record.add(STARTED, downtime=downtime, process=process, landmarks=_landmarks(record))
+
+    def _record_last_response(self, moment):
+        # type: (float) -> None
+        if not self.record.has(STOPPED):
+            self.record.save(stopped_at=moment)
 
     def _replace(self):
         # type: () -> None

@@ -276,10 +276,10 @@ class Context(Control):
 
     # The service
 
-    def stop(self, before_stop=lambda: None):
-        # type: (Callable[[], None]) -> None
+    def stop(self, before_stop=lambda: None, served_until=lambda _moment: None):
+        # type: (Callable[[], None], Callable[[float], None]) -> None
         self._has_snapshot = False
-        super(Context, self).stop(before_stop)
+        super(Context, self).stop(before_stop, served_until)
 
     def start(self):
         # type: () -> Starting

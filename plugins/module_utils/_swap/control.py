@@ -17,6 +17,7 @@ import os
 
 from .._errors import FleetError
 from .._host.clean_stop import CleanStop
+from .downtime import watch_downtime
 from .hooks import Hooks
 from .starting import Starting
 
@@ -53,9 +54,12 @@ class Control(object):
             return self.node.processes.process(service.pid)
         return None
 
-    def stop(self, before_stop=lambda: None):
-        # type: (Callable[[], None]) -> None
-        """Hold the service, call before_stop(), stop the service, and verify that its process has exited."""
+    def stop(self, before_stop=lambda: None, served_until=lambda _moment: None):
+        # type: (Callable[[], None], Callable[[float], None]) -> None
+        """Hold the service, call before_stop(), stop the service, and verify that its process has exited.
+
+        served_until gets the time (epoch) of the server's last response, if it still served after the stop command.
+        """
         service = self.node.service
         service.hold()
         self.is_stopped = True
@@ -63,7 +67,8 @@ class Control(object):
         stop_service = self._prepare_stop(process)
         before_stop()
         try:
-            stop_service()
+            with watch_downtime(self.node, process, served_until):
+                stop_service()
         except FleetError:
             # If nothing runs, the stop has failed only because the unit or script has gone with a package.
             state = service.state()

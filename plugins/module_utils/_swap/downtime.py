@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Measures when a server goes down during a package installation, whose scripts may stop it at any point."""
+"""Measures when a server goes down during a package installation or a stop.
+
+A package's scripts may stop it at any point. After a stop command, it serves until its dependent units have stopped and
+ExecStop= has drained it.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -12,10 +16,9 @@ import contextlib
 import threading
 
 try:
-    from typing import Iterator, Optional  # noqa: F401 (read by type comments)
+    from typing import Callable, Iterator, Optional  # noqa: F401 (read by type comments)
 
     from .._host.procfs import Process  # noqa: F401
-    from .journal import Journal  # noqa: F401
     from .request import Node  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
@@ -25,32 +28,36 @@ INTERVAL = 0.2
 
 
 @contextlib.contextmanager
-def watch_downtime(node, process, journal):
-    # type: (Node, Optional[Process], Journal) -> Iterator[None]
-    """Poll the server while the block runs. If its process has ended by then, it was down from its last response."""
+def watch_downtime(node, process, report, since=None):
+    # type: (Node, Optional[Process], Callable[[float], None], Optional[float]) -> Iterator[None]
+    """Poll the server while the block runs. If its process has ended by then, report the time of its last response.
+
+    since: the time to report if there was no response. By default, nothing is reported then.
+    """
     if process is None or not node.processes.alive(process):
         yield
         return
-    poller = _Poller(node, process)
+    poller = _Poller(node, process, since)
     thread = threading.Thread(target=poller.poll)
+    thread.daemon = True
     thread.start()
     try:
         yield
     finally:
         poller.stop.set()
-        thread.join()
-        if not node.processes.alive(process):
-            journal.was_down_since(poller.last_response_at)
+        thread.join(INTERVAL)  # a request hangs if a drain has closed the firewall, and this wait is downtime
+        if poller.last_response_at is not None and not node.processes.alive(process):
+            report(poller.last_response_at)
 
 
 class _Poller(object):
     """Remembers when a process last responded to the probe of either version."""
 
-    def __init__(self, node, process):
-        # type: (Node, Process) -> None
+    def __init__(self, node, process, since):
+        # type: (Node, Process, Optional[float]) -> None
         self._node = node
         self._process = process
-        self.last_response_at = node.now()
+        self.last_response_at = since
         self.stop = threading.Event()
 
     def poll(self):

@@ -233,7 +233,7 @@ class Forward(object):
     def _install_while_serving(self):
         # type: () -> None
         old_process = self.observed.process
-        with watch_downtime(self.node, old_process, self.journal):
+        with watch_downtime(self.node, old_process, self.journal.was_down_since, since=self.node.now()):
             self.context.install([self.request.package.path])
         if old_process is not None and not self.node.processes.alive(old_process):
             self.journal.went_down()
@@ -304,7 +304,7 @@ class Forward(object):
             for change in self.context.data_changes:
                 change.before_stop()
         self.context.prepare_snapshot()
-        self.context.stop(before_stop=self._begin_downtime)
+        self.context.stop(self._begin_downtime, self.journal.served_until)
         return True
 
     def _begin_downtime(self):

@@ -132,6 +132,7 @@ class Journal(object):
         self._clock = clock
         self._write = write
         self._stopped_on_clock = None  # type: Optional[float]
+        self._went_down_at = None  # type: Optional[float]
 
     def step(self, name, action):
         # type: (str, Callable[[], Any]) -> Any
@@ -189,11 +190,25 @@ class Journal(object):
         # type: () -> None
         """Record that the service is about to stop. The downtime counts from the first such time."""
         self.record["is_down"] = True
-        self._begin_outage(self._now())
+        self._went_down_at = self._now()
+        self._begin_outage(self._went_down_at)
         if self.record["stopped_at"] is None:
-            self.record["stopped_at"] = self._now()
+            self.record["stopped_at"] = self._went_down_at
             self._stopped_on_clock = self._clock()
         self.save()
+
+    def served_until(self, moment):
+        # type: (float) -> None
+        """Correct the last went_down(): the server still responded at this time (epoch). Earlier stops still count."""
+        announced_at = self._went_down_at
+        if announced_at is None or moment <= announced_at:
+            return
+        outage = self.record["outages"][-1]
+        if outage["stopped"] == announced_at:
+            outage["stopped"] = moment
+        if self.record["stopped_at"] == announced_at and self._stopped_on_clock is not None:
+            self.record["stopped_at"] = moment
+            self._stopped_on_clock += moment - announced_at
 
     def was_down_since(self, moment):
         # type: (float) -> None

@@ -165,7 +165,7 @@ class Rollback(object):
         if not self.needs_restart:
             return False
         self.context.prepare_snapshot()
-        self.context.stop(before_stop=self._begin_downtime)
+        self.context.stop(self._begin_downtime, self.journal.served_until)
         return True
 
     def _begin_downtime(self):
@@ -284,7 +284,7 @@ class Rollback(object):
         self._has_saved_service_state = context.service_state.is_pending()  # false on a full disk
         try:
             process = context.server_process(self.node.service.state())
-            with watch_downtime(self.node, process, self.journal):
+            with watch_downtime(self.node, process, self.journal.was_down_since, since=self.node.now()):
                 context.install(paths)
         except FleetError as error:
             self._handle_failed_installation(error)

@@ -77,6 +77,8 @@ class Version2Hooks(Hooks):
 
     def needs_sigint(self):
         # type: () -> bool
+        if os.path.exists(self._bolt_path) and not is_bolt_file(self._bolt_path):  # a placeholder, so 1.x runs
+            return False
         return await_pause(self._bolt_path, TASK_PATIENCE) or field_index.may_have_deletion(self._data_dir)
 
     def has_unsaved_state(self):

@@ -158,11 +158,22 @@ def test_a_clean_stop_precedes_the_usual_one_and_causes_no_restart(tmpdir, comma
     container.engine.attempt = lambda arguments: commands.append(" ".join(arguments))
     server = service_of(kind, container, commands)
     server._unit = Fake(allow_stops=lambda: None, add_stop_settings=lambda _settings: commands.append("no restart"))
+    server._stop_commands = lambda: ["/usr/bin/docker stop db"]
     clean_stop = Fake(process=Fake(pid=NO_PID), interrupt=lambda: commands.append("SIGINT"))
     clean_stop.await_exit = lambda: commands.append("exited")
     server.prepare_clean_stop(clean_stop)()
     assert commands[:-1] == expected
     assert "stop" in commands[-1]
+
+
+def test_a_unit_that_drains_its_container_stops_as_usual(tmpdir, commands):
+    container = SimulatedContainer(tmpdir)
+    container.process = None
+    server = service_of(service.UnitService, container, commands)
+    server._unit = Fake(allow_stops=lambda: None)
+    server._stop_commands = lambda: ["/usr/local/bin/drain", "/usr/bin/docker stop db"]
+    server.prepare_clean_stop(Fake(has_unsaved_state=lambda: False))()
+    assert commands == ["compare", "systemctl stop --job-mode=ignore-requirements db.service"]
 
 
 def test_a_container_that_stops_with_sigint_gets_only_the_time_limit(tmpdir, commands):

@@ -207,7 +207,9 @@ class Server(host.Host):
         self.version = former["version"]
         self.write({"etc/local.ini": b"default"})
 
-    def stop(self):
+    def stop(self, served_until=lambda _moment: None):
+        if self.is_running:
+            served_until(-3)
         self.is_running = False
         self.start_bar.close()
 
@@ -319,6 +321,10 @@ def test_it_is_repeated_only_after_a_stop(tmpdir):
     assert not server.restore()["changed"]
     server.is_running = False
     assert str(server.root / "data.dbfleet-newer-2") in server.restore()["aside"]
+
+
+def test_the_downtime_counts_from_the_last_response(tmpdir):
+    assert Server(tmpdir).restore()["downtime"] == 3
 
 
 def test_everything_is_gone(tmpdir):

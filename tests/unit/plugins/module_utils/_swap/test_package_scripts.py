@@ -49,11 +49,12 @@ def test_a_preserved_directory_that_the_other_package_lacks_comes_back(host, tmp
 
 
 @pytest.mark.parametrize("state", ["swapped", "restored"])
-def test_downtime_excludes_the_part_of_the_installation_in_which_the_server_responds(host, monkeypatch, state):
+@pytest.mark.parametrize("step", ["install", "stop"])
+def test_downtime_excludes_the_part_of_a_step_in_which_the_server_responds(host, monkeypatch, state, step):
     monkeypatch.setattr(outage, "INTERVAL", 0.001)
     if state == "restored":
         swaps.swap(host)
-    install, answer, polls, polled = host.install, host.answer, [], threading.Event()
+    original, answer, polls, polled = getattr(host, step), host.answer, [], threading.Event()
 
     def counted():
         polls.append(1)
@@ -61,15 +62,15 @@ def test_downtime_excludes_the_part_of_the_installation_in_which_the_server_resp
             polled.set()
         return answer()
 
-    def slow(path):
+    def slow(*arguments):
         host.time += 30
         host.answer = counted
         assert polled.wait(60)
         host.running = ""
         host.time += 10
-        install(path)
+        original(*arguments)
 
-    host.install = slow
+    setattr(host, step, slow)
     call = swaps.call_for(host, swaps.request_for(host, state=state))
     call.node = call.context.node = call.node._replace(now=host.clock)
     assert call.perform(20.0)["downtime"] == 10

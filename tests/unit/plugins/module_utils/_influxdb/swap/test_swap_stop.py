@@ -47,6 +47,13 @@ def test_version_2_gets_sigint_in_both_directions(host, options, signals):
     assert host.calls.count("SIGINT") == signals
 
 
+def test_version_1_stops_as_usual_before_its_conversion(host, tmpdir):
+    tmpdir.join("influxd.bolt").write("a placeholder")
+    options = {"snapshot": dict(V2["snapshot"], bolt_path=str(tmpdir / "influxd.bolt"))}
+    swaps.swap(host, hooks=swap_hooks(options, "", None))
+    assert "SIGINT" not in host.calls
+
+
 @pytest.mark.parametrize(
     "pauses,log,expected",
     [
