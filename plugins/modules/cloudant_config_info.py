@@ -85,6 +85,11 @@ files:
     first_wins:
       description: Whether the first of a repeated key counts, as before CouchDB 3.3. Present if O(version) is given.
       type: bool
+dangling_links:
+  description: The links to nothing that CouchDB takes for ini files. It does not start with one.
+  returned: if there are any
+  type: list
+  elements: str
 findings:
   description: Preflight findings about the files, without their values.
   returned: if O(target) is given

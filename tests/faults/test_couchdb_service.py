@@ -132,6 +132,17 @@ def test_files_and_listeners_are_those_of_today_whatever_a_package_script_does(f
     assert logs_in(one, "second") and status(one, "/") == 401
 
 
+def test_an_editors_lock_is_kept_and_is_refused_where_it_prevents_the_start(fleet: Start) -> None:
+    one = start(fleet, OLD)
+    one.sh("db1", f"cd {ETC} && mkdir -p local.d && ln -s ann .#vm.args && ln -s ann local.d/.#local.ini")
+    [blocker] = upgrade(one, NEW).findings("start-needs")
+    assert "local.d/.#local.ini" in blocker["message"]
+    one.sh("db1", f"rm {ETC}/local.d/.#local.ini")
+    passed(one, upgrade(one, NEW), NEW)
+    passed(one, roll_back(one), OLD)
+    one.sh("db1", f"test -L {ETC}/.#vm.args")
+
+
 def test_a_node_with_wider_access_is_stopped_until_that_is_accepted(fleet: Start) -> None:
     one = start(fleet, OLD)
     as_package_script(one, f"sed -i 's/^; *admin_only_all_dbs = true/admin_only_all_dbs = false/' {ETC}/default.ini")

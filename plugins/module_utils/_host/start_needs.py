@@ -68,6 +68,8 @@ def _file_problems(needs):
     for path in sorted({path for path in named if path}):
         if os.path.exists(path):
             to_read.append(path)
+        elif os.path.islink(path):
+            yield Remark(path + " is a link to nothing (remove it, or restore its target)", ["missing|" + path])
         else:
             yield Remark(path + " does not exist", ["missing|" + path])
 

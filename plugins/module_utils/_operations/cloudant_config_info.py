@@ -15,7 +15,7 @@ from .. import _limits
 from .._couchdb.api.api import api_version
 from .._couchdb.backup.locations import Installation
 from .._couchdb.config import config_checks, erlang, package_scripts
-from .._couchdb.config.config import ini_files
+from .._couchdb.config.config import dangling_ini_links, ini_files
 from .._host.command import run_command
 from .._runtime.current import runtime
 from .._version_rules.couchdb import LAST_KEY_WINS
@@ -54,7 +54,11 @@ def info(etc, version=None):
 
     vm_args_path = os.path.join(etc, "vm.args")
     vm_args = _read(vm_args_path) if os.path.exists(vm_args_path) else ""
-    return {"changed": False, "files": files, "vm_args": vm_args}
+    result = {"changed": False, "files": files, "vm_args": vm_args}  # type: Dict[str, Any]
+    dangling_links = dangling_ini_links(etc)
+    if dangling_links:
+        result["dangling_links"] = dangling_links
+    return result
 
 
 def _read(path):

@@ -11,8 +11,8 @@ __metaclass__ = type
 import contextlib
 import os
 
-from .._host import change_record
-from .._host.paths import os_path
+from .._host import change_record, files
+from .._host.paths import matches, os_path, path_text
 from .._host.procfs import read_text
 from .._influxdb.conversion.last_writer import TRAILING_COMMENT
 from .._influxdb.server.settings import tables
@@ -34,6 +34,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 V2_CONFIG = "/etc/influxdb/config.toml"
 V2_ENVIRONMENT = "/etc/default/influxdb2"
 DEBCONF_QUESTION = "couchdb/mode"
+INI_PATTERNS = ("default.d/*.ini", "default.d/.*.ini", "local.d/*.ini", "local.d/.*.ini")
 
 
 class Product(object):
@@ -91,6 +92,20 @@ class Product(object):
 
 class CouchDB(Product):
     """In any mode but none, the Debian package's scripts insist on answers, and create databases."""
+
+    def configure_service(self, note):
+        # type: (Callable[[str], None]) -> None
+        """Remove the links to nothing that CouchDB takes for ini files, such as an editor's lock in the backup."""
+        for directory in self.manifest["configuration"]:
+            for pattern in INI_PATTERNS:
+                for path in matches(os_path(directory), pattern):
+                    if not os.path.exists(path):
+                        files.remove_file(path)
+                        note(
+                            "{0} was not restored: CouchDB does not start with that dangling link".format(
+                                path_text(path)
+                            )
+                        )
 
     def answers(self):
         # type: () -> Dict[str, str]

@@ -52,10 +52,23 @@ Line = collections.namedtuple("Line", ["text", "name", "starts_setting"])
 def ini_files(etc, kinds=("default", "local")):
     # type: (str, Iterable[str]) -> List[str]
     """Return the ini files of a configuration directory in the order in which CouchDB reads them."""
+    return [path for path in _ini_entries(etc, kinds) if os.path.isfile(path)]
+
+
+def dangling_ini_links(etc):
+    # type: (str) -> List[str]
+    """Return the links to nothing that CouchDB takes for ini files, such as an editor's lock. They prevent its start."""
+    return [path for path in _ini_entries(etc, ("default", "local")) if not os.path.exists(path)]
+
+
+def _ini_entries(etc, kinds):
+    # type: (str, Iterable[str]) -> List[str]
     paths = []  # type: List[str]
     for kind in kinds:
-        for pattern in ("{0}.ini", "{0}.d/*.ini"):
-            paths += sorted(glob.glob(os.path.join(etc, pattern.format(kind))))
+        paths += glob.glob(os.path.join(etc, kind + ".ini"))
+        # Erlang's wildcard also matches names that begin with a dot.
+        directory = os.path.join(etc, kind + ".d")
+        paths += sorted(glob.glob(directory + "/*.ini") + glob.glob(directory + "/.*.ini"))
     return paths
 
 

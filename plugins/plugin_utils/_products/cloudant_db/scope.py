@@ -240,7 +240,9 @@ class CloudantDb(ProductScope):
         files = self.config["files"]
         host_path = self.fleet.layout.host_path
         self.local_address = listens_at(files)
-        self.start_needs = needs_of(files, self.server_etc_dir, host_path)
+        needs = needs_of(files, self.server_etc_dir, host_path)
+        needs["read"] += self.config.get("dangling_links", [])
+        self.start_needs = needs
         self.log_file = host_path(setting(files, "log", "file") or "")
         data_dirs = [path for path in self.start_needs["write"] if path != self.log_file]
         # The last ini file, in local.d, gets the uuid and the secret.

@@ -35,6 +35,18 @@ def test_files_come_in_the_order_in_which_couchdb_reads_them(tmp_path):
     assert found["vm_args"] == "of vm.args"
 
 
+def test_hidden_files_are_read_and_dangling_links_are_listed(tmp_path):
+    directory = tmp_path / "local.d"
+    directory.mkdir()
+    (directory / ".hidden.ini").write_text(u"[a]")
+    dangling = [directory / ".#a.ini", directory / "b.ini"]
+    for link in dangling + [tmp_path / ".#local.ini"]:
+        link.symlink_to("ann@db1.4711")
+    found = cloudant_config_info.info(str(tmp_path))
+    assert [file["path"] for file in found["files"]] == [str(directory / ".hidden.ini")]
+    assert found["dangling_links"] == [str(link) for link in dangling]
+
+
 def test_invalid_utf_8_is_tolerated(tmp_path):
     (tmp_path / "local.ini").write_bytes(b"[admins]\n; caf\xe9\na = b\n")
     found = cloudant_config_info.info(str(tmp_path))
