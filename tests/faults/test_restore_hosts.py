@@ -124,6 +124,27 @@ def test_influxdb_on_several_disks_and_a_backup_disk_that_is_too_small(fleet):
     assert not one.sh(NODE, LEFTOVERS)
 
 
+def test_a_database_on_a_disk_of_its_own_returns_to_its_snapshot_and_to_its_backup(fleet):
+    one = fleet("--data", "none", fleet_backup_dir="/mnt/backups")
+    one.sh(NODE, f"curl -sf localhost:8086/query -d 'q=CREATE DATABASE d' && {WRITE} && systemctl stop influxdb")
+    for path in ("/var/lib/influxdb/data/d", "/var/lib/influxdb/wal/d"):
+        give_disk(one, NODE, path, "1g")
+    one.sh(NODE, "systemctl start influxdb && cd /etc/influxdb && ln -s gone .#influxdb.conf && mkfifo pipe")
+    back_up(one, NODE)
+    run = one.run()
+    assert run.code == 0, run.text
+
+    for way_back in (
+        {"playbook": "rollback", "fleet_hosts": "influxdb", "influxdb_rollback_data": "snapshot"},
+        ACCEPTED,
+    ):
+        one.sh(NODE, WRITE)
+        run = one.run(**way_back)
+        assert (run.code, points(one)) == (0, 1), run.text
+        one.sh(NODE, "mountpoint /var/lib/influxdb/data/d && cd /etc/influxdb && test -L .#influxdb.conf -a -p pipe")
+    assert one.sh(NODE, "find /var/lib/influxdb/wal.dbfleet-newer-1/d -name '*.wal' -size +0")
+
+
 def test_couchdb_on_a_disk_of_its_own(fleet):
     one = fleet("--product", "couchdb", kind=Cluster, fleet_backup_dir="/mnt/backups")
     one.sh("db1", "systemctl stop couchdb")

@@ -9,7 +9,7 @@ then renamed. The copy, mirror or removal of a directory is not atomic, and reac
 
 Whatever changes files here goes through links.py, so that a service's user cannot redirect root with a symbolic link.
 Only replacing() and discard_new() take a path as it is. Copies keep owners, modes and times, but neither extended
-attributes nor hard links, and skip sockets, pipes and devices.
+attributes nor hard links, and skip sockets, pipes and devices. A mirror leaves those where they are.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -166,10 +166,22 @@ def write_file(stream, dest, owner, mtime=None):
                 os.utime(written, (mtime, mtime))
 
 
+def replace_with_link(dest, target, uid, gid):
+    # type: (str, str, int, int) -> None
+    """Atomically make dest a symbolic link, in place of any file or link."""
+    with links.inside(dest) as safe:
+        _discard(safe + NEW)
+        os.symlink(target, safe + NEW)
+        os.lchown(safe + NEW, uid, gid)
+        os.rename(safe + NEW, safe)
+
+
 def discard_new(dest):
     # type: (str) -> None
     """Remove the temporary file of an interrupted replace_file()."""
-    _discard(os.path.realpath(dest) + NEW)
+    partial = os.path.realpath(dest) + NEW
+    if os.path.lexists(partial):  # a link can lead to a path that is not valid
+        _discard(partial)
 
 
 def remove_file(dest):
@@ -288,7 +300,8 @@ def _mirror_directory(source, target, settled, info):
     with links.held(source, follow=False) as origin, links.held(target, follow=False) as copy:
         wanted = set(os.listdir(origin))
         for name in set(os.listdir(copy)) - wanted:
-            _remove(os.path.join(copy, name))
+            if not is_special(os.path.join(copy, name)):
+                _remove(os.path.join(copy, name))
         for name in sorted(wanted):
             _mirror(os.path.join(origin, name), os.path.join(copy, name), settled)
         _copy_metadata(copy, info)
@@ -313,6 +326,14 @@ def is_directory(path):
     # type: (str) -> bool
     """Return whether a path is a directory itself, and not a link to one."""
     return os.path.isdir(path) and not os.path.islink(path)
+
+
+def is_special(path):
+    # type: (str) -> bool
+    """Return whether a path is itself a socket, a pipe or a device, which no copy has."""
+    if os.path.islink(path) or not os.path.exists(path):
+        return False
+    return not os.path.isfile(path) and not os.path.isdir(path)
 
 
 def remove_entry(path):
@@ -374,7 +395,7 @@ def size_of(path):
 def sync_tree(path):
     # type: (str) -> None
     """Flush everything below path to disk."""
-    if os.path.islink(path):
+    if os.path.islink(path) or is_special(path):  # opening a pipe would wait for its writer
         return
     if os.path.isdir(path):
         for name in os.listdir(path):

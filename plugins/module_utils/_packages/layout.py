@@ -165,10 +165,7 @@ def _recreate_link(path, entry, was_diverted):
     links.make_dirs(directory, 0o755)
     with links.inside(path) as safe:
         _make_way(safe, was_diverted)
-        files.remove_file(path + files.NEW)
-        os.symlink(entry["target"], safe + files.NEW)
-        os.lchown(safe + files.NEW, entry["uid"], entry["gid"])
-        os.rename(safe + files.NEW, safe)
+    files.replace_with_link(path, entry["target"], entry["uid"], entry["gid"])
     files.sync_path(directory)
 
 

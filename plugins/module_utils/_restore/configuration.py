@@ -6,7 +6,8 @@
 
 The current files are first saved in STATE_DIR/configuration.dbfleet-newer-N, under their own paths. Package scripts both
 read and rewrite configuration, so it is placed before an installation and again after it. A supporting file that exists
-keeps its current content, unless it defines the service. Data within a configuration directory is left alone.
+keeps its current content, unless it defines the service. Data within a configuration directory is left alone,
+and so are sockets and pipes.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -113,7 +114,8 @@ class Configuration(object):
             for name in sorted(set(list_dir(source) + list_dir(target))):
                 self._mirror(os.path.join(path, name), origin, destination)
         elif not os.path.lexists(source):
-            files.remove_entry(target)
+            if not files.is_special(target):
+                files.remove_entry(target)
         elif files.tree_listing(source) != files.tree_listing(target):
             links.make_dirs(os.path.dirname(target), 0o755)
             files.mirror_entry(source, target)

@@ -24,7 +24,7 @@ import os
 import shutil
 
 from .._errors import FleetError
-from .._host import files
+from .._host import files, links
 from .._host.store import make_dir, read_json, write_json
 from .._packages.package_manager import LEFT_BESIDE
 from .keep_copy import KeepCopy, plan_entries
@@ -149,9 +149,10 @@ class Backup(object):
         """Copy a file to files/NAME, and return its entry.
 
         An entry has dest and existed. If the file existed, it also has copy, sha256, uid, gid, mode and mtime.
+        Only a regular file counts, or a link to one. Any other link has its target as link, with uid and gid.
         """
-        if not os.path.exists(dest):
-            return {"dest": dest, "existed": False}
+        if not os.path.isfile(dest):
+            return _entry_without_file(dest)
         copy = os.path.join(FILES, name)
         shutil.copyfile(dest, self._path(copy))
         os.chmod(self._path(copy), 0o600)
@@ -265,15 +266,28 @@ class Backup(object):
         """Restore the files that differ from their entries, and return them. One that did not exist is removed."""
         for entry in entries:
             files.discard_new(entry["dest"])
+        emptied = [entry["dest"] for entry in entries if self._was_placed_through_link(entry)]
+        for dest in emptied:
+            files.remove_file(links.resolve(dest))
         different = [entry for entry in entries if not _is_as_before(entry)]
         for entry in different:
             self.save_unknown(entry["dest"])
             if entry["existed"]:
                 copy = self._path(entry["copy"])
                 files.replace_file(copy, entry["dest"], entry["uid"], entry["gid"], entry["mode"], entry.get("mtime"))
+            elif "link" in entry:
+                files.replace_with_link(entry["dest"], entry["link"], entry["uid"], entry["gid"])
             else:
                 files.remove_file(entry["dest"])
-        return [entry["dest"] for entry in different]
+        return emptied + [entry["dest"] for entry in different]
+
+    def _was_placed_through_link(self, entry):
+        # type: (Dict[str, Any]) -> bool
+        """Return whether a link that led nowhere now leads to the file that the upgrade has placed."""
+        dest = entry["dest"]
+        if "link" not in entry or not os.path.islink(dest) or not os.path.isfile(dest):
+            return False
+        return files.digest_of(dest) == self.placed().get(dest)
 
     def save_unknown(self, dest):
         # type: (str) -> None
@@ -314,11 +328,22 @@ class Backup(object):
         return os.path.exists(self._path(SERVED))
 
 
+def _entry_without_file(dest):
+    # type: (str) -> Dict[str, Any]
+    entry = {"dest": dest, "existed": False}  # type: Dict[str, Any]
+    if os.path.islink(dest):
+        info = os.lstat(dest)
+        entry.update(link=os.readlink(dest), uid=info.st_uid, gid=info.st_gid)
+    return entry
+
+
 def _is_as_before(entry):
     # type: (Dict[str, Any]) -> bool
-    """Return whether a file has its saved content, owner and mode, or is still absent."""
+    """Return whether a file has its saved content, owner and mode, is still the same link, or is still no file."""
+    if "link" in entry and not files.is_directory(entry["dest"]):  # a directory in its place may hold data
+        return os.path.islink(entry["dest"]) and os.readlink(entry["dest"]) == entry["link"]
     if not entry["existed"]:
-        return not os.path.lexists(entry["dest"])
+        return not os.path.isfile(entry["dest"])
     if not os.path.exists(entry["dest"]):
         return False
     current = files.properties(entry["dest"])

@@ -203,13 +203,14 @@ def is_persistent(path):
 
 def _files_in(paths):
     # type: (List[str]) -> List[str]
-    """Return the paths, with each directory replaced by the files below it, except our temporary ones."""
+    """Return the paths, with each directory replaced by the files and links below it, except our temporary ones."""
     expanded = [path for path in paths if not os.path.isdir(path)]
     for path in paths:
-        for directory, _subdirectories, names in os.walk(path):
-            for name in names:
+        for directory, subdirectories, names in os.walk(path):
+            for name in subdirectories + names:
                 child = os.path.join(directory, name)
-                if os.path.isfile(child) and not child.endswith(files.NEW):
+                is_file_or_link = os.path.isfile(child) or os.path.islink(child)
+                if is_file_or_link and not child.endswith(files.NEW):
                     expanded.append(child)
     return expanded
 

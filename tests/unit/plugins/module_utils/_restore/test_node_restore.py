@@ -32,7 +32,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import (
     record,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.call import Call
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products import InfluxDB, Product
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products import CouchDB, InfluxDB, Product
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.start_bar import ScriptBar, UnitBar
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.interruption import (
     contents,
@@ -325,6 +325,28 @@ def test_it_is_repeated_only_after_a_stop(tmpdir):
 
 def test_the_downtime_counts_from_the_last_response(tmpdir):
     assert Server(tmpdir).restore()["downtime"] == 3
+
+
+def test_a_dangling_link_and_a_pipe_in_the_configuration_outlast_a_backup_and_its_restore(tmpdir):
+    server = Server(tmpdir)
+    server.boot = lambda: None
+    link, pipe = str(server.root / "etc/.#local.ini"), str(server.root / "etc/pipe")
+    os.symlink("ann@db1.4711", link)
+    os.mkfifo(pipe)
+    server.back_up("second")
+    os.unlink(link)
+    server.restore(name="second")
+    assert (os.readlink(link), os.path.exists(pipe)) == ("ann@db1.4711", True)
+
+
+def test_couchdb_is_restored_without_the_links_that_would_prevent_its_start(tmpdir):
+    tmpdir.ensure("local.d/a.ini")
+    for name in (".#local.ini", "local.d/.#a.ini"):
+        os.symlink("ann@db1.4711", str(tmpdir / name))
+    notes = []
+    CouchDB({"data": {}, "configuration": [str(tmpdir)]}, Anything(), "").configure_service(notes.append)
+    assert (os.listdir(str(tmpdir / "local.d")), tmpdir.join(".#local.ini").islink()) == (["a.ini"], True)
+    assert "local.d/.#a.ini" in notes[0]
 
 
 def test_everything_is_gone(tmpdir):

@@ -18,6 +18,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import Systemd, Sysv
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import downtime as outage
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import runtime
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._swap import test_forward as swaps
 
 host = swaps.host
@@ -46,6 +48,52 @@ def test_a_preserved_directory_that_the_other_package_lacks_comes_back(host, tmp
     host.install = lambda path: (tmpdir.join("site/local.d").remove(), install(path))
     assert swaps.swap(host, preserve=[host.path("site/local.d")])["outcome"] == "swapped"
     assert (os.listdir(host.path("site/local.d")), swaps.mode_of(host.path("site/local.d"))) == (["README"], 0o750)
+
+
+LINKS = {".#local.ini": "ann@db1.4711", "loop": "loop", "invalid": "/dev/null/x", "masked": "/dev/null"}
+
+
+@pytest.mark.parametrize("is_named", [True, False], ids=["named", "in a preserved directory"])
+@pytest.mark.parametrize("is_removed", [False, True], ids=["left alone", "removed by a script"])
+def test_links_that_lead_to_no_file_and_pipes_are_preserved(host, tmpdir, is_named, is_removed):
+    site = tmpdir.mkdir("site")
+    for name, target in LINKS.items():
+        os.symlink(target, str(site / name))
+    os.mkfifo(str(site / "pipe"))
+    install = host.install
+
+    def remove_links(path):
+        install(path)
+        for name in LINKS:
+            os.unlink(str(site / name))
+
+    if is_removed:
+        host.install = remove_links
+    preserve = [str(path) for path in site.listdir()] if is_named else [str(site)]
+    for state in ("swapped", "restored"):
+        assert swaps.swap(host, preserve=preserve, state=state)["outcome"] == state
+        assert sorted(os.listdir(str(site))) == sorted(list(LINKS) + ["pipe"])
+        assert {name: os.readlink(str(site / name)) for name in LINKS} == LINKS
+
+
+def test_a_link_stays_with_the_target_that_a_package_brings(host, tmpdir):
+    link = tmpdir.mkdir("site") / "cert.pem"
+    link.mksymlinkto(tmpdir / "brought.pem")
+    install = host.install
+    host.install = lambda path: (tmpdir.join("brought.pem").write("new"), install(path))
+    assert swaps.swap(host, preserve=[host.path("site")])["outcome"] == "swapped"
+    assert (link.islink(), link.read()) == (True, "new")
+
+
+def test_a_file_that_was_placed_through_a_dangling_link_goes_and_the_link_stays(tmpdir):
+    link = tmpdir / "config.toml"
+    link.mksymlinkto(tmpdir / "managed.toml")
+    backup = Backup(str(tmpdir.mkdir("swap")))
+    backup.take([str(link)], [], {"service": []})
+    link.write("placed")
+    backup.mark_placed({str(link): files.digest_of(str(link))})
+    assert backup.restore_files() == [str(link)]
+    assert (link.islink(), link.exists()) == (True, False)
 
 
 @pytest.mark.parametrize("state", ["swapped", "restored"])
