@@ -107,7 +107,7 @@ class Place(object):
         if not is_below(path, self.source):
             return ""
         live = self.live + path[len(self.source) :]
-        if any(is_below(live, spared) for spared in self.spared):
+        if self._is_spared(live):
             return ""
         return live
 
@@ -125,8 +125,11 @@ class Place(object):
     def mount_points(self):
         # type: () -> List[str]
         """Return the mount points at or below the live path, except spared ones."""
-        below = [point for point in mount_table() if is_below(point, self.live)]
-        return sorted(point for point in below if not any(is_below(point, spared) for spared in self.spared))
+        return sorted(point for point in mount_table() if is_below(point, self.live) and not self._is_spared(point))
+
+    def _is_spared(self, live):
+        # type: (str) -> bool
+        return any(is_below(live, spared) for spared in self.spared)
 
     def disks(self):
         # type: () -> List[str]

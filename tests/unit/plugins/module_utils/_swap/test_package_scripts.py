@@ -13,12 +13,12 @@ import threading
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import Systemd, Sysv
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import downtime as outage
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import runtime
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._swap import test_forward as swaps
 
