@@ -68,4 +68,7 @@ def _cause(session: Result) -> str:
         lines = [line.strip() for line in session[stream].splitlines()]
         messages = [line[:SHOWN_WIDTH] for line in lines if line and not SSH_NOTICE.match(line)]
         shown += messages[-SHOWN_LINES:]
-    return "; ".join(shown) or f"exit code {session['rc']}"
+    if shown:
+        return "; ".join(shown)
+    # Ansible drops the refusal of sudo, because it repeats the command and so the mark of a success.
+    return f"exit code {session['rc']} without a message, as when sudo does not allow the user to run a shell"
