@@ -12,16 +12,16 @@ export PYTEST_ADDOPTS ?=
 # The phases of each tier, in order. "b:a" runs b only if a passed; "b+c,d" runs b in parallel with c and then d.
 # The integration tests mostly wait, so they never run alone.
 TEST_PHASES := lab-probe lab-setup lint-quick,units+integration-basic:lab-setup,molecule-basic:lab-probe
-CI_PHASES := lab+lint-slow,docs-lint+sanity,package units-oldest,molecule-rest:lab+integration-rest:lab,smoke:lab
+CI_PHASES := lab+lint-slow,docs-lint+sanity,package units-oldest,molecule-rest:lab+integration-rest:lab,smoke:lab,replays:lab
 EXTRA_PHASES := units-extra+integration-extra:lab,sanity-extra+sample:lab
 # Without sanity and smoke, which are parts of sanity-extra and sample.
-ALL_PHASES := $(TEST_PHASES) lab+lint-slow+docs-lint,package molecule-rest:lab+integration-rest:lab,units-oldest $(EXTRA_PHASES)
+ALL_PHASES := $(TEST_PHASES) lab+lint-slow+docs-lint,package molecule-rest:lab+integration-rest:lab,units-oldest,replays:lab $(EXTRA_PHASES)
 BASIC_SCENARIO := influxdb_metastore
 SCENARIOS := $(patsubst molecule/%/molecule.yml,%,$(wildcard molecule/*/molecule.yml))
 
 .PHONY: help test lint docs-lint units integration sanity package lab molecule sample faults real differential bench demo format clean
 .PHONY: check dev units-fast docs record-release download download-cluster real-cluster container-faults container-images
-.PHONY: test-all test-extra integration-extra units-extra sanity-extra smoke test-ci lint-quick lint-slow units-oldest
+.PHONY: test-all test-extra integration-extra units-extra sanity-extra smoke replays test-ci lint-quick lint-slow units-oldest
 .PHONY: integration-basic integration-rest molecule-basic molecule-rest lab-probe lab-setup
 
 help: ## list the targets
@@ -119,6 +119,11 @@ molecule-rest: lab
 
 smoke: lab ## the basic faults, and a slice of the others that changes with the commit (SLICE=COMMIT)
 	@tests/faults/run -m sample --slice "$(or $(SLICE),$(shell git -c 'safe.directory=*' rev-parse HEAD))"
+
+# A replay starts at its phase, and the swap of InfluxDB is the second task there.
+replays: lab ## upgrades and rollbacks of InfluxDB and CouchDB whose nodes are set aside every few tasks
+	@DBFLEET_REPLAY_EVERY=2 tests/faults/run test_replays.py -k influxdb
+	@DBFLEET_REPLAY_EVERY=3 tests/faults/run test_replays.py -k couchdb
 
 sample: lab ## one fault of each kind on real nodes
 	@tests/faults/run --numprocesses 2 -m sample

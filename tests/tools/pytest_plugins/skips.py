@@ -21,6 +21,7 @@ DOES_NOT_APPLY = [
     r"a Python this old cannot load authorities .*",
     r"1\.12\.4 truncates the points that it sends over UDP",
     r"recorded with the lab's own packages",
+    r"only for make replays",
 ]
 """The test has no meaning for this host or version."""
 OPTIONAL = [
