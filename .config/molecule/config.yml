@@ -20,6 +20,9 @@ ansible:
       ssh_args: -o ControlMaster=auto -o ControlPersist=2s -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR
 verifier:
   name: testinfra
+  env:
+    # testinfra does not template the inventory's ansible_user, and prefers this.
+    ANSIBLE_REMOTE_USER: root
   options:
     hosts: ansible://influxdb
 scenario:

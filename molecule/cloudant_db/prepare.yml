@@ -2,6 +2,7 @@
 - name: Prepare
   hosts: cloudant_db
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Add custom settings
       ansible.builtin.lineinfile:
@@ -52,6 +53,7 @@
 - name: Generate load during the upgrade
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Start the clients
       ansible.builtin.include_tasks: ../shared/tasks/start_clients.yml

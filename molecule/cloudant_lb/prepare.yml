@@ -2,6 +2,7 @@
 - name: Run in check mode
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Run the playbook with --check
       ansible.builtin.command:
@@ -25,6 +26,7 @@
 - name: Verify that check mode changed nothing
   hosts: cloudant_lb
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Fail if the state directory exists
       ansible.builtin.stat:
@@ -35,6 +37,7 @@
 - name: Send requests to the virtual address
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Start the client
       ansible.builtin.include_tasks: ../shared/tasks/start_clients.yml

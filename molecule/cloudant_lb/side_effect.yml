@@ -2,6 +2,7 @@
 - name: Stop the load
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Stop the client
       ansible.builtin.include_tasks: ../shared/tasks/end_clients.yml
@@ -15,6 +16,7 @@
 - name: Record the state before the second run
   hosts: cloudant_lb
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: List files and processes
       ansible.builtin.script: ../shared/effects.sh

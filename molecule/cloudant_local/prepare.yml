@@ -2,6 +2,7 @@
 - name: Prepare the database nodes
   hosts: cloudant_db
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Add custom settings
       ansible.builtin.lineinfile:
@@ -55,6 +56,7 @@
 - name: Prepare the load balancers
   hosts: cloudant_lb
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Add a custom setting
       ansible.builtin.replace:

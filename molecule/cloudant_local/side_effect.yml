@@ -3,6 +3,7 @@
 - name: Record the state before the second run
   hosts: cloudant_db:cloudant_lb
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: List files and processes
       ansible.builtin.script: ../shared/effects.sh

@@ -3,6 +3,7 @@
 - name: Redirect the clients
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   vars:
     orders: "{{ molecule_ephemeral_directory }}/clients-go-on"
   tasks:

@@ -2,6 +2,7 @@
 - name: Prepare
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   vars:
     clusters:
       old: "{{ hostvars['db1'].ansible_host }}"

@@ -2,6 +2,7 @@
 - name: Stop the load
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Stop the clients
       ansible.builtin.include_tasks: ../shared/tasks/end_clients.yml

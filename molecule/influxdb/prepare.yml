@@ -2,6 +2,7 @@
 - name: Prepare
   hosts: influxdb
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Add the fixture, with its awkward names and a subscription, to the production data
       ansible.builtin.command:
@@ -55,6 +56,7 @@
 - name: Run in check mode
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Run the playbook with --check
       ansible.builtin.command:
@@ -88,6 +90,7 @@
 - name: Verify that check mode changed nothing
   hosts: influxdb
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: List files and processes again
       ansible.builtin.script: ../shared/effects.sh
@@ -103,6 +106,7 @@
 - name: Change the data during the upgrade
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Start the clients
       ansible.builtin.import_tasks: ../shared/tasks/start_clients.yml

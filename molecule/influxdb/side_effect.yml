@@ -2,6 +2,7 @@
 - name: Stop changing the data
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Stop the clients
       ansible.builtin.import_tasks: ../shared/tasks/end_clients.yml
@@ -10,6 +11,7 @@
 - name: Record the state before the second run
   hosts: influxdb
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: List files and processes
       ansible.builtin.script: ../shared/effects.sh

@@ -2,6 +2,7 @@
 - name: Prepare
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Save the metadata of the 2.x node for the verifier
       ansible.builtin.command:

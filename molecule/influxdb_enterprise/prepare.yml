@@ -2,6 +2,7 @@
 - name: Prepare
   hosts: data*
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Read the data node's data
       ansible.builtin.command:
@@ -20,6 +21,7 @@
 - name: Generate writes during the upgrade
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Start the clients
       ansible.builtin.include_tasks: ../shared/tasks/start_clients.yml

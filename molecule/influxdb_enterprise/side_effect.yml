@@ -2,6 +2,7 @@
 - name: Stop the writes
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Stop the clients
       ansible.builtin.include_tasks: ../shared/tasks/end_clients.yml
@@ -9,6 +10,7 @@
 - name: Remove a shard replica from a data node
   hosts: meta1
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   vars:
     meta_nodes: [{host: "{{ hostvars.meta1.ansible_host }}"}, {host: "{{ hostvars.meta2.ansible_host }}"}, {host: "{{ hostvars.meta3.ansible_host }}"}]
   tasks:
@@ -35,6 +37,7 @@
 - name: Verify that the replica was restored
   hosts: meta1
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Fail unless one shard was copied
       ansible.builtin.assert:
@@ -47,6 +50,7 @@
 - name: Record the state before the second run
   hosts: influxdb_enterprise
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: List files and processes
       ansible.builtin.script: ../shared/effects.sh

@@ -2,6 +2,7 @@
 - name: Prepare
   hosts: influxdb_legacy
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Create an administrator, unless already created through the cluster's other node
       ansible.builtin.uri:
@@ -52,6 +53,7 @@
 - name: Generate writes and scan for password leaks
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Start the clients
       ansible.builtin.include_tasks: ../shared/tasks/start_clients.yml

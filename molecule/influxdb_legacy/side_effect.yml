@@ -2,6 +2,7 @@
 - name: Stop the writes
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   vars:
     report: "{{ hostvars[groups['influxdb_legacy'][0]].fleet_report_dir }}"
   tasks:
@@ -18,6 +19,7 @@
 - name: Record the state before the second run
   hosts: influxdb_legacy
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: List files and processes
       ansible.builtin.script: ../shared/effects.sh

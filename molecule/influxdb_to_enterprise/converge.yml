@@ -5,6 +5,7 @@
 - name: Enable dual writes
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Keep the report of the first run
       ansible.builtin.copy:
@@ -27,6 +28,7 @@
 - name: Switch the client to the cluster
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Change the client's destinations
       ansible.builtin.copy:

@@ -3,10 +3,11 @@
 - name: Prepare the join
   hosts: influxdb:influxdb_enterprise
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
-    - name: Add the names of the other fleet
+    - name: Add the names of both fleets
       ansible.builtin.raw: >-
-        {% for host in groups['influxdb_enterprise' if inventory_hostname == 'old1' else 'influxdb'] %}
+        {% for host in ansible_play_hosts_all %}
         echo {{ hostvars[host].ansible_host }} {{ host }} >> /etc/hosts;
         {% endfor %}
       changed_when: true
@@ -30,6 +31,7 @@
 - name: Verify the join
   hosts: influxdb
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Require that the new data node returns the server's points
       ansible.builtin.command:
@@ -53,6 +55,7 @@
 - name: Reset for the copy
   hosts: influxdb
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Drop the imported databases and users
       ansible.builtin.uri:

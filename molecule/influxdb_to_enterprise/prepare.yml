@@ -2,6 +2,7 @@
 - name: Prepare
   hosts: influxdb
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Read the server's data
       ansible.builtin.command:
@@ -29,6 +30,7 @@
 - name: Generate writes
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Start the client
       ansible.builtin.include_tasks: ../shared/tasks/start_clients.yml

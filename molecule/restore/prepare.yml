@@ -2,6 +2,7 @@
 - name: Prepare
   hosts: influxdb
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Create the directory for backups
       ansible.builtin.file:
@@ -27,6 +28,7 @@
 - name: Write and delete during the backup
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Start the clients
       ansible.builtin.import_tasks: ../shared/tasks/start_clients.yml
@@ -41,6 +43,7 @@
 - name: Lose the server
   hosts: influxdb
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Stop it
       ansible.builtin.systemd_service:

@@ -2,6 +2,7 @@
 - name: Create
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   vars:
     lab: "{{ lookup('ansible.builtin.env', 'DBFLEET_LAB') }}"
     inventory: "{{ lookup('ansible.builtin.env', 'MOLECULE_EPHEMERAL_DIRECTORY') }}/inventory"

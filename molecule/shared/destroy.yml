@@ -2,6 +2,7 @@
 - name: Destroy
   hosts: localhost
   gather_facts: false
+  vars_files: [../shared/root_login.yml]
   tasks:
     - name: Remove the fleets
       ansible.builtin.command:

@@ -11,6 +11,7 @@ import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 from functools import cache
+from itertools import pairwise
 from pathlib import Path
 from typing import Any, ClassVar
 
@@ -27,6 +28,7 @@ from runs import Run, launch  # noqa: E402
 
 from dbfleet_lab.cache import Cache  # noqa: E402
 from dbfleet_lab.clients.influxdb_load import BUSY_TIMEOUT, Prober, Writer  # noqa: E402
+from dbfleet_lab.containers import logins, unrelated_hosts  # noqa: E402
 from dbfleet_lab.containers.node import container_name  # noqa: E402
 from dbfleet_lab.containers.podman import Podman  # noqa: E402
 from dbfleet_lab.shell import PATIENCE, wait_until  # noqa: E402
@@ -37,6 +39,8 @@ CORE = os.environ.get("CORE", "2.16")
 """The controller's ansible-core. Defaults to the oldest, because Molecule uses a later one."""
 WORKER = os.environ.get("PYTEST_XDIST_WORKER", "alone")
 """The xdist worker's id, which keeps fleet and directory names unique."""
+ON_ALL_HOSTS = ("rollback", "recover", "status", "backup", "cleanup", "fleet")
+"""The playbooks that select the whole inventory by default."""
 
 
 def succeed(command: list[str]) -> str:
@@ -72,6 +76,16 @@ def installation(core: str) -> user.Installation:
     return replace(there, settings={**there.settings, **common.packed_once(there.folder)})
 
 
+def own_hosts(*inventories: Path) -> dict[str, dict[str, Any]]:
+    """Return the lab's nodes with their variables, without the other team's hosts and localhost."""
+    hosts = {}
+    for file in inventories:
+        for name, group in yaml.safe_load(file.read_text(encoding="utf-8")).items():
+            if name not in ("all", unrelated_hosts.GROUP):
+                hosts.update({host: variables for host, variables in group["hosts"].items() if variables})
+    return hosts
+
+
 @dataclass
 class Fleet:
     """Lab nodes and the playbook runs on them."""
@@ -94,6 +108,13 @@ class Fleet:
     @property
     def hosts(self) -> dict[str, dict[str, Any]]:
         return yaml.safe_load(self.inventory.read_text(encoding="utf-8"))[self.playbook]["hosts"]
+
+    def portable(self, node: str) -> dict[str, Any]:
+        """Return a node's variables with its login written out, for use under another name or in another inventory."""
+        variables = self.hosts[node]
+        if "lab_login" not in variables:
+            return variables
+        return {**variables, "ansible_user": variables["lab_login"], "ansible_become_password": logins.password(node)}
 
     def as_kind(self, kind: type[Fleet], **variables: Any) -> Fleet:
         """Return the same nodes for the runs of a product that --beside has added."""
@@ -120,12 +141,28 @@ class Fleet:
             **self.variables,
             **extra,
         }
+        if selection := self._selection(playbook, options, settings):
+            settings["fleet_hosts"] = selection
         output = self.folder / f"output-{self.count}.txt"
         there = installation(self.core)
         command = there.command(playbook or self.playbook, self.inventory, settings, *options)
         self.latest = launch(there, command, output, reports)
         self.latest.patience = self.patience
         return self.latest
+
+    def _selection(self, playbook: str, options: tuple[str, ...], settings: dict[str, Any]) -> str:
+        """Return the lab's nodes if the run would otherwise select every host of a shared inventory.
+
+        A group's name would also choose the product, which the playbook has to find out.
+        """
+        has_selection = "--limit" in options or any("fleet_hosts=" in option for option in options)
+        default = "all" if playbook in ON_ALL_HOSTS and not has_selection else ""
+        if settings.get("fleet_hosts", default) != "all":
+            return ""
+        if unrelated_hosts.GROUP not in yaml.safe_load(self.inventory.read_text(encoding="utf-8")):
+            return ""
+        others = [Path(file) for option, file in pairwise(options) if option == "-i"]
+        return ",".join(own_hosts(self.inventory, *others))
 
     def run(self, *options: str, playbook: str = "", **extra: Any) -> Run:
         return self.start(*options, playbook=playbook, **extra).wait()
@@ -158,7 +195,7 @@ class Fleet:
         seen = self.sh(
             node,
             "find /etc /usr /opt /var/lib/dpkg /var/lib/dbfleet /root /home -xdev"
-            " -not -path '/root/.ansible*' -printf '%p %T@ %s %m %u\\n' 2>/dev/null | sort;"
+            " -not -path '*/.ansible*' -printf '%p %T@ %s %m %u\\n' 2>/dev/null | sort;"
             f" dpkg-query -W 2>/dev/null || rpm -qa; {self.processes}; ls /tmp /var/tmp",
         )
         return set(seen.splitlines())

@@ -205,7 +205,7 @@ class Cluster(Fleet):
 
 @pytest.fixture(scope="module")
 def cluster(lasting_fleet):
-    one = lasting_fleet("--version", "none", "--nodes", "3", kind=Cluster)
+    one = lasting_fleet("--version", "none", "--nodes", "3", "--tidy", kind=Cluster)
     one.provision()
     return one
 

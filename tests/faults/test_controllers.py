@@ -18,9 +18,9 @@ from dbfleet_lab.shell import PATIENCE
 
 STREAM = '"$0" transmit job -p site.yml --ident job "$@" | "$0" worker --private-data-dir worker | "$0" process results'
 SITE = [
-    {"hosts": "all", "gather_facts": False, "tasks": [{"name": "Before", "debug": {"msg": "before"}}]},
+    {"hosts": "influxdb", "gather_facts": False, "tasks": [{"name": "Before", "debug": {"msg": "before"}}]},
     {"import_playbook": "dbfleet.upgrade.influxdb", "when": "upgrades | bool"},
-    {"hosts": "all", "gather_facts": False, "tasks": [{"name": "After", "debug": {"msg": "after"}}]},
+    {"hosts": "influxdb", "gather_facts": False, "tasks": [{"name": "After", "debug": {"msg": "after"}}]},
 ]
 
 
@@ -81,7 +81,7 @@ def test_slices_are_planned_upgraded_and_merged_through_artifacts(fleet):
 def sliced(nodes, host):
     """Return an inventory with one host, named by its address, as job slicing leaves it."""
     whole = yaml.safe_load(nodes.inventory.read_text())
-    variables = {**whole.get("all", {}).get("vars", {}), **whole["influxdb"].get("vars", {}), **nodes.hosts[host]}
+    variables = {**whole.get("all", {}).get("vars", {}), **whole["influxdb"].get("vars", {}), **nodes.portable(host)}
     address = variables.pop("ansible_host")
     variables["fleet_cluster_members"] = [nodes.address(name) for name in nodes.hosts]
     return {"all": {"vars": variables}, "influxdb": {"hosts": {address: {}}}}

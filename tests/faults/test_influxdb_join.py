@@ -54,6 +54,7 @@ def prepare(server: Server, kind: str = "deb") -> str:
 
 def add_names(server: Server) -> None:
     assert server.cluster
+    server.sh("old1", f"echo {server.address('old1')} old1 >> /etc/hosts")
     for node in server.cluster.hosts:
         server.cluster.sh(node, f"echo {server.address('old1')} old1 >> /etc/hosts")
         server.sh("old1", f"echo {server.cluster.address(node)} {node} >> /etc/hosts")

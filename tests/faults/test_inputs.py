@@ -14,7 +14,7 @@ import zlib
 from dataclasses import replace
 
 import yaml
-from conftest import TESTS, installation, lab, packages, wait_for_workers
+from conftest import TESTS, installation, lab, own_hosts, packages, wait_for_workers
 from runs import launch, phrase
 from swaps import swap
 from test_influxdb_enterprise import Cluster
@@ -50,7 +50,7 @@ def saved_status(run):
 
 
 def status(fleet, *options):
-    return saved_status(succeed(fleet, "dbfleet.upgrade.status", *options))
+    return saved_status(succeed(fleet, "dbfleet.upgrade.status", *options, fleet_hosts=",".join(own_hosts(fleet.inventory))))
 
 
 def route(node):
@@ -130,7 +130,7 @@ def test_couchdb_newer_than_the_table(fleet, tmp_path):
 def test_status_of_healthy_stopped_and_unreachable_nodes(fleet):
     two = fleet("--nodes", "2", "--data", "none")
     inventory = yaml.safe_load(two.inventory.read_text())
-    inventory["influxdb"]["hosts"]["gone"] = {**two.hosts["influx1"], "ansible_port": 1}
+    inventory["influxdb"]["hosts"]["gone"] = {**two.portable("influx1"), "ansible_port": 1}
     two.inventory.write_text(yaml.safe_dump(inventory))
     two.sh("influx2", "systemctl stop influxdb")
     before = two.effects("influx1")

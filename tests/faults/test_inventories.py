@@ -39,7 +39,7 @@ def write_variables(fleet, name, text):
 
 
 def test_every_playbook_runs_on_its_group(fleet):
-    one = fleet("--data", "none", "--cluster", "alone")
+    one = fleet("--tidy", "--data", "none", "--cluster", "alone")
     one.sh("influx1", "mkdir /backup")
     share(one)
     limit = ("--limit", "influxdb")
@@ -58,7 +58,7 @@ def test_every_playbook_runs_on_its_group(fleet):
 
 
 def test_an_unreadable_member_of_a_cluster_is_a_finding_and_an_unrelated_host_is_not(fleet):
-    two = fleet("--product", "couchdb", "--nodes", "2", kind=Cluster)
+    two = fleet("--tidy", "--product", "couchdb", "--nodes", "2", kind=Cluster)
     share(two)
     write_variables(two, "host_vars/db2/vault.yml", VAULT)
     refused = two.run("--limit", "db1")

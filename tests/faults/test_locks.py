@@ -142,7 +142,7 @@ def test_a_run_leaves_the_nodes_alone_whose_locks_it_has_lost(runners, tmp_path)
 
 def test_a_lock_is_renewed_over_ssh_with_the_host_s_own_become_password(fleet, tmp_path):
     """The keeper is forked for a host that has neither SSH nor become, and ends while the playbook goes on."""
-    one = fleet("--nodes", "1", "--hardened", "077")
+    one = fleet("--nodes", "1", "--hardened", "077", "--untidy", "warnings")
     one.sh("influx1", "echo deploy:s3cr3t | chpasswd; sed -i 's/NOPASSWD: *//' /etc/sudoers.d/*")
     one.sh("influx1", "echo 'Defaults requiretty,timestamp_timeout=0' >> /etc/sudoers.d/lab")
     one.sh("influx1", "! su deploy -c 'sudo -n true'")

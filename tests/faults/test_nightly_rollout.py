@@ -41,6 +41,8 @@ class Pipeline:
         self.directory = directory
         self.count = 0
         self.groups = {one.playbook: yaml.safe_load(one.inventory.read_text())[one.playbook] for one in (influx, couch)}
+        for one in (influx, couch):
+            self.groups[one.playbook]["hosts"] = {node: one.portable(node) for node in one.hosts}
         self.groups["cloudant_db"].setdefault("vars", {})["fleet_package"] = couchdb.package(LAST)
         (directory / "rollout.yml").write_text(SETTINGS)
 

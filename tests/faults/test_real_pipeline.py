@@ -121,8 +121,8 @@ def merged_inventory(fleets):
     groups = {"influxdb": {"hosts": {}, "vars": influx}, "cloudant_db": {"hosts": {}, "vars": couch}}
     for one in fleets:
         group = yaml.safe_load(one.inventory.read_text())[one.playbook]
-        for node, variables in group["hosts"].items():
-            groups[one.playbook]["hosts"][node] = {**group["vars"], **variables}
+        for node in one.hosts:
+            groups[one.playbook]["hosts"][node] = {**group["vars"], **one.portable(node)}
     return groups
 
 

@@ -52,7 +52,7 @@ def test_one_machine_under_two_names(node: Fleet, tmp_path: Path) -> None:
     """Both hosts would hold the run's lock and change the machine concurrently."""
     [host] = node.hosts
     inventory = yaml.safe_load(node.inventory.read_text(encoding="utf-8"))
-    inventory[node.playbook]["hosts"]["alias"] = node.hosts[host]
+    inventory[node.playbook]["hosts"]["alias"] = node.portable(host)
     (tmp_path / "inventory.yml").write_text(yaml.safe_dump(inventory), encoding="utf-8")
     before = node.effects(host)
     run = replace(node, inventory=tmp_path / "inventory.yml", folder=tmp_path).run()

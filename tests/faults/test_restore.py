@@ -70,7 +70,7 @@ def test_a_refused_restore_changes_no_member(fleet: Start) -> None:
 
     assert "--limit" in one.run(playbook="restore").error_of("restore.begin")
     assert causes(one.run("--limit", "db1,db2", **ACCEPTED)) == ["member-missing"] * 2
-    assert causes(run_with_host(one, "db4", one.hosts["db3"])) == ["member-unknown"] * 3
+    assert causes(run_with_host(one, "db4", one.portable("db3"))) == ["member-unknown"] * 3
     assert causes(run_with_host(one, "db3", {**one.hosts["db3"], "ansible_port": 1})) == [INCOMPLETE, INCOMPLETE, None]
     blocked = one.run(**RESTORE)
     assert causes(blocked) == ["restore-replaces"] * 3

@@ -29,7 +29,12 @@ def back_up(one, node):
 
 def restore(one, state="started", code=0):
     options = {"state": state, "directory": "/mnt/backups", "host": "{{ inventory_hostname }}"}
-    play = {"hosts": "all", "gather_facts": False, "tasks": [{"dbfleet.upgrade.node_restore": options}]}
+    play = {
+        "hosts": one.playbook,
+        "become": True,
+        "gather_facts": False,
+        "tasks": [{"dbfleet.upgrade.node_restore": options}],
+    }
     playbook = one.folder / "restore.yml"
     playbook.write_text(json.dumps([play]))
     run = one.run(playbook=str(playbook))

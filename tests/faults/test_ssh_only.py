@@ -15,7 +15,7 @@ import test_influxdb_enterprise as enterprise
 import test_influxdb_legacy as legacy
 import test_new_cluster as new_cluster
 import yaml
-from conftest import installation
+from conftest import installation, own_hosts
 from runs import phrase
 
 from dbfleet_lab.datasets.couch_fixture import ADMIN
@@ -34,7 +34,7 @@ def inventory(one):
 @contextmanager
 def only_ssh(one, port):
     """Make the nodes drop every packet to the controller that is not from port 22."""
-    hosts = {name: host for group in inventory(one).values() for name, host in group["hosts"].items() if host}
+    hosts = own_hosts(one.inventory)
     rules = (
         "set -e; controller=$(ip route show default | cut -d' ' -f3);"
         " ip rule {0} pref 1 to $controller ipproto tcp sport 23-65534 blackhole"

@@ -86,7 +86,7 @@ def demo() -> bool:
     say("Install podman, Go and Debian's InfluxDB source, if missing")
     common.run(LAB, "setup")
     say(f"Start {NODES} nodes with Debian's InfluxDB 1.6.7 stamped as {OLD} (the first build takes a few minutes)")
-    common.run(LAB, "up", FLEET, "--nodes", str(NODES), "--version", OLD, "--inventory", inventory)
+    common.run(LAB, "up", FLEET, "--tidy", "--nodes", str(NODES), "--version", OLD, "--inventory", inventory)
     say("Build and install the collection")
     installation = user.install("2.19", FLEET)
     say(f"Upgrade to {NEW}")

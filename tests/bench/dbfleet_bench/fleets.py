@@ -187,7 +187,7 @@ def fleet(bench: Bench, kind: type[Kind], nodes: int, label: str, release: str) 
     """Run a fleet for the duration of the block, replacing any previous one."""
     inventory = bench.folder / f"inventory-{kind.name}.yml"
     wanted = ["--product", kind.product, "--nodes", str(nodes), "--version", release, *kind.releases[release]]
-    lab("up", kind.name, *wanted, "--inventory", str(inventory))
+    lab("up", kind.name, "--tidy", *wanted, "--inventory", str(inventory))
     try:
         yield kind(bench, release, inventory, label)
     finally:

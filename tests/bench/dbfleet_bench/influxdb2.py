@@ -154,7 +154,7 @@ def measure(bench: Bench, repeat: int, size: str) -> Influxdb2:
 def _start(bench: Bench, label: str, version: str, *options: str) -> Fleet:
     """Start a node in place of the previous one."""
     inventory = bench.folder / f"inventory-{NAME}.yml"
-    lab("up", NAME, "--version", version, *SETUPS[version], *options, "--inventory", str(inventory))
+    lab("up", NAME, "--tidy", "--version", version, *SETUPS[version], *options, "--inventory", str(inventory))
     return (Fleet if version == V1 else Fleet2)(bench, version, inventory, f"influxdb2-{label}")
 
 

@@ -23,6 +23,7 @@ PARTS = (
     "programs",
     "fleets",
     "locks",
+    "passwords",
     "secrets",
     "bytecode",
     "go-build",

@@ -73,9 +73,13 @@ def _serve(_options: argparse.Namespace) -> None:
 def _up(options: argparse.Namespace) -> None:
     start = time.monotonic()
     database = DATABASES[options.product]
+    mix = options.mix or ((options.image, options.nodes),)
+    untidy = options.untidy
+    if untidy is None:
+        untidy = () if any(IMAGES[image].privileged for image, _number in mix) else UNTIDINESS
     spec = FleetSpec(
         name=options.name,
-        mix=options.mix or ((options.image, options.nodes),),
+        mix=mix,
         version=options.version or database.default,
         prefix=options.prefix or database.prefix,
         clusters=tuple(options.cluster.split(",")) if options.cluster else (),
@@ -91,7 +95,7 @@ def _up(options: argparse.Namespace) -> None:
         indexes=options.index,
         extra_packages=tuple(options.extra.replace(",", " ").split()),
         beside=options.beside,
-        untidy=options.untidy,
+        untidy=untidy,
     )
     inventory = FLEETS.up(database, spec, options.inventory)
     print(f"up in {time.monotonic() - start:.1f} s, inventory:", file=sys.stderr)
@@ -235,7 +239,8 @@ def _parser() -> argparse.ArgumentParser:
     up.add_argument(
         "--beside", type=_beside, default=(), metavar="PRODUCT[=V],...", help="further products on each node of couchdb"
     )
-    up.add_argument("--untidy", type=_untidiness, default=(), metavar="KIND,...", help=", ".join(UNTIDINESS))
+    up.add_argument("--untidy", type=_untidiness, metavar="KIND,...", help=f"only some of {','.join(UNTIDINESS)}")
+    up.add_argument("--tidy", dest="untidy", action="store_const", const=(), help="none of these")
     up.add_argument("--prefix", metavar="PREFIX", help="node names are PREFIX1, PREFIX2, ... (influx, db)")
     up.add_argument(
         "--inventory", type=Path, metavar="FILE", help="where to write the inventory (default: in the cache)"

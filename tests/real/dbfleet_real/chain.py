@@ -119,7 +119,7 @@ class Chain:
         version = self.packages[0].version
         options = ["--version", version, "--auth", "--nodes", str(len(INDEXES)), "--index", ",".join(INDEXES)]
         options += ["--data", PRODUCTION, "--size", os.environ.get("SIZE") or "full"]
-        common.run(LAB, "up", self.name, *options, "--inventory", self.inventory)
+        common.run(LAB, "up", self.name, "--tidy", *options, "--inventory", self.inventory)
         nodes = Fleets(self.podman.cache, self.podman).nodes(fleet=self.name)
         self.servers = [Server(self.podman, node, index) for node, index in zip(nodes, INDEXES, strict=True)]
         self._check(version)

@@ -100,7 +100,7 @@ class Fleet:
         options = ["--product", release.product, "--version", release.version, "--data", setting.data]
         options += ["--nodes", str(setting.nodes), "--prefix", f"v{self.upgrade.label}-"]
         options += ["--balancers", "1"] if setting.nodes > 1 else []
-        common.output(LAB, "up", self.name, *options, "--inventory", self.inventory)
+        common.output(LAB, "up", self.name, "--tidy", *options, "--inventory", self.inventory)
         self.before = {self.upgrade.target.version: self.read_all_data()}
         self.restart(release.version)
         self.before[release.version] = self.read_all_data()

@@ -13,13 +13,13 @@ from functools import partial
 from pathlib import Path
 
 from dbfleet_lab.cache import Cache
-from dbfleet_lab.containers import artifacts, engines, hardening, inventory, kernel, keys, logins
+from dbfleet_lab.containers import artifacts, engines, hardening, inventory, kernel, keys, logins, unrelated_hosts
 from dbfleet_lab.containers.images import IMAGES
 from dbfleet_lab.containers.node import BARE, Node
 from dbfleet_lab.containers.podman import Podman
 from dbfleet_lab.packaging import packages
-from dbfleet_lab.provisioning import beside
-from dbfleet_lab.provisioning.interface import LOGINS, WARNINGS, Database, Fleet, FleetSpec, Product, in_parallel
+from dbfleet_lab.provisioning import beside, unlisted
+from dbfleet_lab.provisioning.interface import HOSTS, LOGINS, WARNINGS, Database, Fleet, FleetSpec, Product, in_parallel
 from dbfleet_lab.shell import LabError
 
 NAME = re.compile(r"[a-z][a-z0-9-]{0,30}")
@@ -64,11 +64,14 @@ class Fleets:
             else:
                 for product, part in parts:
                     product.provision(part)
+                unlisted.provision(database, fleet)
             in_parallel(partial(_set_up_login, fleet), fleet.nodes)
             text = inventory.render(fleet, parts, keys.ssh_key(self.cache))
             target = inventory_file or folder / "inventory.yml"
             target.parent.mkdir(parents=True, exist_ok=True)
             target.write_text(text, encoding="utf-8")
+            if HOSTS in spec.untidy:
+                unrelated_hosts.write_vault(target)
         return target
 
     def down(self, name: str) -> None:
@@ -118,14 +121,14 @@ def _nodes(product: Product, spec: FleetSpec) -> list[Node]:
         replace(node, needs=node.needs + spec.extra_packages, quick=spec.quick, is_unresolvable=is_unresolvable)
         for node in product.nodes(spec)
     ]
-    return [beside.equip(node, spec) for node in nodes]
+    return [beside.equip(node, spec) for node in unlisted.equip(product, spec, nodes)]
 
 
 def _set_up_login(fleet: Fleet, node: Node) -> None:
     if fleet.spec.hardened:
         hardening.harden(node, fleet.podman, fleet.spec.hardened)
     if LOGINS in fleet.spec.untidy:
-        logins.add_user(node, fleet.podman, fleet.passwords)
+        logins.add_user(node, fleet.podman)
     if WARNINGS in fleet.spec.untidy:
         logins.add_warnings(node, fleet.podman)
 

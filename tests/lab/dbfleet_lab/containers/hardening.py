@@ -12,7 +12,7 @@ USER = "deploy"
 VARIABLES = {"ansible_user": USER, "ansible_pipelining": False}
 """With pipelining, sudo would have no terminal, and use_pty no effect."""
 ACCESS = f"""set -e
-useradd --create-home --password '*' {USER}
+useradd --create-home --shell /bin/bash --password '*' {USER}
 install -d -m 0700 -o {USER} /home/{USER}/.ssh
 install -m 0600 -o {USER} /root/.ssh/authorized_keys /home/{USER}/.ssh/
 install -d -m 0711 /tmp/user; install -d -m 0700 /tmp/user/0

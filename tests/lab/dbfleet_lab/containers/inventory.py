@@ -10,9 +10,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from dbfleet_lab.containers import hardening, logins
+from dbfleet_lab.containers import hardening, logins, unrelated_hosts
 from dbfleet_lab.containers.node import Node
-from dbfleet_lab.provisioning.interface import LOGINS, Fleet, Product
+from dbfleet_lab.provisioning.interface import HOSTS, LOGINS, Fleet, Product
 
 SSH_OPTIONS = (
     "ControlMaster=auto",
@@ -21,6 +21,8 @@ SSH_OPTIONS = (
     "UserKnownHostsFile=/dev/null",
     "LogLevel=ERROR",
 )
+LOCALHOST = {"ansible_connection": "local", "ansible_python_interpreter": "/usr/bin/python3"}
+"""That Python need not have the collection's libraries."""
 
 
 def render(fleet: Fleet, parts: Sequence[tuple[Product, Fleet]], key: Path) -> str:
@@ -38,8 +40,10 @@ def render(fleet: Fleet, parts: Sequence[tuple[Product, Fleet]], key: Path) -> s
         **(hardening.VARIABLES if fleet.spec.hardened else {}),
     }
     tree: dict[str, dict[str, dict[str, Any]]] = {}
-    if has_logins:
-        tree["all"] = {"vars": dict(logins.VARIABLES)}
+    if shared := _shared(fleet):
+        tree["all"] = shared
+    if HOSTS in fleet.spec.untidy:
+        tree[unrelated_hosts.GROUP] = unrelated_hosts.ENTRY
     for product, part in parts:
         group = tree.setdefault(product.group, {"hosts": {}, "vars": dict(common)})
         for node in part.of(product):
@@ -48,8 +52,20 @@ def render(fleet: Fleet, parts: Sequence[tuple[Product, Fleet]], key: Path) -> s
     return "---\n" + "".join(f"{line}\n" for line in _yaml(tree))
 
 
+def _shared(fleet: Fleet) -> dict[str, Any]:
+    """Return the group all."""
+    group: dict[str, Any] = {}
+    if LOGINS in fleet.spec.untidy:
+        group["vars"] = logins.shared_variables(fleet.cache)
+    if HOSTS in fleet.spec.untidy:
+        group.setdefault("vars", {})["ansible_port"] = 22
+        if len(fleet.nodes) > 1:  # the other fleets test the implicit localhost
+            group["hosts"] = {"localhost": LOCALHOST}
+    return group
+
+
 def _access(fleet: Fleet, node: Node) -> dict[str, Any]:
-    login = logins.host_variables(node, fleet.passwords) if LOGINS in fleet.spec.untidy else {}
+    login = {"lab_login": logins.user(node)} if LOGINS in fleet.spec.untidy else {}
     return {"ansible_host": node.address, "ansible_python_interpreter": node.kind.python, **login}
 
 

@@ -21,8 +21,8 @@ from dbfleet_lab.shell import LabError
 Work = TypeVar("Work")
 Result = TypeVar("Result")
 
-WARNINGS, LOGINS = "warnings", "logins"
-UNTIDINESS = (WARNINGS, LOGINS)
+WARNINGS, LOGINS, HOSTS, PRODUCTS = "warnings", "logins", "hosts", "products"
+UNTIDINESS = (WARNINGS, LOGINS, HOSTS, PRODUCTS)
 
 
 @dataclass(frozen=True)
@@ -73,11 +73,6 @@ class Fleet:
     cache: Cache
     podman: Podman
     folder: Path
-
-    @property
-    def passwords(self) -> Path:
-        """The directory with each node's sudo password."""
-        return self.folder / "passwords"
 
     def of(self, product: Product) -> list[Node]:
         return [node for node in self.nodes if node.product == product.name]
