@@ -2,6 +2,7 @@
 # The plays of every upgrade, migration and rollback; see docs/architecture.md.
 # No play needs localhost, which --limit removes. It is listed so that a run without any reachable node still reaches its report.
 # A controller step runs on the play's first host, and stores its facts on localhost.
+# localhost comes last, because a login that is given with -e, such as a password by host, may render only for the nodes.
 - name: Collect upgrade settings
   hosts: "{{ fleet_hosts | default(fleet_group | default('all')) }}"
   strategy: ansible.builtin.linear
@@ -18,7 +19,7 @@
 # Bad input is refused before any node is contacted.
 - name: Validate settings and packages
   hosts: "{{ query('dbfleet.upgrade.fleet_play_hosts',
-    ['localhost'] + query('ansible.builtin.inventory_hostnames', fleet_hosts | default(fleet_group | default('all')))) }}"
+    query('ansible.builtin.inventory_hostnames', fleet_hosts | default(fleet_group | default('all'))) + ['localhost']) }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   gather_facts: false
@@ -50,7 +51,7 @@
 
 # A dry run skips from here to the report.
 - name: Plan
-  hosts: &everyone "{{ ['localhost'] + query('ansible.builtin.inventory_hostnames', fleet_hosts | default(fleet_group | default('all'))) }}"
+  hosts: &everyone "{{ query('ansible.builtin.inventory_hostnames', fleet_hosts | default(fleet_group | default('all'))) + ['localhost'] }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   gather_facts: false
@@ -147,7 +148,7 @@
 # Ansible ends a playbook once every host of a play has failed. So nothing runs after a failed run, and only these hosts are blamed.
 - name: Set the exit code
   hosts: "{{ hostvars['localhost'].fleet_blamed | default([])
-    or ['localhost'] + query('ansible.builtin.inventory_hostnames', fleet_hosts | default(fleet_group | default('all'))) }}"
+    or query('ansible.builtin.inventory_hostnames', fleet_hosts | default(fleet_group | default('all'))) + ['localhost'] }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   gather_facts: false

@@ -17,7 +17,7 @@
 
 - name: Read the packages
   hosts: "{{ query('dbfleet.upgrade.fleet_play_hosts',
-    ['localhost'] + query('ansible.builtin.inventory_hostnames', fleet_hosts | default('influxdb'))) }}"
+    query('ansible.builtin.inventory_hostnames', fleet_hosts | default('influxdb')) + ['localhost']) }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   gather_facts: false
@@ -28,6 +28,7 @@
       ansible.builtin.include_role:
         name: dbfleet.upgrade.influxdb_rehearse
         tasks_from: packages
+      run_once: true
       vars:
         influxdb_rehearse_hosts: "{{ query('ansible.builtin.inventory_hostnames', fleet_hosts | default('influxdb')) }}"
 
@@ -45,7 +46,7 @@
       when: inventory_hostname in hostvars['localhost'].fleet_selected_hosts
 
 - name: Report the rehearsal
-  hosts: "{{ ['localhost'] + query('ansible.builtin.inventory_hostnames', fleet_hosts | default('influxdb')) }}"
+  hosts: "{{ query('ansible.builtin.inventory_hostnames', fleet_hosts | default('influxdb')) + ['localhost'] }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   gather_facts: false
@@ -56,3 +57,4 @@
       ansible.builtin.include_role:
         name: dbfleet.upgrade.influxdb_rehearse
         tasks_from: report
+      run_once: true

@@ -120,3 +120,13 @@ def test_every_task_on_the_controller_replaces_its_login():
                 copies.append({name: value for name, value in task.get("vars", {}).items() if name in login})
     assert len(copies) > 1 and all(copy == copies[0] for copy in copies)
     assert copies[0].items() <= login.items() and "ansible_connection" in copies[0]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("playbook", ["influxdb", "rehearse"])
+def test_passwords_by_host_may_be_extra_variables(run, tmp_path, playbook):
+    """These outrank the controller's own login."""
+    secrets = {"passwords": {"node": "own"}, "ansible_become_password": "{{ passwords[inventory_hostname] }}"}
+    (tmp_path / "secrets.json").write_text(json.dumps(secrets))
+    _code, output = run(playbook, "", "-e", "@secrets.json")
+    assert list((tmp_path / "report").glob("re*.json")), output

@@ -106,24 +106,38 @@ def test_a_false_condition_on_an_import_skips_only_that_playbook(run):
 
 
 @pytest.mark.slow
-def test_a_condition_that_only_the_nodes_meet_is_explained(run):
+def test_a_condition_that_only_the_nodes_meet_starts_the_run(run):
     code, text = run([{"import_playbook": "dbfleet.upgrade.influxdb", "when": "'influxdb' in group_names"}])
-    assert code and "is true for this host, but false for localhost" in text, text
+    assert code and "fleet_package is not set for node" in text, text
 
 
 @pytest.mark.slow
 def test_a_switch_that_only_the_nodes_have_is_named(run):
     plays = [{"hosts": "node", "gather_facts": False, "tasks": [{"set_fact": {"upgrade_db": True}}]}]
-    code, text = run([*plays, {"import_playbook": "dbfleet.upgrade.influxdb", "when": "upgrade_db | bool"}])
+    upgrade = {"import_playbook": "dbfleet.upgrade.influxdb", "when": "upgrade_db | bool"}
+    code, text = run(
+        [*plays, upgrade],
+        "-e",
+        json.dumps({"fleet_package": {"repository": "influxdb"}, "fleet_target_version": "1.8.10"}),
+    )
+    assert "PLAY [Run preflight checks]" not in text
     assert code and "'upgrade_db' is undefined" in text and "defined for all hosts and localhost" in text, text
 
 
 @pytest.mark.slow
 def test_a_skipped_host_does_not_keep_the_settings_of_an_earlier_run(run):
     status = {"import_playbook": "dbfleet.upgrade.status"}
-    upgrade = {"import_playbook": "dbfleet.upgrade.influxdb", "when": "inventory_hostname == 'localhost'"}
-    code, text = run([status, upgrade])
-    assert code and "The settings of node were not collected" in text, text
+    upgrade = {"import_playbook": "dbfleet.upgrade.influxdb", "when": "inventory_hostname != 'second'"}
+    code, text = run(
+        [status, upgrade], "-i", "second,", "-e", "fleet_hosts=node,second", "-e", "ansible_ssh_executable=false"
+    )
+    assert code and "The settings of second were not collected" in text, text
+
+
+@pytest.mark.slow
+def test_a_condition_that_the_first_host_does_not_meet_is_explained(run):
+    code, text = run([{"import_playbook": "dbfleet.upgrade.influxdb", "when": "inventory_hostname == 'localhost'"}])
+    assert code and "is true for this host, but false for node" in text, text
 
 
 def entry_points():

@@ -1,7 +1,8 @@
 ---
-# The next task has no_log, which would hide the error of a variable that only the nodes have.
-- name: Check that any condition on the playbook's import is defined for all hosts and localhost
+# The next task has no_log, which would hide a usage error.
+- name: Check that the playbook runs this role
   dbfleet.upgrade.fleet_step: {step: fleet.check_usage}
+  register: __fleet_on_first_host
   run_once: true
 
 - name: Validate the input
@@ -24,9 +25,10 @@
   run_once: true
 
 # The tasks above run on the play's first host. If a "when" on the import skips them there, the run would silently do nothing.
-- name: Refuse a condition that skips only a part of the run
+- name: Check that any condition on the playbook's import is the same, and defined for all hosts and localhost
   ansible.builtin.fail:
     msg: >-
       The condition on this playbook's import is true for this host, but false for {{ ansible_play_hosts_all[0] }}. Nothing was changed.
       What to do: set its variable for all hosts and localhost, in group_vars/all or with -e. Select hosts with fleet_hosts.
-  when: fleet_wish.previous_run | default(none) == hostvars['localhost'].fleet_run.id | default('')
+  when: __fleet_on_first_host is skipped
+  any_errors_fatal: true
