@@ -50,7 +50,8 @@ def saved_status(run):
 
 
 def status(fleet, *options):
-    return saved_status(succeed(fleet, "dbfleet.upgrade.status", *options, fleet_hosts=",".join(own_hosts(fleet.inventory))))
+    hosts = ",".join(own_hosts(fleet.inventory))
+    return saved_status(succeed(fleet, "dbfleet.upgrade.status", *options, fleet_hosts=hosts))
 
 
 def route(node):
