@@ -74,9 +74,12 @@ def _up(options: argparse.Namespace) -> None:
     start = time.monotonic()
     database = DATABASES[options.product]
     mix = options.mix or ((options.image, options.nodes),)
-    untidy = options.untidy
-    if untidy is None:
-        untidy = () if any(IMAGES[image].privileged for image, _number in mix) else UNTIDINESS
+    if options.untidy is not None:
+        untidy = options.untidy
+    elif any(IMAGES[image].privileged for image, _number in mix):
+        untidy = ()
+    else:
+        untidy = UNTIDINESS
     spec = FleetSpec(
         name=options.name,
         mix=mix,

@@ -65,8 +65,10 @@ def _shared(fleet: Fleet) -> dict[str, Any]:
 
 
 def _access(fleet: Fleet, node: Node) -> dict[str, Any]:
-    login = {"lab_login": logins.user(node)} if LOGINS in fleet.spec.untidy else {}
-    return {"ansible_host": node.address, "ansible_python_interpreter": node.kind.python, **login}
+    variables = {"ansible_host": node.address, "ansible_python_interpreter": node.kind.python}
+    if LOGINS in fleet.spec.untidy:
+        variables["lab_login"] = logins.user(node)
+    return variables
 
 
 def _yaml(tree: Mapping[str, Any], indent: str = "") -> Iterator[str]:
