@@ -92,7 +92,7 @@ config-unprotected:
     change a symbolic link to another spelling of its target, such as `/srv/./influxdb.conf`. An upgrade with the collection needs none of this.
 container-ambiguous:
   severity: error
-  meaning: Several containers have a server, or the state directory belongs to another one.
+  meaning: Several containers have a server of the product, or the state directory belongs to another of its servers.
   action: Set `fleet_container`, and give each its own `fleet_state_dir`.
 container-changed:
   severity: blocker

@@ -175,6 +175,10 @@ command:
   description: The words before a command that is to run in the container's image.
   returned: success
   type: list
+program:
+  description: The server of the container that was found.
+  returned: if that server is not running
+  type: str
 reason:
   description: The id of the finding.
   returned: failure

@@ -13,12 +13,11 @@ import os
 
 from .._container import start_variables
 from .._container.definitions import definition_of
-from .._container.discovery import BINDING
 from .._container.manager import defined_version
 from .._errors import FleetError
 from .._host import run_state
+from .._host.binding import Binding
 from .._host.files import remove_entry
-from .._host.store import read_json
 from .._runtime import view
 from .._runtime.container import Container
 from .._runtime.engine import pid_of
@@ -30,10 +29,10 @@ NO_CONTAINER = ContainerState(version="", is_down=False)
 DOWN = ContainerState(version="", is_down=True)
 
 
-def state(state_dir):
-    # type: (str) -> ContainerState
-    """Return the state of the container. One that the engine cannot inspect counts as down."""
-    binding = read_json(os.path.join(state_dir, BINDING))
+def state(state_dir, product):
+    # type: (str, str) -> ContainerState
+    """Return the state of a product's container. One that the engine cannot inspect counts as down."""
+    binding = Binding(state_dir, product).read()
     if not binding:
         return NO_CONTAINER
     container = Container(binding)

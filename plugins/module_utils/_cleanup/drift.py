@@ -59,7 +59,7 @@ def find(state_dir, run, products=tuple(_product_names.ALL)):
             continue
         latest_backup = os.path.join(state_dir, "backup", ids_with_backup[-1])
 
-        container_state = container.state(state_dir) if state["container"] else container.NO_CONTAINER
+        container_state = container.state(state_dir, product)
         if container_state.is_down:
             yield CONTAINER_DOWN
 

@@ -14,9 +14,10 @@ __metaclass__ = type
 
 import os
 
-from .._container.discovery import BINDING
+from .._host.binding import Binding
 from .._host.paths import os_path
 from .._host.store import read_json
+from .._product_names import COUCHDB
 from .._runtime.layout import Layout
 from . import leftovers
 
@@ -37,7 +38,7 @@ ADVICE = (
 def find(state_dir, root=""):
     # type: (str, str) -> List[str]
     """Return the host's paths of the file. root prefixes the default directory in tests."""
-    layout = Layout.of(read_json(os.path.join(state_dir, BINDING)))
+    layout = Layout.of(Binding(state_dir, COUCHDB).read())
     candidates = read_json(os.path.join(state_dir, leftovers.RECORD)).get("former_formats", [])
     for subdirectory in ("default.d", "local.d"):
         candidates.append(layout.host_path(os.path.join(root + DEFAULT_ETC, subdirectory, NAME)))

@@ -16,10 +16,13 @@ import os
 from .. import _product_names
 from .._backup import location
 from .._host import change_record, latest
+from .._host.binding import Binding
 from .._host.paths import os_path, path_text
 from .._host.store import read_json
 from .._influxdb.trial.workspace import Workspace
 from .._product_names import COUCHDB, INFLUXDB, product_of
+from .._runtime import successor
+from .._runtime.container import Container
 from .._runtime.layout import is_below
 from . import leftovers
 
@@ -81,6 +84,24 @@ def _reason(products):
     )
 
 
+def _owners_of_container_files(state_dir):
+    # type: (str) -> Dict[str, str]
+    """Return the product of each staged file that describes a container, by its name. These files hold secrets."""
+    stage = os.path.join(state_dir, "stage")
+    owners = {}
+    for product in _product_names.ALL:
+        binding = Binding(state_dir, product)
+        selection = binding.read()
+        if not selection:
+            continue
+        paths = binding.staged_paths()
+        for record in Container(dict(selection, state_dir=state_dir)).staged():
+            paths += successor.paths_of(stage, record["id"])
+        for path in paths:
+            owners[os.path.basename(path)] = product
+    return owners
+
+
 class _Owners(object):
     """What the state directory says about the products of paths."""
 
@@ -103,12 +124,18 @@ class _Owners(object):
             self._by_place[backup] = product
             before = read_json(os.path.join(backup, "swap", "before.json"))
             self._by_package[before.get("package", {}).get("name")] = product
+        self._by_staged_name = _owners_of_container_files(state_dir)
+
+        # A product without a backup or a staged file of its own has no use for the other staged files.
+        self._with_staged = {product_of(os.path.basename(backup)) for backup in leftovers.backups(state_dir)} - {""}
+        for path in leftovers.children(os.path.join(state_dir, "stage")):
+            self._with_staged.update(self._of_staged(path))
 
     def of(self, item, part):
         # type: (leftovers.Item, str) -> Set[str]
         """Return the products that may need a part of an item."""
         if item.kind == leftovers.STAGED:
-            return self._of_staged(part) or self._on_record
+            return self._of_staged(part) or self._with_staged
         for place, product in self._by_place.items():
             if is_below(item.path, place):
                 return {product}
@@ -116,7 +143,10 @@ class _Owners(object):
 
     def _of_staged(self, path):
         # type: (str) -> Set[str]
-        """Return the product of a staged package, or of its record. A custom package's name is in the backups."""
+        """Return the product of a staged file, or of its record. A custom package's name is in the backups."""
+        staged_name = os.path.basename(path)
+        if staged_name in self._by_staged_name:
+            return {self._by_staged_name[staged_name]}
         record_path = path if path.endswith(".json") else path + ".json"
         name = read_json(record_path).get("name") or path_text(os.path.basename(path))
         return {self._by_package.get(name) or product_of(name)} - {""}

@@ -7,7 +7,7 @@
 A container is a candidate if a server runs in it, or if it has the version variable of a product's image. A state
 directory that belongs to a container selects that one: by its name, by its mounts if it was renamed, or as it was saved
 if it is gone. Otherwise a candidate with a running server comes before a stopped one. Exactly one must remain, and its
-state directory must not hold the state of another container or of a package of the same product.
+state directory must not hold the state of another container or package of the same product.
 
 Only root's Docker and Podman are queried. A server in any other container is seen only as a process.
 """
@@ -21,10 +21,12 @@ import os
 
 from .._errors import FleetError
 from .._host import procfs
+from .._host.binding import Binding
 from .._host.store import read_json
 from .._packages.conffiles import staged
+from .._product_names import product_of
 from .._runtime import view
-from .._runtime.container import SAVED, namespace, pids_named
+from .._runtime.container import namespace, pids_named
 from .._runtime.engine import Engine, labels, name_of, pid_of, variables
 from .._runtime.launcher import MARK
 from .products import PRODUCTS
@@ -33,9 +35,6 @@ try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
-
-BINDING = "container.json"
-"""In the state directory: the selection of the container whose changes it records."""
 
 Orchestrator = collections.namedtuple("Orchestrator", ["label", "name", "how_to_update"])
 """label: one that marks its containers."""
@@ -55,23 +54,23 @@ _Candidate = collections.namedtuple("_Candidate", ["engine", "container", "progr
 def find(name, programs, state_dir):
     # type: (Optional[str], List[str], str) -> Discovery
     """Return the one container of a server of some programs, or raise FleetError. name: the container's, or None."""
-    bound = read_json(os.path.join(state_dir, BINDING))
-    if bound and bound["program"] not in programs:
-        raise shared_state(state_dir, bound)
-
-    listed = _list_containers(name, bound)
+    bindings = {program: Binding(state_dir, product_of(program)).read() for program in programs}
+    listed = _list_containers(name, [bound["engine"] for bound in bindings.values() if bound])
     servers = _contained_servers(programs)
     program_by_namespace = {namespace(pid): program for pid, program in servers.items()}
     program_by_namespace.pop(None, None)  # that server has just exited
     candidates = _candidates(listed, name, programs, program_by_namespace)
-    serving = [candidate for candidate in candidates if _namespace_of(candidate.container) in program_by_namespace]
-    if bound:
-        chosen = _bound_candidates(candidates, name, bound, state_dir)
-    else:
-        chosen = serving or candidates
+    unbound = [candidate for candidate in candidates if not bindings[candidate.program]]
+    serving = [candidate for candidate in unbound if _namespace_of(candidate.container) in program_by_namespace]
+    bound_candidates = []
+    for program, bound in sorted(bindings.items()):
+        if bound:
+            of_program = [candidate for candidate in candidates if candidate.program == program]
+            bound_candidates += _bound_candidates(of_program, name, bound, state_dir)
+    chosen = bound_candidates or serving or unbound
 
     # A server that runs where no engine of root's lists it may be the one that was meant.
-    is_guess = not (name or bound or serving)
+    is_guess = not (name or bound_candidates or serving)
     if not chosen or is_guess:
         _refuse_unlisted_servers(list(servers), listed)
     _require_exactly_one(chosen, name, programs)
@@ -82,16 +81,16 @@ def find(name, programs, state_dir):
     return Discovery(engine, container, program, [other for other in others if other is not container])
 
 
-def _engines(name, bound):
-    # type: (Optional[str], Dict[str, Any]) -> List[Engine]
+def _engines(name, bound_engines):
+    # type: (Optional[str], List[str]) -> List[Engine]
     """Return the engines that are in use, or that the state directory names."""
     # A request would start an idle Docker, or create Podman's storage.
     docker_runs = any(_is_in_own_user_namespace(daemon["pid"]) for daemon in procfs.find("dockerd"))
     may_be_in_podman = bool(pids_named("conmon") or name) and os.path.isdir("/run/libpod")
     engines = []
-    if docker_runs or bound.get("engine") == "docker":
+    if docker_runs or "docker" in bound_engines:
         engines.append(Engine("docker"))
-    if may_be_in_podman or bound.get("engine") == "podman":
+    if may_be_in_podman or "podman" in bound_engines:
         engines.append(Engine("podman"))
     return engines
 
@@ -101,11 +100,11 @@ def _is_in_own_user_namespace(pid):
     return namespace(pid, "user") == namespace("self", "user")
 
 
-def _list_containers(name, bound):
-    # type: (Optional[str], Dict[str, Any]) -> List[_Listed]
+def _list_containers(name, bound_engines):
+    # type: (Optional[str], List[str]) -> List[_Listed]
     """Return the containers of all engines in use, except our own temporary ones."""
     listed = []
-    for engine in _engines(name, bound):
+    for engine in _engines(name, bound_engines):
         for container in engine.containers():
             if MARK not in labels(container):
                 listed.append(_Listed(engine, container))
@@ -173,7 +172,7 @@ def _bound_candidates(candidates, name, bound, state_dir):
     if matches:
         return matches
 
-    saved = read_json(os.path.join(state_dir, SAVED))
+    saved = read_json(Binding(state_dir, product_of(bound["program"])).saved_path)
     if saved and name in (None, bound["name"]):  # with --rm or Quadlet, a stop removes the container
         stopped = dict(saved["container"], State={"Running": False})
         return [_Candidate(Engine(bound["engine"]), stopped, bound["program"])]
@@ -198,6 +197,8 @@ def _require_exactly_one(chosen, name, programs):
         named = " named " + name if name else ""
         products = " or ".join(PRODUCTS[program].name for program in programs)
         remedy = "start it, or correct fleet_container. A server on the host needs a package as fleet_package"
+        if name:
+            remedy += ". If the name is meant for another server, pass -e fleet_container=''"
         raise FleetError("No container{0} runs {1}".format(named, products), remedy=remedy, reason="container-none")
     if len(chosen) > 1:
         names = sorted(name_of(candidate.container) for candidate in chosen)

@@ -21,16 +21,16 @@ import re
 
 from .._errors import FleetError, name_list
 from .._host import files
+from .._host.binding import Binding
 from .._host.store import make_dir, read_json, write_json
 from .._packages.staging import require_disk_space
 from .._runtime import view
-from .._runtime.container import SAVED
 from .._runtime.engine import image_of
 from .._runtime.launcher import ENDING, script
 from .._version_rules.influxdb import LAST_32_BIT_VERSION
 from . import entry_test, ownership, plain, revisions, start_variables
 from .definitions import definition_of
-from .discovery import BINDING, shared_state
+from .discovery import shared_state
 from .logins import pull
 from .products import run_in_image, version_of
 from .reference import parse
@@ -45,7 +45,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 ARCHIVE = ".tar"
 """Added to a record's path for the saved image."""
-SAVED_VIEW = "stage/view"
 
 
 def _record_path(directory, name, version):
@@ -254,24 +253,25 @@ def save_container(container):
     # type: (Container) -> None
     """Save what is gone once the server has stopped, or the host has restarted. If it is down, save nothing.
 
-    This binds the state directory to the container. Raises FleetError if it belongs to another one.
+    This binds the state directory to the container. Raises FleetError if it belongs to another one of the product.
     """
     if not container.server():
         return
     state_dir = container.selection["state_dir"]
-    saved_path = os.path.join(state_dir, SAVED)
-    binding_path = os.path.join(state_dir, BINDING)
+    stage_dir = os.path.join(state_dir, "stage")
     described, image = container.described()
-    make_dir(os.path.dirname(saved_path))
-    with view.locked(os.path.dirname(saved_path)):
+    make_dir(stage_dir)
+    with view.locked(stage_dir):
         # Another inventory host of this run may have bound the directory since detection.
-        bound = read_json(binding_path)
+        binding = Binding.of(container.selection)
+        bound = binding.read()
         if bound.get("name") not in (container.selection["bound"], container.name):
             raise shared_state(state_dir, bound)
-        files.mirror_entry(container.layout.root, os.path.join(state_dir, SAVED_VIEW))
         saved = {"container": described, "image": image, "invocation": container.invocation()}
-        write_json(saved_path, saved, durable=True)
-        write_json(binding_path, dict(container.selection, format=1), durable=True)
+        # The selection comes first, because it shows whose the other files are.
+        write_json(binding.path, dict(container.selection, format=1), durable=True)
+        files.mirror_entry(container.layout.root, binding.view_path)
+        write_json(binding.saved_path, saved, durable=True)
         start_variables.save(container.selection)
 
 

@@ -8,22 +8,23 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import glob
 import os
 import time
 
 from .._errors import FleetError
 from .._host import files
+from .._host.binding import Binding
 from .._host.run_state import refuse_during_restore, wait_for_swap
-from .._host.store import make_dir, read_json
+from .._host.store import make_dir
+from .._product_names import product_of
 from .._runtime import view
 from .._runtime.container import Container
 from .._runtime.engine import image_of, labels, name_of, pid_of
-from .._runtime.launcher import ENDING, ImageLauncher
+from .._runtime.launcher import ImageLauncher
 from . import addresses, comparison, discovery, losses, mounts, revisions, start_variables, surroundings, unit
 from .compose_project import CONFIG_HASH
 from .definitions import definition_of
-from .images import ARCHIVE, SAVED_VIEW, provide, unsaved_bytes
+from .images import ARCHIVE, provide, unsaved_bytes
 from .manager import defined_version
 from .products import PRODUCTS, package_name, version_of
 from .reference import parse
@@ -78,9 +79,9 @@ def _load_if_pruned(container, image):
     """Load the saved images if a stopped server's image is gone. A prune removes it while it has no container."""
     if container.server() or container.engine.inspect("image", image["Id"]):
         return
-    for archive in glob.glob(os.path.join(container.selection["state_dir"], "stage", "*" + ENDING + ARCHIVE)):
-        record_path = archive[: -len(ARCHIVE)]
-        provide(container.engine, record_path)
+    for record_path in container.staged_paths():
+        if os.path.exists(record_path + ARCHIVE):
+            provide(container.engine, record_path)
 
 
 def _add_surroundings(container, described, others, result):
@@ -100,7 +101,8 @@ def _select(engine, described, program, state_dir):
     # type: (Engine, Dict[str, Any], str, str) -> Container
     """Return the runtime of a container. Raises FleetError if its server is down and nothing was saved about it."""
     name = name_of(described)
-    bound = read_json(os.path.join(state_dir, discovery.BINDING))
+    binding = Binding(state_dir, product_of(program))
+    bound = binding.read()
     unit_name = _starting_unit(described, bound)
     container = Container(
         {
@@ -121,10 +123,10 @@ def _select(engine, described, program, state_dir):
         remedy = (
             "start it. If it fails since its image was changed, see {0} logs, and return to the image that last served"
         )
-        raise FleetError(problem, remedy=remedy.format(engine.name), reason="service-not-running")
+        raise FleetError(problem, remedy=remedy.format(engine.name), reason="service-not-running", program=program)
     if not os.path.isdir(container.layout.root) and container.saved():  # the view ends with the boot
         make_dir(view.DIRECTORY)
-        files.mirror_entry(os.path.join(state_dir, SAVED_VIEW), container.layout.root)
+        files.mirror_entry(binding.view_path, container.layout.root)
     return container
 
 

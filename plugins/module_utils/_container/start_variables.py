@@ -14,14 +14,13 @@ __metaclass__ = type
 import os
 
 from .._host import files
+from .._host.binding import Binding
 from .._host.store import make_dir, read_json, write_json
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
-
-SAVED = "stage/variables.json"
 
 
 def run_file(view_root):
@@ -43,7 +42,7 @@ def give(selection, variables):
 def read(selection):
     # type: (Dict[str, Any]) -> Dict[str, str]
     """Return the variables of this run, or else the saved ones."""
-    return read_json(run_file(selection["root"])) or read_json(os.path.join(selection["state_dir"], SAVED))
+    return read_json(run_file(selection["root"])) or read_json(Binding.of(selection).variables_path)
 
 
 def save(selection):
@@ -51,4 +50,4 @@ def save(selection):
     """Keep the variables in the state directory."""
     variables = read(selection)
     if variables:
-        write_json(os.path.join(selection["state_dir"], SAVED), variables, durable=True)
+        write_json(Binding.of(selection).variables_path, variables, durable=True)

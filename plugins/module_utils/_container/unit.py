@@ -22,6 +22,7 @@ import os
 import re
 
 from .._host import procfs, restart, unit_files
+from .._host.binding import Binding
 from .._host.command import run_command
 from .._host.files import digest_of
 from .._host.store import make_dir, read_json, write_json
@@ -49,8 +50,6 @@ _REFERENCE = re.compile(
 SCRIPT_BYTES = 1 << 16
 """A program of this size or more is not taken for a script."""
 LOGIN_UNITS = ("ssh.service", "sshd.service")
-OWN_EDITS = "stage/edits.json"
-"""In the state directory: the digest of each file in which only the image was changed."""
 
 Place = collections.namedtuple("Place", ["path", "start", "end", "prefix"])
 """The span of a file that names the image. prefix: what precedes it in the reference if the span is only the tag."""
@@ -253,7 +252,7 @@ class Unit(Definition):
 
     def _own_edits_path(self):
         # type: () -> str
-        return os.path.join(self.container.selection["state_dir"], OWN_EDITS)
+        return Binding.of(self.container.selection).edits_path
 
     def set_image(self, reference):
         # type: (str) -> None

@@ -19,6 +19,7 @@ docs/state_directory.md has the files that an operator needs. These are the othe
     catch_up.json, catch_up.lock  the latest stop whose scheduled work was backfilled, and the lock of that step
     installer.json                the progress of Cloudant Local's installer
     container.json                the container that the directory belongs to
+    container-PRODUCT.json        the same for the container of a second product (binding.py)
     cleanup.json                  the backups that a cleanup removed
     influxdb_to_enterprise.json   the databases created in the cluster, and whether the migration has finished
     restore.json, restore-job.*   the latest restore (_restore/record.py), and its process
@@ -58,6 +59,7 @@ import os
 from .._errors import FleetError
 from .._product_names import INFLUXDB, concerns
 from . import change_record, journal, latest, lock
+from .binding import Binding
 from .copies import CLEANED
 from .job import Lock, wait_until
 from .paths import free_space
@@ -102,11 +104,8 @@ def state(state_dir, product=""):
 
 def container(state_dir, product):
     # type: (str, str) -> Optional[str]
-    """Return the name of the container that the directory belongs to, unless that runs another product."""
-    binding = read_json(os.path.join(state_dir, "container.json"))
-    if not concerns(binding.get("program"), product):
-        return None
-    return binding.get("name")
+    """Return the name of the product's container that the directory belongs to."""
+    return Binding(state_dir, product).read().get("name")
 
 
 def unreadable(state_dir):

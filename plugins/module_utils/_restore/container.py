@@ -20,7 +20,7 @@ from .._backup import manifest as manifests
 from .._backup.verify import require_checksum
 from .._container import images, losses, pinning, recreation
 from .._container.backup import DESCRIPTION
-from .._container.discovery import BINDING, shared_state
+from .._container.discovery import shared_state
 from .._container.placeholder import HeldContainer
 from .._container.plain import Plain
 from .._container.products import PRODUCTS
@@ -28,6 +28,7 @@ from .._container.reference import parse
 from .._container.service import EngineService, Processes, UnitService
 from .._errors import FleetError, name_list
 from .._host import files, links
+from .._host.binding import Binding
 from .._host.mounts import Mounts
 from .._host.paths import os_path
 from .._host.store import make_dir, read_json, write_json
@@ -82,10 +83,9 @@ class ContainerHost(Host):
 
     def __init__(self, manifest, state_dir):
         # type: (Dict[str, Any], str) -> None
-        self._bound = read_json(os.path.join(state_dir, BINDING))
-        selection = dict(
-            manifest["server"]["container"]["selection"], state_dir=state_dir, bound=self._bound.get("name")
-        )
+        selection = dict(manifest["server"]["container"]["selection"], state_dir=state_dir)
+        self._bound = Binding.of(selection).read()
+        selection["bound"] = self._bound.get("name")
         os.environ[current.VARIABLE] = current.encode(selection)  # for the probes and the product's hooks
         self.container = HeldContainer(selection)
         self.engine = self.container.engine

@@ -27,10 +27,12 @@ import time
 
 from .._errors import FleetError
 from .._host import procfs
+from .._host.binding import Binding
 from .._host.command import run_command
 from .._host.job import monotonic, wait_until
 from .._host.service_info import NO_SERVICE
 from .._host.store import native, read_json
+from .._product_names import concerns, product_of
 from . import successor, view
 from .engine import Engine, pid_of
 from .host import Host
@@ -42,8 +44,6 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SAVED = "stage/container.json"
-"""In the state directory: the container and its server as they last ran. A stopped container may not exist."""
 DEFAULT_CONFIG = "/etc/influxdb/influxdb.conf"
 LOOKUP_PAUSE = 0.5
 """The seconds before the engine is queried again about the same processes."""
@@ -93,13 +93,19 @@ class Container(Host):
     def saved(self):
         # type: () -> Dict[str, Any]
         """Return the saved container, image and invocation, or {} if nothing was saved."""
-        return read_json(os.path.join(self.selection["state_dir"], SAVED))
+        return read_json(Binding.of(self.selection).saved_path)
 
     def staged(self):
         # type: () -> List[Dict[str, Any]]
-        """Return the records of the staged images."""
+        """Return the records of the product's staged images."""
+        return [read_json(path) for path in self.staged_paths()]
+
+    def staged_paths(self):
+        # type: () -> List[str]
+        """Return the files of those records. Each is named after its package."""
+        product = product_of(self.selection["program"])
         pattern = os.path.join(self.selection["state_dir"], "stage", "*" + ENDING)
-        return [read_json(path) for path in sorted(glob.glob(pattern))]
+        return [path for path in sorted(glob.glob(pattern)) if concerns(os.path.basename(path), product)]
 
     def described(self):
         # type: () -> Descriptions

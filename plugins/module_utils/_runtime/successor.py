@@ -20,7 +20,7 @@ from .._host.store import make_dir, read_json, replace, write_json
 from .engine import variables
 
 try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
 
     from .layout import Layout  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
@@ -36,6 +36,13 @@ Successor = collections.namedtuple("Successor", ["environ", "args", "directory",
 def _record_path(directory, image_id):
     # type: (str, str) -> str
     return os.path.join(directory, image_id.rpartition(":")[2] + ".start")
+
+
+def paths_of(directory, image_id):
+    # type: (str, str) -> List[str]
+    """Return an image's record, and the directory with the copy of its configuration."""
+    path = _record_path(directory, image_id)
+    return [path, path + ".d"]
 
 
 def save(directory, image_id, start, config_content):

@@ -29,13 +29,16 @@ from .detection import is_in_container, role_of
 from .products import INSTALLATIONS, installations_of, part_of
 
 
-def servers_on(info: Facts, direction: str, groups: Sequence[str]) -> list[Server]:
-    """Return the servers that are installed, in a container or on record. info: node_info's result for INSTALLATIONS."""
-    servers = [describe(info, product, direction, groups) for product in ALL]
+def servers_on(info: Facts, direction: str, groups: Sequence[str], contained: Collection[str] = ()) -> list[Server]:
+    """Return the servers that are installed, in a container or on record.
+
+    info: node_info's result for INSTALLATIONS. contained: the products that are known to be in a container.
+    """
+    servers = [describe(info, product, direction, groups, product in contained) for product in ALL]
     return [server for server in servers if server["role"] or server["is_in_container"]]
 
 
-def describe(info: Facts, product: str, direction: str, groups: Sequence[str]) -> Server:
+def describe(info: Facts, product: str, direction: str, groups: Sequence[str], is_contained: bool = False) -> Server:
     """Return what a host has of a product."""
     part = part_of(info, product)
     state = part["node"]["state"]
@@ -43,7 +46,7 @@ def describe(info: Facts, product: str, direction: str, groups: Sequence[str]) -
         state = {**state, "lock": None}
         part = {**part, "node": {**part["node"], "state": state}}
     role = role_of(part, installations_of(product), direction, groups)
-    in_container = product != HAPROXY and is_in_container(part, role)
+    in_container = is_contained or (product != HAPROXY and is_in_container(part, role))
 
     entries = [part["node"], *part["others"]]
     packages = [entry["package"] for entry in entries if entry["package"]["installed"]]
@@ -75,7 +78,7 @@ def _has_work(state: Facts, product: str) -> bool:
 def choose(
     servers: Sequence[Server], requested: Sequence[str], listed: Sequence[str], direction: str, package: str = ""
 ) -> list[Server]:
-    """Return the servers to work on. package: the name of an upgrade's. Raises FleetError if that is not clear."""
+    """Return the servers to work on. package: an upgrade's, or its product. Raises FleetError if that is not clear."""
     candidates = candidates_among(servers, requested, listed)
     if direction == "backup":  # HAProxy has none
         candidates = _prefer(candidates, _is_database)
@@ -110,6 +113,11 @@ def choose(
     return meant
 
 
+def product_of_image(image: str) -> str:
+    """Return the product that an image's name shows, or ""."""
+    return product_of(image.rpartition("/")[2])
+
+
 def any_of(servers: Sequence[Server], listed: Sequence[str]) -> Server:
     """Return the server that is most likely to pass its inspection, for a run that will change none."""
     known = _prefer(servers, lambda server: server["product"] in listed)
@@ -126,7 +134,7 @@ def candidates_among(servers: Sequence[Server], requested: Sequence[str], listed
             " influxdb_enterprise_package. Otherwise exclude the host with fleet_hosts"
         )
     present = _products(servers)
-    if present == [HAPROXY]:  # a database's group may include its load balancers
+    if present == [HAPROXY] and _may_be_load_balancer(requested, listed):
         return list(servers)
     wanted = requested or listed
     wants_database = any(product != HAPROXY for product in wanted)
@@ -134,6 +142,7 @@ def candidates_among(servers: Sequence[Server], requested: Sequence[str], listed
         raise FleetError(
             f"{labels(wanted, 'or')} was not found on the host, which has {labels(present)}",
             remedy="if its package or service has a custom name, set the role's variable, such as cloudant_db_package."
+            " If it runs in a container, start that."
             f" For another server, select the host by its name, and {how_to_choose(present)}",
             reason=AMBIGUOUS,
         )
@@ -141,6 +150,15 @@ def candidates_among(servers: Sequence[Server], requested: Sequence[str], listed
         return [server for server in servers if server["product"] in requested]
     # A product that was uninstalled stays on record.
     return _prefer(servers, lambda server: _exists(server) or server["product"] in listed)
+
+
+def _may_be_load_balancer(requested: Sequence[str], listed: Sequence[str]) -> bool:
+    """Return whether a run may mean a host's HAProxy, although it has selected a database that the host lacks."""
+    if not requested:
+        return True
+    # A database's group may include its load balancers. One that has its own group is more likely beside a database
+    # whose container was removed by its stop.
+    return HAPROXY not in listed and set(requested).issubset(listed)
 
 
 def _usual(servers: Sequence[Server], listed: Sequence[str]) -> list[Server]:
@@ -191,7 +209,6 @@ def passed_over(
         if not requested and server["product"] not in listed:
             sentence += f". The host is not in the group {GROUPS[server['product']][0]}"
         sentences.append(sentence)
-    if len(requested or listed) > 1:
-        missing = [product for product in requested or listed if product not in _products(servers)]
-        sentences += [f"{LABELS[product]} was not found on the host" for product in missing]
+    missing = [product for product in requested or listed if product not in _products(servers)]
+    sentences += [f"{LABELS[product]} was not found on the host" for product in missing]
     return sentences

@@ -46,6 +46,11 @@ def listed(variables: Facts) -> list[str]:
     return [product for product in ALL if own_groups.intersection(GROUPS[product])]
 
 
+def lists_other(product: str, variables: Facts) -> bool:
+    """Return whether the inventory lists the host for another product, whose variables it then has."""
+    return any(other != product for other in listed(variables))
+
+
 def requested(variables: Facts) -> list[str]:
     """Return the products to which the run is limited on the host, or [] if it is not."""
     choices = {

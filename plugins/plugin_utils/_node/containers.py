@@ -10,14 +10,17 @@ import re
 from collections.abc import Mapping
 
 from ...module_utils._errors import FleetError
+from ...module_utils._product_names import HAPROXY, product_of
 from ...module_utils._version_rules import couchdb, influxdb
+from .._inputs.products import lists_other
+from .._steps.errors import require_success
 from .._steps.modules import NODE_CONTAINER
 from .._versions import release
 from . import images
 from .fleet import Fleet
 
-PROGRAMS = {"": ["beam.smp", "influxd"], "influxdb": ["influxd"], "influxdb2": ["influxd"], "cloudant_db": ["beam.smp"]}
-"""The servers that each role can change in a container. A run without a role looks for all."""
+PROGRAMS = {"influxdb": ["influxd"], "influxdb2": ["influxd"], "cloudant_db": ["beam.smp"]}
+"""The servers that each role can change in a container."""
 
 
 _OLDEST_COUCHDB = couchdb.CONTAINER_SUPPORT.at
@@ -25,8 +28,33 @@ _OLDEST_INFLUXDB = influxdb.CONTAINER_SUPPORT.at
 """The first versions that can be changed in a container."""
 
 
-def select(fleet: Fleet) -> None:
-    """Find the server's container, and set fleet_runtime. Refuse an upgrade that a container does not permit."""
+def select_if_given(fleet: Fleet) -> None:
+    """In a product's own playbook, select a container if the run has an image, or the name of that product's container."""
+    name = "" if _names_other_server(fleet) else fleet.container
+    if name or fleet.image:
+        select(fleet, name)
+
+
+def _names_other_server(fleet: Fleet) -> bool:
+    """Return whether fleet_container is meant for another server of the host."""
+    if not fleet.container or not lists_other(fleet.product, fleet.variables):
+        return False
+    return fleet.product == HAPROXY or named_product(fleet) != fleet.product
+
+
+def named_product(fleet: Fleet) -> str:
+    """Return the product in the container that fleet_container names. Raises FleetError if there is none."""
+    result = fleet.host.attempt(
+        NODE_CONTAINER, name=fleet.container, survey=False, state_dir=fleet.state_dir, wait=fleet.swap_timeout
+    )
+    if "program" in result:  # it is stopped, which must not hold up the other servers
+        return product_of(result["program"])
+    require_success(result)
+    return product_of(result["selection"]["package"])
+
+
+def select(fleet: Fleet, name: str = "") -> None:
+    """Find the role's container, and set fleet_runtime. Refuse an upgrade that a container does not permit."""
     if fleet.role not in PROGRAMS:
         problem = f"The path {fleet.role} does not support containers"
         raise FleetError(problem, remedy="install the server from a package", reason="container-unsupported")
@@ -34,7 +62,7 @@ def select(fleet: Fleet) -> None:
         NODE_CONTAINER,
         programs=PROGRAMS[fleet.role],
         state_dir=fleet.state_dir,
-        name=fleet.container or None,
+        name=name or None,
         image=fleet.image,
         variables=_start_variables(fleet),
         wait=fleet.swap_timeout,

@@ -37,6 +37,7 @@ class ContainerResult(ModuleResult, total=False):
     """The result of node_container."""
 
     selection: ContainerSelection
+    program: str
     running: str
     reference: str
     obstacle: str

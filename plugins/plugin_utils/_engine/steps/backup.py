@@ -13,6 +13,7 @@ from __future__ import annotations
 import time
 
 from ....module_utils._errors import FleetError
+from ..._inputs.products import lists_other
 from ..._node import full_backup
 from ..._node.fleet import Fleet
 from ..._node.full_backup import COPIED, DUE, FINDING, FINISHED
@@ -23,7 +24,6 @@ from ..._records.change import CLUSTER_REFUSED, Outcome
 from .. import waves
 from ..packages import moves
 from ..rollout import Rollout, State, not_started
-from . import selection
 from .journal import announce
 from .locks import lost_lock
 
@@ -35,7 +35,7 @@ def survey_backup(fleet: Fleet) -> None:
         return
     if any(finding["severity"] == "error" for finding in fleet.findings):
         return
-    if not BY_ROLE[fleet.role].full_backup and selection.shares_host(fleet):
+    if not BY_ROLE[fleet.role].full_backup and lists_other(fleet.product, fleet.variables):
         return  # fleet_backup_dir is meant for the database beside it
     try:
         if fleet.full_backup_dir or FINDING not in fleet.accept:

@@ -45,6 +45,8 @@ _CHANGED = "__fleet_servers_changed"
 _RIVALS = "__fleet_servers_rivals"
 _CONTAINER_ROLES = {INFLUXDB: "influxdb", COUCHDB: "cloudant_db"}
 """With these roles, containers.select() looks for one product."""
+_CONTAINER_EXISTS = ("service-not-running", "container-ambiguous")
+"""The reasons with which node_container refuses a container that it has found."""
 
 
 class Servers(Scope):
@@ -57,75 +59,82 @@ class Servers(Scope):
     notes = Fact[list[str]]([])  # about the servers that are left alone
     changed = Fact[list[str]]([])  # the products that any run has changed
     rivals = Fact[list[str]]([])  # those that could be meant too, and only were never changed on this host
+    named = Fact("")  # the product that fleet_container is for
     results = Fact[list[Facts]]([])  # of the turns that have ended
     allows_remote = Fact(True)  # without SSH, the run may still mean the product of fleet_remote_role
 
 
 def select_server(fleet: Fleet) -> None:
     """Select the one server of an upgrade, a rollback or a recovery."""
-    if fleet.image:
-        containers.select(fleet)
-        if fleet.path == "auto":
-            _identify_in_container(fleet)
-    elif fleet.path == "auto":
+    if fleet.path == "auto":
         find_servers(fleet)
         _enter(fleet, Servers(fleet.host).chosen[0])
-    elif fleet.container and not _names_other_container(fleet):
-        containers.select(fleet)
+    else:
+        containers.select_if_given(fleet)
     if fleet.direction == "upgrade" and not moves(fleet.role):
         fleet.role = role_for(fleet.role, fleet.target_version)
-
-
-def shares_host(fleet: Fleet) -> bool:
-    """Return whether the inventory lists the host for another product too, whose variables it then has."""
-    return any(product != fleet.product for product in products.listed(fleet.variables))
-
-
-def _names_other_container(fleet: Fleet) -> bool:
-    """Return whether fleet_container is meant for another server of the host."""
-    if not shares_host(fleet):
-        return False
-    result = fleet.host.attempt(NODE_CONTAINER, name=fleet.container, survey=False, state_dir=fleet.state_dir)
-    return "selection" in result and product_of(result["selection"]["package"]) != fleet.product
 
 
 def find_servers(fleet: Fleet) -> None:
     """Set the facts of Servers. Raises FleetError if it is not clear which server is meant."""
     requested = products.requested(fleet.variables)
     listed = products.listed(fleet.variables)
-    info = _inspect(fleet)
-    found = servers.servers_on(info, fleet.direction, fleet.variables["group_names"])
-    machine = fleet.machine
-    if fleet.container:
-        containers.select(fleet)
-        product = _product_in_container(fleet)
-        found = _with_container(found, info, product, fleet)
-        listed = list(dict.fromkeys([*listed, product]))
-    for product in requested or listed:
-        if product not in [server["product"] for server in found] and _has_stopped_container(fleet, product):
-            found = _with_container(found, info, product, fleet)
+    scope = Servers(fleet.host)
+    if fleet.container and requested != [HAPROXY]:
+        scope.named = containers.named_product(fleet)
+        listed = list(dict.fromkeys([*listed, scope.named]))
+    found = _servers(fleet, requested or listed)
     if listed:
         own = [*requested, *listed]
         found = [server for server in found if server["product"] in own or not _has_own_entry(fleet, server)] or found
 
-    scope = Servers(fleet.host)
     scope.changed = [server["product"] for server in found if server["was_changed"]]  # also if the host is refused
     run_ids = fleet.run.info.get("undoes")
     if run_ids and len(found) > 1:
         chosen = _changed_by(fleet, found, requested, listed, run_ids)
     else:
-        package = fleet.packages["new"].get("name") or ""
-        chosen = servers.choose(found, requested, listed, fleet.direction, package)
+        chosen = servers.choose(found, requested, listed, fleet.direction, _package(fleet, found))
 
     scope.chosen = chosen
     scope.turns = [server["product"] for server in chosen]
     scope.notes = servers.passed_over(found, chosen, requested, listed)
-    if fleet.runtime and scope.turns != [_product_in_container(fleet)]:
-        fleet.runtime = {}
-        fleet.machine = machine
     if fleet.direction == "rollback" and not run_ids and chosen[0]["was_changed"]:
         others = [server["product"] for server in found if server not in chosen]
         scope.rivals = [product for product in others if product in (requested or listed or others)]
+
+
+def _servers(fleet: Fleet, wanted: Sequence[str]) -> list[Server]:
+    """Return the host's servers. node_info sees a container only by its processes, and a package hides it."""
+    info = _inspect(fleet)
+    groups = fleet.variables["group_names"]
+    contained = [Servers(fleet.host).named]
+    seen = servers.servers_on(info, fleet.direction, groups, contained)
+    if fleet.image:  # only a container can take it
+        seen = [server for server in seen if server["is_in_container"]]
+        wanted = wanted or list(_CONTAINER_ROLES)
+    for product in wanted:
+        if product not in [server["product"] for server in seen] and _has_container(fleet, product):
+            contained.append(product)
+    return servers.servers_on(info, fleet.direction, groups, contained)
+
+
+def _has_container(fleet: Fleet, product: str) -> bool:
+    """Return whether a product has a container, even a stopped one."""
+    if product == HAPROXY:
+        return False
+    programs = containers.PROGRAMS[_CONTAINER_ROLES[product]]
+    result = fleet.host.attempt(NODE_CONTAINER, programs=programs, survey=False, state_dir=fleet.state_dir)
+    return not result.get("failed") or result.get("reason") in _CONTAINER_EXISTS
+
+
+def _package(fleet: Fleet, found: Sequence[Server]) -> str:
+    """Return the name of an upgrade's package, or the product of its image; "" if that is not known."""
+    if not fleet.image:
+        return fleet.packages["new"].get("name") or ""
+    if product := servers.product_of_image(fleet.image) or Servers(fleet.host).named:
+        return product
+    contained = [server["product"] for server in found if server["is_in_container"]]
+    return contained[0] if len(contained) == 1 else ""
 
 
 def _has_own_entry(fleet: Fleet, server: Server) -> bool:
@@ -163,26 +172,6 @@ def node_info_options(fleet: Fleet, name: str) -> NodeInfoOptions:
     }
 
 
-def _product_in_container(fleet: Fleet) -> str:
-    return product_of(fleet.runtime["selection"]["package"])
-
-
-def _has_stopped_container(fleet: Fleet, product: str) -> bool:
-    """Return whether a product has a container, which node_info sees only by its processes."""
-    if product == HAPROXY or fleet.container:
-        return False
-    programs = containers.PROGRAMS[_CONTAINER_ROLES[product]]
-    result = fleet.host.attempt(NODE_CONTAINER, programs=programs, survey=False, state_dir=fleet.state_dir)
-    return not result.get("failed") or result.get("reason") == "service-not-running"
-
-
-def _with_container(found: Sequence[Server], info: Facts, product: str, fleet: Fleet) -> list[Server]:
-    """Return the servers, with that of a product in a container."""
-    server = servers.describe(info, product, fleet.direction, fleet.variables["group_names"])
-    server["is_in_container"] = True
-    return [*(other for other in found if other["product"] != product), server]
-
-
 def _changed_by(
     fleet: Fleet, found: Sequence[Server], requested: Sequence[str], listed: Sequence[str], run_ids: Sequence[str]
 ) -> list[Server]:
@@ -211,18 +200,15 @@ def enter_turn(fleet: Fleet) -> None:
 
 
 def _enter(fleet: Fleet, server: Server) -> None:
-    if not server["is_in_container"]:
-        fleet.role = server["role"]
+    """Set a server's role, and select its container if it has one or an image needs one."""
+    fleet.role = server["role"]
+    if not (server["is_in_container"] or fleet.image):
         return
-    if not fleet.runtime:
-        fleet.role = _CONTAINER_ROLES[server["product"]]
-        containers.select(fleet)
-    _identify_in_container(fleet)
-
-
-def _identify_in_container(fleet: Fleet) -> None:
-    """Set the role from the selected container's version and records."""
-    product = _product_in_container(fleet)
+    product = server["product"]
+    fleet.role = _CONTAINER_ROLES.get(product, server["role"])
+    is_named = product == Servers(fleet.host).named
+    containers.select(fleet, fleet.container if is_named else "")
+    # Only now does node_info see the container's version.
     fleet.role = servers.describe(_inspect(fleet), product, fleet.direction, fleet.variables["group_names"])["role"]
 
 

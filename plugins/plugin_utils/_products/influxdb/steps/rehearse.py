@@ -41,8 +41,7 @@ def select_package(db: InfluxDB) -> None:
     platform = db.host.shell(PLATFORM_PROBE)["stdout"]
     fleet.packages = packages_of(fleet.run.packages_read["results"], fleet.request, platform)
     fleet.role = role_for("influxdb", fleet.requested_version)
-    if fleet.container or fleet.image:
-        containers.select(fleet)
+    containers.select_if_given(fleet)
 
 
 def _detected_scope(db: InfluxDB) -> InfluxDB:

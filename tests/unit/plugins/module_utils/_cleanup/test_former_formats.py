@@ -31,6 +31,13 @@ def test_the_file_of_a_container_is_found_in_its_mount(tmpdir):
     assert str(path) in names_in_status(tmpdir.join("state"))
 
 
+def test_the_container_of_influxdb_does_not_hide_the_file_of_a_package(tmpdir):
+    path = tmpdir.ensure("opt/couchdb/etc", FORMATS_FILE)
+    binding = {"program": "influxd", "root": str(tmpdir.join("view")), "mounts": []}
+    tmpdir.ensure("state/container.json").write(json.dumps(binding))
+    assert names_in_status(tmpdir.join("state"), tmpdir) == [str(path)]
+
+
 @pytest.mark.parametrize("check_mode", [False, True])
 def test_a_cleanup_names_the_file_until_it_is_deleted(tmpdir, monkeypatch, check_mode):
     monkeypatch.setattr(removal.blockers, "find", lambda *_arguments: [])

@@ -12,7 +12,7 @@ import os
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import in_use, removal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import in_use, leftovers, ownership, removal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.summary import summarize
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import run_state
@@ -301,6 +301,29 @@ def test_the_cleanup_of_one_product_leaves_the_other_its_rollback(shared, produc
     assert not shared.files().intersection(own)
     assert shared.files().issuperset(foreign + ["state/stage/unknown"])
     assert run_state.backups(shared.path("state/backup")) == list({CHANGE, COUCH_CHANGE} - {change})
+
+
+def test_the_saved_settings_of_a_container_go_with_its_product(shared):
+    selection = {"name": "db", "engine": "docker", "root": "/run/view", "mounts": []}
+    shared.write("state/container.json", dict(selection, program="influxd"))
+    shared.write("state/container-couchdb.json", dict(selection, program="beam.smp"))
+    of_influxdb = ["container.json", "view/etc/a", "variables.json", "edits.json", "1.start"]
+    of_couchdb = ["container-couchdb.json", "view-couchdb/etc/a", "edits-couchdb.json", "2.start", "2.start.d/a"]
+    for name in of_influxdb + of_couchdb:
+        shared.write("state/stage/" + name)
+    shared.write("state/stage/influxdb_1.8.10.image", {"id": "sha256:1"})
+    shared.write("state/stage/couchdb_3.3.1.image", {"id": "sha256:2"})
+    own, _foreign = ownership.split(leftovers.find(shared.path("state"), []), shared.path("state"), ["couchdb"])
+    [staged] = [item for item in own if item.kind == leftovers.STAGED]
+    names = {os.path.basename(part) for part in staged.parts}
+    assert names.issuperset(name.split("/")[0] for name in of_couchdb)
+    assert names.isdisjoint(name.split("/")[0] for name in of_influxdb)
+
+
+def test_the_cleanups_of_both_products_leave_nothing_staged(shared):
+    shared.clean(products=["couchdb"])
+    shared.clean(products=["influxdb"])
+    assert os.listdir(shared.path("state/stage")) == []
 
 
 def test_only_the_selected_product_blocks_a_cleanup(shared):

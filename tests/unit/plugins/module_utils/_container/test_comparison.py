@@ -397,7 +397,7 @@ def test_a_units_command_is_read_from_its_files(monkeypatch, tmpdir):
 
 
 def test_start_variables_outlast_a_boot_and_a_run_without_any(tmpdir):
-    selection = {"root": str(tmpdir / "run/db"), "state_dir": str(tmpdir)}
+    selection = {"root": str(tmpdir / "run/db"), "state_dir": str(tmpdir), "program": "influxd"}
     saved = tmpdir.mkdir("stage") / "variables.json"
     start_variables.give(selection, {"A": "1"})
     start_variables.save(selection)

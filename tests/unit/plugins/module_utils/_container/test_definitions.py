@@ -119,7 +119,7 @@ def unit_of(tmpdir, text):
     runtime = Store()
     runtime.inspect = lambda *_arguments: {}
     runtime.server = lambda: None
-    runtime.selection = {"state_dir": tmpdir.ensure_dir("stage").dirname}
+    runtime.selection = {"state_dir": tmpdir.ensure_dir("stage").dirname, "program": "influxd"}
     return unit.Unit(runtime, container(), "db.service", [str(tmpdir / "db.container")], [])
 
 
@@ -265,7 +265,7 @@ def test_owners_return_also_after_a_repeated_change(tmpdir):
 @pytest.mark.parametrize(
     "name,text",
     [
-        ("container.json", '{"name": "couch", "program": "beam.smp"}'),
+        ("container.json", '{"name": "other", "program": "influxd", "engine": "docker", "mounts": []}'),
         ("stage/a.deb.json", '{"name": "influxdb2", "source": "file"}'),
     ],
 )

@@ -111,13 +111,20 @@ def test_a_container_that_its_stop_removed_is_known_from_the_state(find, tmpdir)
     assert find(None, [listed("b", 6)], "a") == ["a", "b"]
 
 
+def test_each_product_has_its_own_bound_container(find, tmpdir):
+    write_json(str(tmpdir / "container.json"), {"name": "couch", "engine": "docker", "program": "beam.smp"})
+    assert find(None, [listed("b", 6)]) == ["b"]
+    write_json(str(tmpdir / "container-influxdb.json"), {"name": "a", "engine": "docker", "program": "influxd"})
+    assert find(None, [listed("b", 6), listed("a")]) == ["a", "b"]
+
+
 @pytest.mark.parametrize(
     "name,dockerd,conmon,bound,expected",
     [
-        (None, [], [], {}, []),
-        (None, [{"pid": "self"}], [5], {}, ["docker", "podman"]),
-        (None, [{"pid": NO_PID}], [], {"engine": "podman"}, ["podman"]),
-        ("db", [], [], {}, ["podman"]),
+        (None, [], [], [], []),
+        (None, [{"pid": "self"}], [5], [], ["docker", "podman"]),
+        (None, [{"pid": NO_PID}], [], ["podman"], ["podman"]),
+        ("db", [], [], [], ["podman"]),
     ],
 )
 def test_an_idle_engine_is_not_queried(monkeypatch, name, dockerd, conmon, bound, expected):

@@ -178,6 +178,21 @@ def test_a_pruned_image_without_an_archive_is_pulled_by_its_digest(container, tm
     assert container.engine.commands == ["pull --quiet influxdb@" + DIGEST]
 
 
+def test_the_container_of_another_product_keeps_its_files(stage, container, tmpdir):
+    of_couchdb = {
+        "container.json": {"name": "couch", "program": "beam.smp"},
+        "stage/container.json": {"container": "couch"},
+        "stage/couchdb_3.3.1.image": {"reference": "couchdb:3.3.1"},
+    }
+    for name, content in of_couchdb.items():
+        write_json(str(tmpdir.ensure(name)), content)
+    assert container.saved() == {}
+    stage(None, "1.8.10")
+    assert {name: read_json(str(tmpdir / name)) for name in of_couchdb} == of_couchdb
+    assert container.saved()["invocation"]["args"] == ["influxd"]
+    assert [record["reference"] for record in container.staged()] == [OLD]
+
+
 def test_the_state_of_another_container_is_not_overwritten(container, tmpdir):
     write_json(str(tmpdir / "container.json"), {"name": "other"})
     with pytest.raises(FleetError, match="holds the state of the container other"):

@@ -109,7 +109,7 @@ def test_a_stopped_server_is_described_as_it_last_ran(runtime, processes, tmpdir
     with pytest.raises(FleetError, match="has stopped"):
         runtime.invocation()
     invocation = {"environ": {"A": "1"}, "args": ["influxd", "-token", "x"], "account": [54321, 54322]}
-    write_json(str(tmpdir.ensure(container.SAVED)), {"container": "c", "image": "i", "invocation": invocation})
+    write_json(str(tmpdir.ensure("stage/container.json")), {"container": "c", "image": "i", "invocation": invocation})
     assert runtime.described() == ("c", "i")
     assert runtime.next_variables("", []) == {"A": "1"}
     service = runtime.service("")
@@ -208,7 +208,7 @@ def test_podman_shares_the_servers_network_without_naming_its_container(tmpdir, 
 @pytest.mark.parametrize("pruned,expected", [([], "old"), (["old"], "new"), (["old", "new"], "old")])
 def test_another_staged_image_replaces_a_pruned_one_while_the_server_is_down(tmpdir, pruned, expected):
     runtime = SimulatedContainer(tmpdir)
-    write_json(str(tmpdir / container.SAVED), {"container": description(), "image": {"Id": "old"}})
+    write_json(str(tmpdir / "stage/container.json"), {"container": description(), "image": {"Id": "old"}})
     write_json(str(tmpdir / "stage/new.image"), {"id": "new"})
     runtime.process = None
     for name in ["db"] + pruned:

@@ -82,7 +82,8 @@ def test_findings(changes, written, expected):
     ],
 )
 def test_what_a_container_cannot_do_is_refused(variables, reason):
-    fleet, _modules = scripted(Fleet, {"node_container": FOUND}, **{"fleet_packages": PACKAGES, **variables})
+    settings = {"fleet_role": "influxdb", "fleet_packages": PACKAGES, **variables}
+    fleet, _modules = scripted(Fleet, {"node_container": FOUND}, **settings)
     with pytest.raises(FleetError) as error:
         containers.select(fleet)
     assert error.value.facts["reason"] == reason
