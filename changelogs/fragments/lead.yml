@@ -7,3 +7,5 @@ bugfixes:
     one that is installed. ``rollback --limit couchdb`` rolled back InfluxDB, and ``backup`` left out CouchDB.
   - On such a host, ``cleanup`` leaves the rollback of a product that is not selected. The change of one server no longer hides
     that another one is unverified or has crashed, and a running database no longer hides that a cluster's member has stopped.
+  - cloudant_lb - a single HAProxy without a virtual address is no longer refused for a keepalived that is installed but not used.
+    A rollback with nothing to undo no longer asks to accept ``last-balancer``.

@@ -11,7 +11,7 @@ config:
   action: Correct the configuration or the service's environment.
 keepalived-not-running:
   severity: error
-  meaning: keepalived is stopped.
+  meaning: keepalived is stopped on a balancer that has a virtual address.
   action: Start it.
 last-balancer:
   severity: blocker

@@ -66,7 +66,7 @@ def upgrade_findings(
         if not needs_upgrade:
             return []
         return last_balancer(states, resuming)
-    findings = _installation_findings(node)
+    findings = _installation_findings(node, has_virtual_address=bool(settings["cloudant_lb_virtual_url"]))
     if node["service"]["active"]:  # otherwise no URL responds, however it is set
         findings += _endpoint_findings(states, responses, settings)
     if needs_upgrade:
@@ -129,8 +129,8 @@ def last_balancer(states: Sequence[BalancerState], resuming: Sequence[str] = ())
     return findings
 
 
-def _installation_findings(node: LbNode) -> list[Finding]:
-    """Return findings unless the installed version runs, and keepalived too where it exists."""
+def _installation_findings(node: LbNode, has_virtual_address: bool) -> list[Finding]:
+    """Return findings unless the installed version runs, and keepalived too where it is used."""
     service = node["service"]
     package = node["package"]
     keepalived = node["keepalived"]
@@ -148,7 +148,7 @@ def _installation_findings(node: LbNode) -> list[Finding]:
         message = f"The package is {package['version']}, and {node['running']} runs"
         remedy = "restart the service, or install the right package"
         findings.append(finding("package-mismatch", "error", message, remedy))
-    if keepalived["exists"] and not keepalived["active"]:
+    if has_virtual_address and keepalived["exists"] and not keepalived["active"]:
         message = "keepalived is stopped, so the balancer cannot take the virtual address"
         remedy = "start it and check which balancer holds the address"
         findings.append(finding("keepalived-not-running", "error", message, remedy))

@@ -67,6 +67,8 @@ class HAProxy(Flavour):
         packages.check_installation(fleet, lb.candidate, service=lb.service)
 
     def rollback_findings(self) -> list[Finding]:
+        if not self.fleet.recovery["last"]:  # there is nothing to roll back
+            return []
         return rollback_findings(self.lb.states)
 
     def stage(self) -> None:

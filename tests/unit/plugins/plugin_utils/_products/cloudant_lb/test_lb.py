@@ -267,6 +267,14 @@ def test_two_balancers_that_are_healthy_have_no_findings() -> None:
         ({"config_error": "unknown keyword"}, ["config"]),
         ({"settings": {"cloudant_lb_virtual_url": ""}}, ["settings"]),
         ({"settings": {"cloudant_lb_virtual_url": ""}, "seen": [balancer()]}, ["last-balancer"]),
+        (
+            {
+                "settings": {"cloudant_lb_virtual_url": ""},
+                "seen": [balancer()],
+                "keepalived": {"exists": True, "active": False},
+            },
+            ["last-balancer"],
+        ),
     ],
 )
 def test_findings(changes: dict[str, Any], expected: list[str]) -> None:

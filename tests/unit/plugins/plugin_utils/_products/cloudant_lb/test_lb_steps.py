@@ -224,7 +224,7 @@ def test_cloudant_local_refuses_an_automatic_rollback():
 
 
 def test_a_rollback_requires_the_statistics_url():
-    lb, _modules = balancer(direction="rollback", fleet_kept={"unfinished": None})
+    lb, _modules = balancer(direction="rollback", fleet_kept={"unfinished": None, "last": {"id": "haproxy-1-2"}})
     inspection.preflight(lb)
     assert [(one["id"], one["severity"]) for one in lb.fleet.findings] == [("settings", "error")]
 
@@ -445,3 +445,10 @@ def test_a_planned_swap_is_prepared_before_the_failover(monkeypatch, variables, 
     lb, modules = balancer(results, cloudant_lb_mark={}, fleet_new_package=PACKAGE, **variables)
     change.prepare_change(lb)
     assert [key for call in modules.arguments("node_swap") for key in call if key.endswith("package")] == packages
+
+
+@pytest.mark.parametrize(("last", "expected"), [(None, []), ({"id": "haproxy-1-2"}, ["last-balancer"])])
+def test_a_lone_balancer_needs_a_decision_only_if_it_has_a_rollback(last, expected):
+    lb, _modules = balancer(direction="rollback", fleet_kept={"unfinished": None, "last": last})
+    lb.states = [{"name": "a"}]
+    assert [finding["id"] for finding in flavours.flavour(lb).rollback_findings()] == expected
