@@ -14,6 +14,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from ..module_utils._errors import FleetError
+from ..module_utils._product_names import how_to_choose, labels
 from ._inputs import products
 from ._inputs.accept import ids_for, read_entries
 from ._inputs.values import as_list
@@ -56,12 +58,27 @@ def measure(cleanup: Cleanup) -> Facts:
     cleanup.survey = host_in_check_mode.attempt("node_cleanup", **cleanup.options)
     if problem := _unreadable_peer(cleanup):
         cleanup.survey = {"failed": True, "msg": f"Nothing was removed: {problem}. What to do: {UNREADABLE_REMEDY}."}
+    if doubt := _doubt(cleanup):
+        cleanup.survey = {"failed": True, "msg": str(doubt)}
     state_dirs = _peer_state_dirs(cleanup)
     accepted = {peer: ids_for(cleanup.accept_entries, [peer]) for peer in state_dirs}
     lines = []
     if host.check_mode and "removed" in cleanup.survey:
         lines = cleanup_listing(cleanup.survey, is_dry_run=True)
     return {"lines": lines, "options": cleanup.options, "state_dirs": state_dirs, "accepted": accepted}
+
+
+def _doubt(cleanup: Cleanup) -> FleetError | None:
+    """Return the refusal of a cleanup that may have been meant for only one of the host's products."""
+    listed = products.listed(cleanup.variables)
+    if len(listed) < 2 or not cleanup.survey.get("removed") or products.requested(cleanup.variables):
+        return None
+    for product, group in products.possible_subgroups(cleanup.variables).items():
+        return FleetError(
+            f"Nothing was removed: the host has {labels(listed)}, and the group {group} may stand for {labels([product])} alone",
+            remedy=f"{how_to_choose(listed)}, or all with -e fleet_product={','.join(listed)}",
+        )
+    return None
 
 
 def _unreadable_peer(cleanup: Cleanup) -> str:

@@ -79,9 +79,7 @@ def split(items, state_dir, products):
 
 def _reason(products):
     # type: (Tuple[str, ...]) -> str
-    return "{0} may need it, and fleet_product or the inventory leaves that out".format(
-        _product_names.labels(products, "or")
-    )
+    return "{0} may need it, which this run has not selected".format(_product_names.labels(products, "or"))
 
 
 def _owners_of_container_files(state_dir):

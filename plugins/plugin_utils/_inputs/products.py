@@ -28,6 +28,8 @@ GROUPS = {
     HAPROXY: ("haproxy", "cloudant_lb"),
 }
 """The inventory groups of the playbooks."""
+_PATTERNS = {"fleet_hosts": "fleet_hosts", "--limit": "ansible_limit"}
+"""The variable of each option that selects hosts."""
 _SUBSCRIPT = re.compile(r"\[-?\d+(?:[:-]\d*)?\]$")
 """As in couchdb[0:2]."""
 
@@ -53,12 +55,13 @@ def lists_other(product: str, variables: Facts) -> bool:
 
 def requested(variables: Facts) -> list[str]:
     """Return the products to which the run is limited on the host, or [] if it is not."""
-    choices = {
-        "fleet_product": _named(variables.get("fleet_product")),
-        "fleet_hosts": _selected_by(variables.get("fleet_hosts"), variables),
-        "--limit": _selected_by(variables.get("ansible_limit"), variables),
-    }
-    limiting = {source: products for source, products in choices.items() if products != set(ALL)}
+    limiting = {}
+    if named := _named(variables.get("fleet_product")):
+        limiting["fleet_product"] = named
+    for source, variable in _PATTERNS.items():
+        selected = _selected_by(variables.get(variable), variables)
+        if selected != set(ALL):
+            limiting[source] = selected
     if not limiting:
         return []
     common = set.intersection(*limiting.values())
@@ -71,12 +74,28 @@ def requested(variables: Facts) -> list[str]:
     return [product for product in ALL if product in common]
 
 
+def possible_subgroups(variables: Facts) -> dict[str, str]:
+    """Return, by product, a group that selects the host and may be a subgroup of that product's despite its name."""
+    selecting = []
+    for variable in _PATTERNS.values():
+        for term in split_host_pattern(variables.get(variable) or "all"):
+            name = _SUBSCRIPT.sub("", str(term).removeprefix("&"))
+            if not _matching(name, ["all", variables["inventory_hostname"]]):
+                selecting += _matching(name, variables["group_names"])
+    subgroups = {}
+    for product in listed(variables):
+        for group in selecting:
+            if set(variables["groups"][group]).issubset(hosts_of(product, variables)):
+                subgroups[product] = group
+    return subgroups
+
+
 def _named(value: object) -> set[str]:
     """Return the products in fleet_product."""
     names = [str(name) for name in as_list(value)]
     if not set(names).issubset(ALL):
         raise FleetError(f"fleet_product is {','.join(names)!r}", f"one or more of {', '.join(ALL)}")
-    return set(names or ALL)
+    return set(names)
 
 
 def _selected_by(pattern: object, variables: Facts) -> set[str]:

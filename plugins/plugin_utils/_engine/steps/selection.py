@@ -101,6 +101,17 @@ def find_servers(fleet: Fleet) -> None:
     if fleet.direction == "rollback" and not run_ids and chosen[0]["was_changed"]:
         others = [server["product"] for server in found if server not in chosen]
         scope.rivals = [product for product in others if product in (requested or listed or others)]
+        if not requested:
+            _refuse_subgroup_of_rival(fleet, chosen[0], found)
+
+
+def _refuse_subgroup_of_rival(fleet: Fleet, changed: Server, found: Sequence[Server]) -> None:
+    """Refuse to roll back the only server that was changed, if the selected group may stand for another."""
+    subgroups = products.possible_subgroups(fleet.variables)
+    for server in found:
+        if server is not changed and server["product"] in subgroups:
+            cause = f"the group {subgroups[server['product']]} may stand for {LABELS[server['product']]}"
+            raise servers.ambiguous([changed, server], f"{cause}, which no run has changed")
 
 
 def _servers(fleet: Fleet, wanted: Sequence[str]) -> list[Server]:

@@ -34,7 +34,7 @@ def test_blocked_host_blocks_only_its_own_cluster(survey, cluster):
 
 def cleanup_of(**variables):
     known = {"fleet_cluster": "east", "ansible_play_hosts_all": ["a"], "__cleanup_outside": [], **variables}
-    return scripted(Cleanup, {"node_cleanup": RESULT}, groups={}, **known)
+    return scripted(Cleanup, {"node_cleanup": RESULT}, **known)
 
 
 def test_a_blocked_member_outside_the_run_prevents_the_removal():
@@ -61,3 +61,25 @@ def test_a_dry_run_lists_what_a_real_one_removes():
     lines = remove(cleanup_of(cleanup_survey=RESULT)[0])["lines"]
     assert [line.split()[0] for line in lines] == ["removed", "kept", "Total:", "Rollback", "Entries"]
     assert lines[3] == "Rollback is now unavailable for c."
+
+
+@pytest.mark.parametrize(
+    ("settings", "products"),
+    [
+        ({"ansible_limit": "a"}, ["influxdb", "couchdb"]),
+        ({"ansible_limit": "couchdb"}, ["couchdb"]),
+        ({"ansible_limit": "documents", "fleet_product": "couchdb"}, ["couchdb"]),
+        ({"ansible_limit": "documents"}, None),
+    ],
+)
+def test_a_shared_host_is_cleaned_only_of_the_products_that_are_meant(settings, products):
+    own_groups = ["influxdb", "couchdb", "documents"]
+    groups = {name: ["a"] for name in ("all", *own_groups)}
+    cleanup, modules = cleanup_of(group_names=own_groups, groups=groups, **settings)
+    measure(cleanup)
+    if products:
+        remove(cleanup)
+        assert modules.arguments("node_cleanup")[-1]["products"] == products
+    else:
+        with pytest.raises(FleetError, match="fleet_product=influxdb,couchdb"):
+            remove(cleanup)

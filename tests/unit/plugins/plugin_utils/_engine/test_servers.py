@@ -89,6 +89,8 @@ def chosen(direction, info, groups=(), **variables):
         ({INFLUX: "changed", COUCH: "changed"}, [COUCH], "a", "refused"),
         ({INFLUX: "changed", COUCH: ""}, [COUCH], "a", "refused"),
         ({INFLUX: "changed"}, BOTH, COUCH, "refused"),
+        ({INFLUX: "changed", COUCH: ""}, [*BOTH, "documents"], "documents", "refused"),
+        ({INFLUX: "", COUCH: "changed"}, [COUCH, "documents"], "documents", [COUCH]),
         ({INFLUX: "changed removed", COUCH: "changed"}, [], "a", [COUCH]),
         ({INFLUX: "stopped", COUCH: ""}, [], "a", [COUCH]),
         ({COUCH: "changed", PROXY: "changed"}, [COUCH, PROXY], PROXY, [PROXY]),

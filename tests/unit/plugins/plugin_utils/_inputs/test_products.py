@@ -81,3 +81,15 @@ def test_an_unknown_product_is_refused():
 def test_a_playbook_for_all_products_looks_for_members_in_the_products_groups():
     assert possible_peers(["db1"], variables(), "couchdb") == ["db1", "db2"]
     assert possible_peers(["lb1"], variables(), "couchdb") == GROUPS["all"]
+
+
+def test_the_variable_may_name_all_products():
+    assert len(products.requested(variables(fleet_product="influxdb,couchdb,haproxy"))) == 3
+
+
+@pytest.mark.parametrize(
+    ("pattern", "expected"),
+    [("prod", {"influxdb": "prod"}), ("all:&prod", {"influxdb": "prod"}), ("db1", {}), ("*", {}), ("!prod", {})],
+)
+def test_a_group_within_a_products_hosts_may_be_its_subgroup(pattern, expected):
+    assert products.possible_subgroups(variables(ansible_limit=pattern)) == expected
