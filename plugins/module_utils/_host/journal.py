@@ -15,7 +15,7 @@ import os
 import re
 
 from .._errors import FleetError
-from .._product_names import concerns
+from .._product_names import HAPROXY, concerns
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
@@ -107,7 +107,10 @@ def is_about(line, product):
     # type: (Dict[str, Any], str) -> bool
     """Return whether an entry may be about a product. Before 0.7.0, only those of an upgrade showed theirs."""
     data = line.get("data") or {}
-    return concerns(data.get("product") or data.get("change"), product)
+    name = data.get("product") or data.get("change")
+    if isinstance(name, dict):  # the out-of-service record of Cloudant Local's balancer has a whole change
+        name = HAPROXY
+    return concerns(name, product)
 
 
 def _ends_with_partial_line(descriptor, size):

@@ -102,3 +102,9 @@ def test_secrets_are_masked_at_any_depth():
     assert json.dumps(journal.entry("r", "p", "note", "", data, 0)["data"], sort_keys=True) == json.dumps(
         masked, sort_keys=True
     )
+
+
+def test_the_out_of_service_entry_of_a_cloudant_local_balancer_is_about_haproxy():
+    entry = {"phase": "upgrade", "data": {"held": True, "change": {"installer": {}}}}
+    assert journal.is_about(entry, "haproxy")
+    assert not journal.is_about(entry, "couchdb")
