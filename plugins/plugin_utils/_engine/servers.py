@@ -141,8 +141,8 @@ def candidates_among(servers: Sequence[Server], requested: Sequence[str], listed
     if set(present).isdisjoint(wanted) and (requested or wants_database):
         raise FleetError(
             f"{labels(wanted, 'or')} was not found on the host, which has {labels(present)}",
-            remedy="if its package or service has a custom name, set the role's variable, such as cloudant_db_package."
-            " If it runs in a container, start that."
+            remedy="leave the host out of the run. If the server is there, start its container, or give a custom package"
+            " name in the role's variable, such as cloudant_db_package."
             f" For another server, select the host by its name, and {how_to_choose(present)}",
             reason=AMBIGUOUS,
         )
