@@ -116,7 +116,9 @@ incomplete:
   type: list
   elements: str
 current:
-  description: The installed C(package) and C(version), C(running), C(serves), C(served_version), and the C(paths) that a restore replaces.
+  description:
+    - The installed C(package) and C(version), C(running), C(serves), C(served_version), and the C(paths) that a restore replaces.
+    - C(has_rollback) is whether the node has the backup of an upgrade, which a restore retires.
   returned: unless O(state=absent)
   type: dict
 unfinished:

@@ -69,7 +69,7 @@ def requested(variables: Facts) -> list[str]:
         claims = [f"{source} selects {labels(products)}" for source, products in limiting.items()]
         raise FleetError(
             f"The run has no product for this host: {', and '.join(claims)}",
-            remedy="select the host by its name, or make these agree",
+            remedy="make these agree. If the inventory sets fleet_product, remove it there, or override it with -e",
         )
     return [product for product in ALL if product in common]
 

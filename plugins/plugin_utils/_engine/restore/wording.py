@@ -34,6 +34,8 @@ def loss(member: str, cluster: Cluster, is_online: bool) -> Finding:
             sentences.append(f"The current data in {names(data, len(data))} moves {where}")
         if data != paths:
             sentences.append("The current configuration is saved in the state directory")
+        if found["current"].get("has_rollback"):
+            sentences.append("The last upgrade can then no longer be rolled back")
         if len(cluster) > 1 and not any(one["current"]["running"] for one in cluster.values()):
             sentences.append("No member runs, so nodes that joined later cannot be found. Stop any such node first")
     remedy = f"add {REPLACES} to fleet_accept"

@@ -73,6 +73,19 @@ def select_server(fleet: Fleet) -> None:
         containers.select_if_given(fleet)
     if fleet.direction == "upgrade" and not moves(fleet.role):
         fleet.role = role_for(fleet.role, fleet.target_version)
+        _require_own_package(fleet)
+
+
+def _require_own_package(fleet: Fleet) -> None:
+    """Refuse another product's package before any check takes its version for the target."""
+    name = fleet.packages["new"].get("name")
+    owners = {product_of(row["role"]) for row in INSTALLATIONS if row["product"]["package"] == name}
+    if owners and fleet.product not in owners and not fleet.image:
+        raise FleetError(
+            f"fleet_package is a package of {labels(owners)}, but this run upgrades {LABELS[fleet.product]}",
+            remedy="pass the right one with -e fleet_package=PACKAGE. A host in two groups gets only one group's value",
+            reason="package-product",
+        )
 
 
 def find_servers(fleet: Fleet) -> None:

@@ -689,3 +689,14 @@ def test_the_restore_of_one_product_leaves_the_record_of_another(tmpdir):
     assert server.call("inspected", product="influxdb").inspect()["name"] == "second"
     server.restore("absent")
     assert server.call("inspected", product="couchdb").inspect()["restored"]
+
+
+@pytest.mark.parametrize(
+    ("change_id", "outcome", "has_rollback"),
+    [("couchdb-1-2", "swapped", True), ("couchdb-1-2", "restored", False), ("influxdb-1-2", "swapped", False)],
+)
+def test_the_result_says_whether_a_restore_ends_a_rollback(tmpdir, change_id, outcome, has_rollback):
+    server = Server(tmpdir)
+    server.state.ensure_dir("backup", change_id)
+    write_json(str(server.state / "swap.json"), {"id": change_id, "finished": True, "outcome": outcome})
+    assert server.call("inspected").inspect()["current"]["has_rollback"] is has_rollback

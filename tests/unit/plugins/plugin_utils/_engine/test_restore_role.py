@@ -48,11 +48,12 @@ class Cluster:
         package = {"version": "3.2.2-1"}
         server = {"role": "cloudant_db", "members": HOSTS, "node": host, "container": {}, "package": package}
         server["has_search"] = host == "c"
+        current = {"running": running, "version": "3.3.1", "served_version": "", "paths": ["/data"]}
         return {
             "name": name,
             "backups": self.backups[host],
             "manifest": {"version": "3.2.2", "began": 86400 + HOSTS.index(host), "configuration": [], "server": server},
-            "current": {"running": running, "version": "3.3.1", "served_version": "", "paths": ["/data"]},
+            "current": {**current, "has_rollback": host == "c"},
             "unfinished": unfinished,
             "aside": ["/data.dbfleet-newer-1"] if state == "started" else [],
             "restored": state == "started" and self.restoring[host] == name,
@@ -184,6 +185,7 @@ def test_the_blocker_says_what_is_lost(cluster):
     cluster.run(fleet_accept=[])
     for part in ("r2", "1970-01-02 00:00:00", "from 3.3.1 to 3.2.2", "/data"):
         assert part in cluster.reason("c")
+    assert "rolled back" in cluster.reason("c") and "rolled back" not in cluster.reason("a")
 
 
 @pytest.mark.parametrize(

@@ -36,8 +36,8 @@ def node_info(lock=None, **servers):
         change = {"id": f"{product}-1.0.0-{VERSIONS[product]}", "phase": "applied"}
         state = {
             "lock": lock,
-            "changes": [change] if "changed" in words else [],
-            "swap": {**change, "finished": False} if "unfinished" in words else None,
+            "changes": [],
+            "swap": None,
             "installation": None,
             "join": None,
             "open": {},
@@ -45,6 +45,10 @@ def node_info(lock=None, **servers):
             "service_unverified": False,
             "container": None,
         }
+        if "changed" in words:
+            state["changes"] = [change]
+        if "unfinished" in words:
+            state["swap"] = {**change, "finished": False}
         entries.append(
             {
                 "package": {"name": names["package"], "installed": is_installed, "upstream": VERSIONS[product]},
@@ -290,3 +294,11 @@ def test_the_status_names_the_product_of_a_note_unless_all_servers_have_it():
     row = {**usual, "name": "a", "product": INFLUX, "health_detail": "", "unfinished": ["locked"]}
     text = table([row, {**row, "product": COUCH, "health_detail": "It is down"}])
     assert text.splitlines()[-2:] == ["a: locked", "a (couchdb): It is down"]
+
+
+def test_the_package_of_the_server_beside_it_is_refused_before_any_check():
+    settings = {"fleet_path": "cloudant_db", "fleet_role": "cloudant_db", "fleet_target_version": "1.12.4"}
+    fleet = host("upgrade", {}, BOTH, fleet_packages={"new": {"name": "influxdb"}, "old": {}}, **settings)
+    with pytest.raises(FleetError, match="package of InfluxDB") as error:
+        selection.select_server(fleet)
+    assert error.value.facts["reason"] == "package-product"
