@@ -22,10 +22,9 @@ from .._errors import FleetError
 from .._host import run_state
 from .._host.activity import io_mebibytes
 from .._host.paths import os_path, path_text
-from .._node_state import APPLIED
-from .._product_names import product_of
 from .._swap.journal import Store
 from .._swap.lease import Lease
+from . import history
 from .choice import KEYS, choose
 from .preparation import Preparation
 from .products import PRODUCTS
@@ -163,8 +162,7 @@ def _describe(backup, record, host):
         unfinished.pop("handed_down", None)
         # Until its records are complete, a started node still needs the last call.
         unfinished["state"] = REPLACED if record.has(STARTED) else record.state()
-    state = run_state.state(record.state_dir, product_of(manifest["product"]))
-    has_rollback = any(change["phase"] == APPLIED and change["id"] in state["backups"] for change in state["changes"])
+    has_rollback = history.has_rollback(record.state_dir, manifest)
     own = {}  # type: Dict[str, Any]
     if record.is_about(backup):
         own = record.fields

@@ -16,7 +16,7 @@ import os
 import time
 
 from .._cleanup import leftovers, ownership
-from .._host import change_record, files, journal, latest
+from .._host import change_record, files, journal, latest, run_state
 from .._host.copies import CLEANED
 from .._host.paths import path_text
 from .._host.store import read_json, write_json
@@ -42,6 +42,17 @@ def announce_leftovers(state_dir, manifest, bases):
     record["directories"] = sorted(set(record.get("directories", []) + [path_text(base) for base in bases]))
     ownership.add_directories(record, product_of(manifest["product"]), bases)
     write_json(path, record, durable=True)
+
+
+def has_rollback(state_dir, manifest):
+    # type: (str, Dict[str, Any]) -> bool
+    """Return whether end_changes() would end a rollback. This reads no record, because a restore must work without."""
+    directory = os.path.join(state_dir, "backup")
+    for name in run_state.backups(directory):
+        is_own = product_of(name) == product_of(manifest["product"]) and leftovers.RETIRED_MARK not in name
+        if is_own and os.path.exists(os.path.join(directory, name, "swap", "started")):  # a rollback removes that
+            return True
+    return False
 
 
 def end_changes(state_dir, manifest, restored_at):

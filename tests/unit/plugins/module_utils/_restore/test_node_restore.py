@@ -692,11 +692,10 @@ def test_the_restore_of_one_product_leaves_the_record_of_another(tmpdir):
 
 
 @pytest.mark.parametrize(
-    ("change_id", "outcome", "has_rollback"),
-    [("couchdb-1-2", "swapped", True), ("couchdb-1-2", "restored", False), ("influxdb-1-2", "swapped", False)],
+    ("change_id", "marker", "has_rollback"),
+    [("couchdb-1-2", "started", True), ("couchdb-1-2", "before.json", False), ("influxdb-1-2", "started", False)],
 )
-def test_the_result_says_whether_a_restore_ends_a_rollback(tmpdir, change_id, outcome, has_rollback):
+def test_the_result_says_whether_a_restore_ends_a_rollback(tmpdir, change_id, marker, has_rollback):
     server = Server(tmpdir)
-    server.state.ensure_dir("backup", change_id)
-    write_json(str(server.state / "swap.json"), {"id": change_id, "finished": True, "outcome": outcome})
+    server.state.ensure("backup", change_id, "swap", marker)
     assert server.call("inspected").inspect()["current"]["has_rollback"] is has_rollback
