@@ -110,6 +110,8 @@ def is_about(line, product):
     name = data.get("product") or data.get("change")
     if isinstance(name, dict):  # the out-of-service record of Cloudant Local's balancer has a whole change
         name = HAPROXY
+    if isinstance(name, (int, float, list)):  # a playbook's own entry may hold a ticket's number here
+        return True
     return concerns(name, product)
 
 

@@ -108,3 +108,11 @@ def test_the_out_of_service_entry_of_a_cloudant_local_balancer_is_about_haproxy(
     entry = {"phase": "upgrade", "data": {"held": True, "change": {"installer": {}}}}
     assert journal.is_about(entry, "haproxy")
     assert not journal.is_about(entry, "couchdb")
+
+
+@pytest.mark.parametrize("value", [4711, True, ["CHG-1"], "CHG-1"])
+@pytest.mark.parametrize("key", ["change", "product"])
+def test_an_entry_with_data_of_the_operator_concerns_every_product(key, value):
+    entry = {"phase": "ticket", "data": {key: value}}
+    assert journal.is_about(entry, "influxdb")
+    assert journal.is_about(entry, "couchdb")
