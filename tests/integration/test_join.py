@@ -362,7 +362,8 @@ def test_a_rollback_ends_the_transfer_of_a_killed_run(host, migration, server):
         assert host.running == DATA
         action()
 
-    assert "superseded" in migration.failure(spawn=during_the_rollback, state_dir=host.state_dir)["msg"]
+    failure = migration.failure(spawn=during_the_rollback, state_dir=host.state_dir)
+    assert "The transfer was canceled" in failure["msg"]
     rollback.join()
     assert host.running == OSS
 

@@ -232,7 +232,7 @@ def test_no_spoiled_baseline_passes(service, monkeypatch):
     (service.directory / "swap").mkdir()
     (service.directory / "swap" / "before.json").write_text("{}")
     path, state_dir = service.directory / "service.json", str(service.directory.parents[1])
-    monkeypatch.setattr(run_state, "swap", lambda _state_dir: {"id": service.directory.name})
+    monkeypatch.setattr(run_state, "swap", lambda _state_dir, _product: {"id": service.directory.name})
     baseline = json.loads(path.read_text())
     assert is_same(service.call("compared"))
     for way in evidence.WAYS:
