@@ -46,9 +46,9 @@ def back_up(one: Fleet) -> str:
     return result(run, "backup")["run"]
 
 
-def start_couchdb(fleet: Start) -> couchdb.Cluster:
+def start_couchdb(fleet: Start, *options: str) -> couchdb.Cluster:
     variables = {"fleet_rollback_package": couchdb.package(couchdb.OLD), "fleet_backup_dir": DIRECTORY}
-    return fleet("--product", "couchdb", "--nodes", "3", kind=couchdb.Cluster, **variables)
+    return fleet("--product", "couchdb", "--nodes", "3", *options, kind=couchdb.Cluster, **variables)
 
 
 def run_with_host(one: Fleet, name: str, variables: Json) -> Run:
@@ -63,7 +63,8 @@ def run_with_host(one: Fleet, name: str, variables: Json) -> Run:
 
 
 def test_a_refused_restore_changes_no_member(fleet: Start) -> None:
-    one = start_couchdb(fleet)
+    # Without a selection, Ansible would stop at the unrelated hosts' vault, before our refusal.
+    one = start_couchdb(fleet, "--untidy", "logins,warnings,products")
     name = back_up(one)
     effects = [one.effects(node) for node in one.hosts]
     processes = [one.sh(node, one.processes) for node in one.hosts]
