@@ -263,6 +263,8 @@ def verify_cluster(db: CloudantDb) -> None:
     fleet = db.fleet
     is_replicated = db.baseline["replicated"]
     _record_return(db)
+    if db.is_couchdb:
+        forget_outage(db)
     settle_config(db, db.next_version)
     cluster = db.query_cluster(db.record["names"])
     require_no_blockers(fleet, of_cluster(cluster))
@@ -273,6 +275,8 @@ def verify_cluster(db: CloudantDb) -> None:
         security = _sync_security(db, wait=db.maintenance_wait)
     differences = unaccepted(db.baseline, db.node, fleet.accept) + unaccepted(security, db.node, fleet.accept)
     _fail_on_differences(db, differences)
+    if not db.is_couchdb:  # Cloudant Local has no earlier call on the node that could carry this one
+        forget_outage(db)
     _compare_service_with_clients(db)
 
     pairs = db.sync["pairs"]["total"] if is_replicated else 0
@@ -291,7 +295,6 @@ def _record_return(db: CloudantDb) -> None:
     db.admitted = False
     db.is_nolb = False
     outage.end(db.fleet)
-    forget_outage(db)
     if db.fleet.safe_state:
         db.fleet.safe_state = IN_SERVICE
 
