@@ -89,10 +89,12 @@ def sliced(nodes, host):
 
 @pytest.mark.parametrize("split", ["limit", "inventory"])
 def test_of_two_jobs_on_one_cluster_only_one_changes_a_node(fleet, split):
-    two = fleet("--nodes", "2")
     if split == "limit":
+        two = fleet("--nodes", "2")
         jobs = [Job(two, host, "--limit", host, fleet_cluster="east") for host in two.hosts]
     else:
+        # A member that a job's inventory lacks is reached with the login of the group all.
+        two = fleet("--nodes", "2", "--untidy", "warnings,hosts,products")
         jobs = [Job(two, host, inventory=sliced(two, host), fleet_cluster="east") for host in two.hosts]
     loser, winner = sorted(artifacts(jobs).values(), key=lambda artifact: artifact["ok"])
     assert winner["ok"], winner["verdict"]
