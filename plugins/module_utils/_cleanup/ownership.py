@@ -117,15 +117,17 @@ class _Owners(object):
         }
         self._by_place.update({item.path: INFLUXDB for item in leftovers.converted_items(state_dir)})
         self._by_package = {}  # type: Dict[str, str]
+        with_backup = set()
         for backup in leftovers.backups(state_dir):
             product = product_of(os.path.basename(backup))
+            with_backup.add(product)
             self._by_place[backup] = product
             before = read_json(os.path.join(backup, "swap", "before.json"))
             self._by_package[before.get("package", {}).get("name")] = product
         self._by_staged_name = _owners_of_container_files(state_dir)
 
         # A product without a backup or a staged file of its own has no use for the other staged files.
-        self._with_staged = {product_of(os.path.basename(backup)) for backup in leftovers.backups(state_dir)} - {""}
+        self._with_staged = with_backup - {""}
         for path in leftovers.children(os.path.join(state_dir, "stage")):
             self._with_staged.update(self._of_staged(path))
 
