@@ -73,12 +73,14 @@ def _doubt(cleanup: Cleanup) -> FleetError | None:
     listed = products.listed(cleanup.variables)
     if len(listed) < 2 or not cleanup.survey.get("removed") or products.requested(cleanup.variables):
         return None
-    for product, group in products.possible_subgroups(cleanup.variables).items():
-        return FleetError(
-            f"Nothing was removed: the host has {labels(listed)}, and the group {group} may stand for {labels([product])} alone",
-            remedy=f"{how_to_choose(listed)}, or all with -e fleet_product={','.join(listed)}",
-        )
-    return None
+    subgroups = products.possible_subgroups(cleanup.variables)
+    if not subgroups:
+        return None
+    product, group = next(iter(subgroups.items()))
+    return FleetError(
+        f"Nothing was removed: the host has {labels(listed)}, and the group {group} may stand for {labels([product])} alone",
+        remedy=f"{how_to_choose(listed)}, or all with -e fleet_product={','.join(listed)}",
+    )
 
 
 def _unreadable_peer(cleanup: Cleanup) -> str:
@@ -91,9 +93,11 @@ def _unreadable_peer(cleanup: Cleanup) -> str:
     groups = cleanup.variables["groups"]
     if cleanup.cluster_members:
         groups = {"members": [*known, *cleanup.cluster_members]}
-    for name, error in unreadable_peers(known, outside, host.hostvars, groups).items():
-        return unreadable_problem(name, error)
-    return ""
+    errors = unreadable_peers(known, outside, host.hostvars, groups)
+    if not errors:
+        return ""
+    name, error = next(iter(errors.items()))
+    return unreadable_problem(name, error)
 
 
 def _peer_state_dirs(cleanup: Cleanup) -> dict[str, str]:

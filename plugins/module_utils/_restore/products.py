@@ -96,16 +96,14 @@ class CouchDB(Product):
     def configure_service(self, note):
         # type: (Callable[[str], None]) -> None
         """Remove the links to nothing that CouchDB takes for ini files, such as an editor's lock in the backup."""
+        ini_paths = []  # type: List[str]
         for directory in self.manifest["configuration"]:
             for pattern in INI_PATTERNS:
-                for path in matches(os_path(directory), pattern):
-                    if not os.path.exists(path):
-                        files.remove_file(path)
-                        note(
-                            "{0} was not restored: CouchDB does not start with that dangling link".format(
-                                path_text(path)
-                            )
-                        )
+                ini_paths += matches(os_path(directory), pattern)
+        for path in ini_paths:
+            if os.path.islink(path) and not os.path.exists(path):
+                files.remove_file(path)
+                note("{0} was not restored: CouchDB does not start with that dangling link".format(path_text(path)))
 
     def answers(self):
         # type: () -> Dict[str, str]

@@ -120,9 +120,8 @@ class Base(ActionBase):
         frame = Frame(cmd)
         try:
             result = frame.result_in(super()._low_level_execute_command(frame.script, sudoable=False))
-        except (
-            NoResultError
-        ) as error:  # Ansible, too, calls a host unreachable on which it cannot create that directory
+        except NoResultError as error:
+            # Ansible, too, calls a host unreachable on which it cannot create that directory.
             raise AnsibleConnectionFailure(str(error)) from error
         return {**result, "stdout_lines": result["stdout"].splitlines(), "stderr_lines": result["stderr"].splitlines()}
 

@@ -96,10 +96,10 @@ def find_servers(fleet: Fleet) -> None:
     if fleet.container and requested != [HAPROXY]:
         scope.named = containers.named_product(fleet)
         listed = list(dict.fromkeys([*listed, scope.named]))
-    found = _servers(fleet, requested or listed)
+    wanted = requested or listed
+    found = _servers(fleet, wanted)
     if listed:
-        own = [*requested, *listed]
-        found = [server for server in found if server["product"] in own or not _has_own_entry(fleet, server)] or found
+        found = _of_this_name(fleet, found, [*requested, *listed])
 
     scope.changed = [server["product"] for server in found if server["was_changed"]]  # also if the host is refused
     run_ids = fleet.run.info.get("undoes")
@@ -112,8 +112,10 @@ def find_servers(fleet: Fleet) -> None:
     scope.turns = [server["product"] for server in chosen]
     scope.notes = servers.passed_over(found, chosen, requested, listed)
     if fleet.direction == "rollback" and not run_ids and chosen[0]["was_changed"]:
-        others = [server["product"] for server in found if server not in chosen]
-        scope.rivals = [product for product in others if product in (requested or listed or others)]
+        rivals = [server["product"] for server in found if server not in chosen]
+        if wanted:
+            rivals = [product for product in rivals if product in wanted]
+        scope.rivals = rivals
         if not requested:
             _refuse_subgroup_of_rival(fleet, chosen[0], found)
 
@@ -159,6 +161,12 @@ def _package(fleet: Fleet, found: Sequence[Server]) -> str:
         return product
     contained = [server["product"] for server in found if server["is_in_container"]]
     return contained[0] if len(contained) == 1 else ""
+
+
+def _of_this_name(fleet: Fleet, found: list[Server], own_products: Sequence[str]) -> list[Server]:
+    """Leave out the servers that belong to another inventory name, unless none would remain."""
+    remaining = [server for server in found if server["product"] in own_products or not _has_own_entry(fleet, server)]
+    return remaining or found
 
 
 def _has_own_entry(fleet: Fleet, server: Server) -> bool:
