@@ -21,6 +21,7 @@
 
     - name: Copy the files, read them back, and try them
       dbfleet.upgrade.fleet_step: {step: backup.write}
+      timeout: 0  # the copy and the trial are limited by their progress
 
     - name: Write the manifest, if every member of the cluster has its copy
       dbfleet.upgrade.fleet_step: {step: backup.finish}

@@ -14,6 +14,7 @@
 
 - name: Copy the files to the full backup, read them back, and try them
   dbfleet.upgrade.fleet_step: {step: fleet.write_backup}
+  timeout: 0  # the copy and the trial are limited by their progress
 
 - name: Write the manifest, if every member of the cluster has its copy
   dbfleet.upgrade.fleet_step: {step: fleet.finish_backup}

@@ -1,6 +1,7 @@
 ---
 - name: Change the node
   ignore_unreachable: true
+  timeout: 0  # task_timeout would leave a cluster stopped, or a slow start without its result
   block:
     - name: Stop a cluster's member, once all have their copies
       dbfleet.upgrade.fleet_step: {step: restore.stop}

@@ -34,6 +34,7 @@
 
     - name: Copy the backup beside the current data, and verify its checksums
       dbfleet.upgrade.fleet_step: {step: restore.prepare}
+      timeout: 0  # the copy is limited by its progress
 
     # Hosts with the same item share an include. So no cluster is down while it waits for another.
     - name: Change one cluster at a time, and all single nodes together
