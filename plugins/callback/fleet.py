@@ -202,6 +202,9 @@ class CallbackModule(Callback):
             super().v2_runner_on_failed(result, ignore_errors)
         else:
             self.show_warnings(event)
+            if event.result.get("is_reported"):  # the step has printed its verdict
+                self._is_reported = True
+                return
             only_sets_exit_code = self._is_reported and event.task.action == "ansible.builtin.fail"
             if not ignore_errors and not only_sets_exit_code:
                 self._print_failure(event, "failed")

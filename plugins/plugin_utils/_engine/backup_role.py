@@ -17,10 +17,10 @@ from .._node.full_backup import COPIED, DUE, FINISHED
 from .._node.gates import fail_on
 from .._node.sources import packages_of
 from .._products.registry import BY_ROLE
-from .._records import Facts
+from .._records import Facts, Result
 from .._report import interruptions
-from .._report.formatting import size
-from .._report.full_backup import verification
+from .._report.formatting import names, size
+from .._report.full_backup import restore_command, verification
 from .._steps.errors import reason
 from .._steps.modules import NODE_LOCK
 from .._steps.scope import Role
@@ -163,7 +163,18 @@ def report(fleet: Fleet) -> None:
         for result in facts.get(selection.RESULTS) or [_without_turn(facts)]:
             details = {"product": result["product"], "full_backup": result["full_backup"], "notes": notes}
             entries.append(utility.entry(name, result["outcome"], details))
-    utility.conclude(fleet, "backed up", entries)
+    utility.conclude(fleet, "backed up", entries, _how_to_restore(entries))
+
+
+def _how_to_restore(entries: list[Result]) -> list[str]:
+    """Return the step with the restore's command. The first good backup is the example."""
+    for entry in entries:
+        if entry["status"] == "done":
+            backup = entry["full_backup"]
+            return [
+                f"To return {names(backup['members'])} to this backup, if that is ever needed:\n{restore_command(backup)}"
+            ]
+    return []
 
 
 def _without_turn(facts: Facts) -> Facts:

@@ -10,26 +10,25 @@ step like any other error, so that every node reaches the verdict. A node has su
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 
 from ansible.errors import AnsibleConnectionFailure
 
 from ...module_utils._errors import FleetError
-from ...module_utils._text import plural
 from .._ansible import console
 from .._node.fleet import Fleet
-from .._node.gates import fail_on
 from .._records import Facts, Result
 from .._records.change import Outcome
 from .._report import files
-from .._report.formatting import hosts
 from .._steps.errors import reason
 from .._steps.modules import NODE_LOCK
 from .._steps.scope import flag
+from . import utility_summary
+from .steps.review import given_entries
+from .utility_summary import SUCCEEDED
 
-_SUCCEEDED = ("done", "nothing", "planned")
+_RUN_AGAIN = "Fix what is named above, and run the same playbook again."
 _NO_OUTCOME: Outcome = {"status": "failed", "reason": "The node has not reported a result."}
 
 
@@ -52,7 +51,9 @@ def _save(fleet: Fleet, verdict: str, is_ok: bool = False, nodes: Sequence[Resul
 def begin(fleet: Fleet) -> None:
     """Replace the result of an earlier run, and refuse invalid input."""
     _save(fleet, fleet.run.input_error or "The run has not finished.")
-    fail_on(fleet.run.input_error)
+    if error := fleet.run.input_error:
+        console.show(utility_summary.refusal(fleet.direction, error))
+        raise FleetError(error, is_reported=True)
 
 
 def lock(fleet: Fleet) -> None:
@@ -87,38 +88,35 @@ def record_failure(fleet: Fleet) -> None:
 def entry(name: str, outcome: Outcome | None, details: Facts) -> Result:
     """Return a server's entry in the saved result. details: its further fields. Those with notes need product too."""
     outcome = outcome or _NO_OUTCOME
-    return {"name": name, "status": outcome["status"], "reason": outcome["reason"], **details}
+    empty: Facts = {"findings": [], "next_steps": []}
+    return {"name": name, "status": outcome["status"], "reason": outcome["reason"], **empty, **details}
 
 
-def conclude(fleet: Fleet, done: str, nodes: Sequence[Result]) -> None:
-    """Print the verdict and each server's reason, and save them. done: such as "backed up"."""
-    succeeded = [node for node in nodes if node["status"] in _SUCCEEDED]
-    changed = [node for node in succeeded if node["status"] != "nothing"]
-    has_shared_host = len({node["name"] for node in nodes}) < len(nodes)
-    count = f"{len(changed)} of {plural(len(nodes), 'server' if has_shared_host else 'node')}"
-    verdict = f"Dry run: {count} would be {done}." if is_dry_run(fleet) else f"{count} {done}."
-    if all(node["status"] == "nothing" for node in nodes):
-        verdict = "Nothing to do."
-    console.show("\n".join(["", verdict, *_explanations(nodes)]))
-    _save(fleet, verdict, len(succeeded) == len(nodes), nodes)
-    if not is_dry_run(fleet):
-        console.show(f"Report: {_result_file(fleet)}")
+def judged_findings(fleet: Fleet) -> list[Facts]:
+    """Return the node's findings for its entry, each with whether it is accepted."""
+    judged: list[Facts] = []
+    for found in fleet.findings:
+        is_accepted = found["severity"] == "blocker" and found["id"] in fleet.accept
+        judged.append({**found, "accepted": is_accepted})
+    return judged
 
 
-def _explanations(nodes: Sequence[Result]) -> list[str]:
-    """Return one line for each distinct reason, and then for each note. A host with several servers has their products."""
-    server_counts = Counter(node["name"] for node in nodes)
-    names_by_text: dict[str, list[str]] = {}
-    for node in nodes:
-        name = node["name"]
-        if server_counts[name] > 1 or node.get("notes"):
-            name += f" ({node['product']})"
-        names_by_text.setdefault(node["reason"], []).append(name)
-    notes_by_host = {node["name"]: node.get("notes", ()) for node in nodes}
-    for name, notes in notes_by_host.items():
-        for note in notes:
-            names_by_text.setdefault(f"{note}.", []).append(name)
-    return [f"  {hosts(names)}: {text}" for text, names in names_by_text.items()]
+def conclude(fleet: Fleet, done: str, nodes: Sequence[Result], last_steps: Sequence[str] = ()) -> None:
+    """Print the summary, and save it. done: such as "backed up". last_steps: advice that concerns the whole run."""
+    is_ok = all(node["status"] in SUCCEEDED for node in nodes)
+    verdict = utility_summary.verdict(nodes, fleet.direction, done, is_dry_run(fleet))
+    closing = list(last_steps)
+    if not is_ok:
+        closing.append(_RUN_AGAIN)
+    elif any(node["status"] == "planned" for node in nodes):
+        closing.append("Run the same playbook without --check and without fleet_plan_only.")
+    # The summary comes first, because the report's directory may not be writable.
+    console.show(utility_summary.summary(verdict, nodes, given_entries(fleet), _report_name(fleet), closing))
+    _save(fleet, verdict, is_ok, nodes)
+
+
+def _report_name(fleet: Fleet) -> str:
+    return "" if is_dry_run(fleet) else str(_result_file(fleet))
 
 
 def require_success(fleet: Fleet) -> None:
@@ -128,6 +126,6 @@ def require_success(fleet: Fleet) -> None:
 
 def require_outcomes(fleet: Fleet, outcomes: Sequence[Outcome]) -> None:
     """Fail a selected host unless all of its servers have succeeded."""
-    has_succeeded = all(outcome.get("status") in _SUCCEEDED for outcome in outcomes)
+    has_succeeded = all(outcome.get("status") in SUCCEEDED for outcome in outcomes)
     if fleet.host.name in fleet.run.selected_hosts and not has_succeeded:
-        raise FleetError(f"The {fleet.direction} did not succeed. See the verdict above")
+        raise FleetError(f"The {fleet.direction} did not succeed. See the verdict above", is_reported=True)

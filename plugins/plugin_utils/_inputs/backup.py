@@ -2,13 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Validates fleet_backup_dir and fleet_backup_name."""
+"""Validates the settings of full backups and restores."""
 
 from __future__ import annotations
 
 import posixpath
 
 from ...module_utils._errors import FleetError
+
+KEEP_RESTORED = "restored"
+KEEP_NEWER = "newer"
 
 
 def backup_directory(value: object) -> str:
@@ -27,3 +30,11 @@ def backup_name(value: object) -> str:
     if "/" in name or name.startswith(".") or not name.isprintable():
         raise FleetError(f"fleet_backup_name is {name!r}", "the last part of a backup's path, which is a run's id")
     return name
+
+
+def restore_keep(value: object) -> str:
+    """Return fleet_restore_keep, or "" if the operator has not decided."""
+    choice = "" if value is None else str(value).strip()
+    if choice not in ("", KEEP_RESTORED, KEEP_NEWER):
+        raise FleetError(f"fleet_restore_keep is {choice!r}", f"{KEEP_RESTORED}, {KEEP_NEWER}, or no value")
+    return choice

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Formats a plan for a terminal of 110 columns."""
+"""Formats a plan for a terminal."""
 
 from __future__ import annotations
 
@@ -15,6 +15,8 @@ from ...module_utils._evidence import RELEASE_NOTE, is_gap
 from ...module_utils._text import plural
 from .._report import fold, not_checked, release_notes
 from .._report.formatting import cluster, image_label, snapshot_space, wave_sizes, wave_span
+from .._report.wrapping import WIDTH, wrapped
+from .finding_list import SEVERITY_TITLES, distinct_findings, finding_lines, some_names
 from .model import (
     FORWARD,
     HOLD_DUE,
@@ -27,28 +29,19 @@ from .model import (
     PlannedNode,
 )
 from .routine import without_routine
-from .verdict import names, target_versions
+from .verdict import target_versions
 
-WIDTH = 110
 _HOLD = "Holds the package at the version that the run leaves (fleet_hold)"
 _GAP = "  "
 _HEADER = ("node", "cluster", "from", "to", "path", "wave", "state")
 # Host and cluster names have no limit of their own.
 _SHRINKABLE_COLUMNS = (_HEADER.index("node"), _HEADER.index("cluster"))
 _MIN_NAME_WIDTH = 12
-_NODES_SHOWN = 8
 _ESTIMATE = "estimate"
 
-_SEVERITY_TITLES = {
-    "error": "Errors: each stops the run",
-    "blocker": "Blockers: each stops the run unless its id is in fleet_accept",
-    "accepted": "Accepted blockers",
-    "warning": "Warnings",
-    "info": "Information",
-}
 # In a plan that goes on without its refused nodes.
 _LEFT_OUT_TITLES = {
-    **_SEVERITY_TITLES,
+    **SEVERITY_TITLES,
     "error": "Errors: each keeps its node out of the run",
     "blocker": "Blockers: each that is not accepted keeps its node out of the run",
 }
@@ -93,8 +86,8 @@ def table(
             continue
         estimates, others = _split_estimates(findings, plan.nodes)
         # Every node has an estimate, so a small fleet's are folded too.
-        distinct = _distinct_findings(estimates, may_fold, sorts_names=True) + _distinct_findings(others, is_folded)
-        section = ["", title, *_finding_lines(distinct)]
+        distinct = distinct_findings(estimates, may_fold, sorts_names=True) + distinct_findings(others, is_folded)
+        section = ["", title, *finding_lines(distinct)]
         if plan.verdict == REFUSED and findings[0].stops:
             refusal += section
         else:
@@ -116,7 +109,7 @@ def table(
 
 def _findings_by_title(plan: Plan) -> dict[str, list[Finding]]:
     """Return the sections of findings in their order, without the release notes."""
-    titles = _SEVERITY_TITLES
+    titles = SEVERITY_TITLES
     if plan.verdict != REFUSED and any(finding.stops for finding in plan.findings):
         titles = _LEFT_OUT_TITLES
     sections: dict[str, list[Finding]] = {title: [] for title in titles.values()}
@@ -173,7 +166,7 @@ def _node_table(plan: Plan, is_folded: bool) -> list[str]:
     for row in rows:
         lines.append(_line(row.cells, widths))
         for remark in row.remarks:
-            lines += _wrapped(remark, "    ", "    ")
+            lines += wrapped(remark, "    ", "    ")
     if any(node.one_way for node in plan.nodes):
         lines.append("* has a step that cannot be undone")
     return lines
@@ -200,7 +193,7 @@ def _folded_rows(nodes: Sequence[PlannedNode], direction: str) -> list[_Row]:
             continue
         together = replace(first, name=f"{len(group.nodes)} nodes", cluster=cluster(group.items) or "-")
         cells = _cells(together, direction, wave_span(group.items))
-        rows.append(_Row(cells, [_some_names(group.nodes), group.example(first.reason)]))
+        rows.append(_Row(cells, [some_names(group.nodes), group.example(first.reason)]))
     return rows
 
 
@@ -255,43 +248,6 @@ def _split_estimates(findings: Sequence[Finding], nodes: Sequence[PlannedNode]) 
     return estimates, [finding for finding in findings if finding.id != _ESTIMATE]
 
 
-def _distinct_findings(
-    findings: Sequence[Finding], is_folded: bool, sorts_names: bool = False
-) -> list[tuple[Finding, str]]:
-    """Return each finding once, with the names of its nodes."""
-    if is_folded:
-        folded = []
-        for group in fold.findings(finding.to_dict() for finding in findings):
-            first = group.first
-            message = group.example(first["message"])
-            example = Finding("", first["id"], first["severity"], message, first["remedy"], first["accepted"])
-            names_in_order = sorted(group.nodes) if sorts_names else group.nodes
-            folded.append((example, _some_names(names_in_order)))
-        return folded
-    nodes_by_finding: dict[Finding, list[str]] = {}
-    for finding in findings:
-        nodes_by_finding.setdefault(replace(finding, node="", subjects=None), []).append(finding.node)
-    return [(finding, names(nodes, _NODES_SHOWN)) for finding, nodes in nodes_by_finding.items()]
-
-
-def _finding_lines(distinct: Sequence[tuple[Finding, str]]) -> list[str]:
-    """List the findings. Those with the same id and remedy stand together, with the remedy once."""
-    messages: dict[tuple[str, str], list[str]] = {}
-    for finding, nodes in distinct:
-        # A finding about the whole run has no node.
-        where = f" ({nodes})" if nodes else ""
-        remedy = "" if finding.accepted else finding.remedy
-        messages.setdefault((finding.id, remedy), []).append(f"{finding.id}{where}: {finding.message}")
-
-    lines = []
-    for (_id, remedy), texts in messages.items():
-        for text in texts:
-            lines += _wrapped(text, "  ", "    ")
-        if remedy:
-            lines += _wrapped(f"What to do: {remedy}", "    ", "    ")
-    return lines
-
-
 def _side_effect_lines(nodes: Sequence[PlannedNode], is_folded: bool) -> list[str]:
     """List each side effect once, under the nodes that have it."""
     hosts_by_effect: dict[str, list[str]] = {}
@@ -306,7 +262,7 @@ def _side_effect_lines(nodes: Sequence[PlannedNode], is_folded: bool) -> list[st
 
     lines = []
     for group, effects in effects_by_hosts.items():
-        lines += _paragraph(f"Side effects on {_some_names(group)}")
+        lines += _paragraph(f"Side effects on {some_names(group)}")
         lines += _bullets(effects)
     return lines
 
@@ -324,24 +280,13 @@ def _side_effects(node: PlannedNode) -> list[str]:
     return effects
 
 
-def _some_names(nodes: Sequence[str]) -> str:
-    """Name the nodes of an exception, but only the first of a large group."""
-    return names(nodes, 1 if fold.is_large(nodes) else _NODES_SHOWN)
-
-
 def _paragraph(text: str) -> list[str]:
     """Return an empty line and the wrapped text."""
-    return ["", *_wrapped(text, "", "  ")]
+    return ["", *wrapped(text, "", "  ")]
 
 
 def _bullets(texts: Sequence[str]) -> list[str]:
     lines = []
     for text in texts:
-        lines += _wrapped(text, "  - ", "    ")
+        lines += wrapped(text, "  - ", "    ")
     return lines
-
-
-def _wrapped(text: str, first_indent: str, later_indent: str) -> list[str]:
-    return textwrap.wrap(
-        text, WIDTH, initial_indent=first_indent, subsequent_indent=later_indent, break_on_hyphens=False
-    )

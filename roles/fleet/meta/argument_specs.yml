@@ -176,6 +176,14 @@ argument_specs:
         description: The backup that the playbook C(restore) returns to, which is the id of the run that wrote it. By default, the newest.
         type: str
         default: ""
+      fleet_restore_keep:
+        description:
+          - What the playbook C(restore) keeps where the restored data would not stay as it is.
+          - V(restored) protects it from InfluxDB's retention, and from the deletions that CouchDB's replication peers would send.
+          - V(newer) lets CouchDB catch up with its peers, including their deletions.
+          - Without a value, the restore does neither, and says what will happen.
+        type: str
+        default: ""
       fleet_verify_level:
         description: How much of the data is verified. See M(dbfleet.upgrade.influxdb_data_verify).
         type: str

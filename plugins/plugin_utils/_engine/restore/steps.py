@@ -13,23 +13,21 @@ from __future__ import annotations
 
 from ansible.errors import AnsibleConnectionFailure
 
-from ....module_utils._errors import FleetError, problem_of
+from ....module_utils._errors import FleetError, problem_of, split_remedy
 from ....module_utils._product_names import product_of
-from ..._ansible import console
 from ..._inputs import products
+from ..._node.checks import blocking_findings
 from ..._node.gates import fail_on
 from ..._products.cloudant_db.steps import restored_members
 from ..._records import Facts
-from ..._report.decisions import offers
 from ..._report.formatting import clause, names
 from ..._steps.modules import NODE_LOCK
 from ..._steps.scope import Role
 from .. import utility
 from ..steps.locks import lost_lock
-from ..steps.review import given_entries
 from ..steps.selection import require_own_lock
-from . import choice, wording
-from .scope import CAUSE, FOUND, RESULT, Restore
+from . import choice, consequences, wording
+from .scope import BLOCKERS, CAUSE, FOUND, NEXT_STEPS, RESULT, Restore
 
 
 def list_backups(node: Restore) -> None:
@@ -37,6 +35,8 @@ def list_backups(node: Restore) -> None:
     node.result = {}
     node.cause = ""
     node.notes = []
+    node.blockers = []
+    node.next_steps = []
     node.turns = []
     # Only a test, so that a refused run writes nothing.
     lock = node.host.dry_run.call(NODE_LOCK, state_dir=node.state_dir, run_id=node.run.id, break_lock=node.break_lock)
@@ -75,13 +75,19 @@ def approve(node: Restore) -> None:
     if _is_couchdb(node):
         _require_no_new_member(node)
     if choice.needs_acceptance(node.host.name, cluster):
-        blocker = wording.loss(node.host.name, cluster, node.is_online)
-        node.findings += [blocker]
-        if wording.REPLACES not in node.accept:
-            raise FleetError(f"Blocker {wording.REPLACES}: {blocker['message']}", reason=wording.REPLACES)
-    if node.has_stale_lock or not _is_restored(node):
+        node.findings += [wording.loss(node.host.name, cluster, node.is_online)]
+        node.findings += consequences.expected(node)
+    _require_acceptance(node)
+    if node.keep or node.has_stale_lock or not _is_restored(node):
         utility.lock(node)
     node.steps += ["approved"]
+
+
+def _require_acceptance(node: Restore) -> None:
+    node.blockers = utility.judged_findings(node)
+    if blocking := blocking_findings(node.findings, node.accept):
+        first = blocking[0]
+        raise FleetError(f"Blocker {first['id']}: {first['message']}", reason=first["id"])
 
 
 def _is_restored(node: Restore) -> bool:
@@ -117,16 +123,24 @@ def prepare(node: Restore) -> None:
     cluster = node.found_by_member
     name = node.found["name"]
     if _is_restored(node):
-        _require_connected(node)
-        _set_outcome(node, "nothing", wording.already_restored(node.found, node.is_online))
+        _confirm(node)
     elif utility.is_dry_run(node):
         if not node.is_online:
             node.notes += ["A dry run does not verify the files' checksums"]
-        effect = node.findings[0]["message"] if node.findings else f"The restore of {name} would be resumed"
-        _set_outcome(node, "planned", effect)
+        verb = "begin" if node.findings else "be resumed"
+        _set_outcome(node, "planned", f"The restore of {name} would {verb}")
     else:
         node.reach("prepared", again=choice.has_other_data(cluster))
         node.turns = [node.members[0] if len(cluster) > 1 else ""]
+
+
+def _confirm(node: Restore) -> None:
+    """End the run of a node that an earlier one has restored. fleet_restore_keep may be new."""
+    _require_connected(node)
+    if not utility.is_dry_run(node):
+        node.next_steps += consequences.follow_up(node)
+    status = "done" if node.entered else "nothing"
+    _set_outcome(node, status, wording.already_restored(node.found, node.is_online))
 
 
 def stop(node: Restore) -> None:
@@ -148,16 +162,12 @@ def start(node: Restore) -> None:
         node.require_all("replaced")
     node.result = node.reach("started")
     node.notes += node.result.get("notes", [])
-    if node.server.get("has_search"):
-        node.notes += [
-            "Search indexes outside the data directories still have the newer data:"
-            " stop Clouseau or Nouveau, clear its index directory, and start it to rebuild them"
-        ]
 
 
 def verify(node: Restore) -> None:
     node.require_all("started")
     _require_connected(node)
+    node.next_steps += consequences.follow_up(node)
     _set_outcome(node, "done", wording.success(node.found, node.result))
 
 
@@ -182,7 +192,10 @@ def _require_connected(node: Restore) -> None:
 
 
 def _set_outcome(node: Restore, status: str, text: str) -> None:
-    sentences = [f"{clause(sentence)}." for sentence in (text, *node.notes)]
+    description, remedy = split_remedy(text)
+    sentences = [f"{clause(sentence)}." for sentence in (description, *node.notes)]
+    if remedy:
+        sentences.append(f"What to do: {remedy}.")
     node.outcome = {"status": status, "reason": " ".join(sentences)}
 
 
@@ -229,9 +242,6 @@ def report(node: Restore) -> None:
         facts = node.host.hostvars[name]
         entries.append(utility.entry(name, facts.get("fleet_outcome"), _details(facts)))
     utility.conclude(node, "restored", entries)
-    blocked = [name for name in node.run.selected_hosts if node.host.hostvars[name].get(CAUSE) == wording.REPLACES]
-    if blocked:
-        console.show("\n".join(offers({wording.REPLACES: blocked}, set(given_entries(node)))))
 
 
 def _details(facts: Facts) -> Facts:
@@ -246,7 +256,8 @@ def _details(facts: Facts) -> Facts:
         "version": found.get("manifest", {}).get("version"),
         "downtime": result.get("downtime"),
         "aside": result.get("aside", []),
-        "findings": facts.get("fleet_findings", []),
+        "findings": facts.get(BLOCKERS, []),
+        "next_steps": facts.get(NEXT_STEPS, []),
     }
 
 

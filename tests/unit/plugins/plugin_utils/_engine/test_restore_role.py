@@ -11,7 +11,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import steps
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore.scope import CAUSE, Restore
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore.scope import CAUSE, NEXT_STEPS, Restore
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.steps import restored_members
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import Modules, scripted
@@ -236,7 +236,7 @@ def test_without_credentials_the_verdict_names_the_missing_check(cluster):
 
 def test_a_member_with_search_is_told_to_clear_its_indexes(cluster):
     cluster.run()
-    assert [name for name in HOSTS if "clear its index directory" in cluster.reason(name)] == ["c"]
+    assert [name for name in HOSTS if "clear its index directory" in str(cluster.facts[name][NEXT_STEPS])] == ["c"]
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,35 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What follows from a restore, beyond the loss of the newer data. Nothing is said where nothing applies.
+
+In a remedy or a step, each line after the first is a command.
+"""
+
+from __future__ import annotations
+
+from ..._records import Finding
+from .scope import Restore
+
+
+def expected(node: Restore) -> list[Finding]:
+    """Return a blocker for each consequence. This changes nothing."""
+    findings: list[Finding] = []
+
+    return findings
+
+
+def follow_up(node: Restore) -> list[str]:
+    """Do what fleet_restore_keep asks of the serving node, and return the steps that are left to the operator.
+
+    This is repeated for a node that an earlier run has restored, but not in a dry run. Work sets node.entered.
+    """
+    steps: list[str] = []
+    if node.server.get("has_search"):
+        steps.append(
+            "Search indexes outside the data directories still have the newer data:"
+            " stop Clouseau or Nouveau, clear its index directory, and start it to rebuild them."
+        )
+
+    return steps
