@@ -10,6 +10,7 @@ import json
 from collections.abc import Callable
 from typing import Any
 
+import pytest
 import test_cloudant_db as couchdb
 import test_influxdb_enterprise as enterprise
 import yaml
@@ -161,3 +162,16 @@ def test_the_downgrade_of_enterprise_ends_with_the_vendors_restore(fleet: Start)
     for node in enterprise.DATA:
         assert Influx(one.address(node)).query("SELECT * FROM kept.autogen.early") == points
     assert set(column(one.run(**RESTORE), "status")) == {"nothing"}
+
+
+def test_task_timeout_does_not_cut_a_slow_start_short(fleet: Start, monkeypatch: pytest.MonkeyPatch) -> None:
+    one = fleet("--nodes", "1", fleet_backup_dir=DIRECTORY)
+    drop_ins = "/etc/systemd/system/influxdb.service.d"
+    slow_start = "printf '[Service]\\nExecStartPre=/bin/sleep 25\\n'"
+    one.sh("influx1", f"mkdir -p {drop_ins} && {slow_start} > {drop_ins}/slow.conf && systemctl daemon-reload")
+    back_up(one)
+
+    monkeypatch.setenv("ANSIBLE_TASK_TIMEOUT", "20")
+    run = one.run(**ACCEPTED)
+    assert run.code == 0, run.text
+    assert column(run, "downtime")[0] > 20

@@ -143,7 +143,7 @@ def _report_node(host: str, facts: Facts, plan_entry: PlanEntry) -> NodeResults:
         node["rollback_package"] = facts["fleet_rollback_staged"]
 
     if facts.get("fleet_findings"):  # the plan marks only its own
-        node["findings"] = _marked_findings(facts)
+        node["findings"] = marked_findings(facts)
     if facts.get("fleet_fingerprint"):
         node["fingerprint"] = comparison(facts)
     if source := node.get("outcome", {}).get("source"):  # an earlier run made the change that this one verified
@@ -172,11 +172,11 @@ def finished_backup(facts: Facts) -> FinishedBackup:
     return facts["fleet_full_backup"]
 
 
-def _marked_findings(facts: Facts) -> list[MarkedFinding]:
+def marked_findings(facts: Facts) -> list[MarkedFinding]:
     """Return the host's findings, each with the key accepted."""
     settings: HostSettings = facts.get("fleet_wish") or {}
     accepted = accepted_ids(settings.get("accept"))
-    findings: list[Finding] = facts["fleet_findings"]
+    findings: list[Finding] = facts.get("fleet_findings", [])
     marked: list[MarkedFinding] = []
     for finding in findings:
         is_accepted = finding["severity"] == "blocker" and finding["id"] in accepted

@@ -92,15 +92,6 @@ def entry(name: str, outcome: Outcome | None, details: Facts) -> Result:
     return {"name": name, "status": outcome["status"], "reason": outcome["reason"], **empty, **details}
 
 
-def judged_findings(fleet: Fleet) -> list[Facts]:
-    """Return the node's findings for its entry, each with whether it is accepted."""
-    judged: list[Facts] = []
-    for found in fleet.findings:
-        is_accepted = found["severity"] == "blocker" and found["id"] in fleet.accept
-        judged.append({**found, "accepted": is_accepted})
-    return judged
-
-
 def conclude(fleet: Fleet, done: str, nodes: Sequence[Result], last_steps: Sequence[str] = ()) -> None:
     """Print the summary, and save it. done: such as "backed up". last_steps: advice that concerns the whole run."""
     is_ok = all(node["status"] in SUCCEEDED for node in nodes)

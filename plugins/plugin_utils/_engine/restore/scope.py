@@ -19,7 +19,6 @@ from ..._steps.scope import Fact
 FOUND = "__restore_found"
 RESULT = "__restore_result"
 CAUSE = "__restore_cause"
-BLOCKERS = "__restore_blockers"
 NEXT_STEPS = "__restore_next_steps"
 
 
@@ -30,7 +29,6 @@ class Restore(Fleet):
     result = Fact[Result]({}, RESULT)  # that of the start
     cause = Fact("", CAUSE)  # the id of what has stopped it
     notes = Fact[list[str]]([], "__restore_notes")  # further sentences for the verdict
-    blockers = Fact[list[Facts]]([], BLOCKERS)  # its findings, each with whether it is accepted
     next_steps = Fact[list[str]]([], NEXT_STEPS)  # what is left to the operator
     has_stale_lock = Fact(False, "__restore_has_stale_lock")
     requested_product = Fact("", "__restore_product")  # without one, the backups decide

@@ -24,10 +24,11 @@ from ..._report.formatting import clause, names
 from ..._steps.modules import NODE_LOCK
 from ..._steps.scope import Role
 from .. import utility
+from ..results import marked_findings
 from ..steps.locks import lost_lock
 from ..steps.selection import require_own_lock
 from . import choice, consequences, wording
-from .scope import BLOCKERS, CAUSE, FOUND, NEXT_STEPS, RESULT, Restore
+from .scope import CAUSE, FOUND, NEXT_STEPS, RESULT, Restore
 
 
 def list_backups(node: Restore) -> None:
@@ -35,7 +36,6 @@ def list_backups(node: Restore) -> None:
     node.result = {}
     node.cause = ""
     node.notes = []
-    node.blockers = []
     node.next_steps = []
     node.turns = []
     # Only a test, so that a refused run writes nothing.
@@ -84,7 +84,6 @@ def approve(node: Restore) -> None:
 
 
 def _require_acceptance(node: Restore) -> None:
-    node.blockers = utility.judged_findings(node)
     if blocking := blocking_findings(node.findings, node.accept):
         first = blocking[0]
         raise FleetError(f"Blocker {first['id']}: {first['message']}", reason=first["id"])
@@ -256,7 +255,7 @@ def _details(facts: Facts) -> Facts:
         "version": found.get("manifest", {}).get("version"),
         "downtime": result.get("downtime"),
         "aside": result.get("aside", []),
-        "findings": facts.get(BLOCKERS, []),
+        "findings": marked_findings(facts),
         "next_steps": facts.get(NEXT_STEPS, []),
     }
 

@@ -133,3 +133,12 @@ def test_results_of_all_nodes_are_not_attributed_to_the_first_host(tmp_path: Pat
     said = run(tmp_path, "- import_playbook: dbfleet.upgrade.rehearse", "-e", variables, codes=(2, 4))
     assert "localhost         influx1" not in said
     assert said.startswith("influx1")
+
+
+@pytest.mark.parametrize("playbook", ["backup", "restore"])
+@pytest.mark.parametrize("option", ["fleet_backup_dir=/mnt", "fleet_slice=half"], ids=["unreachable", "invalid"])
+def test_backup_and_restore_end_with_their_verdict(tmp_path: Path, playbook: str, option: str) -> None:
+    options = ["-e", '{"ansible_ssh_common_args": "-o ProxyCommand=false"}', "-e", option]
+    said = run(tmp_path, f"- import_playbook: dbfleet.upgrade.{playbook}", *options)
+    assert said.count(f"The {playbook} was refused, so nothing was changed.") == 1
+    assert "failed: " not in said and "NO MORE HOSTS" not in said

@@ -157,6 +157,19 @@ def test_a_refusal_or_a_dry_run_changes_nothing(cluster, options, outcomes):
     assert cluster.changes == []
 
 
+def test_an_unknown_choice_of_what_to_keep_changes_nothing(cluster):
+    assert cluster.run(fleet_restore_keep="both") == ["refused"] * 3
+    assert "restored, newer" in cluster.reason()
+    assert cluster.changes == []
+
+
+def test_a_remedy_is_not_mixed_with_the_notes(cluster):
+    cluster.backups["b"] = ["r1"]
+    cluster.run(inventory=[*HOSTS, "d"])
+    description, _remedy = cluster.reason().split("What to do: ")
+    assert "does not know" in description and "r2" in description
+
+
 def test_a_balancer_with_the_clusters_name_is_no_member(cluster):
     assert cluster.run(inventory=[*HOSTS, "lb"], groups={"all": [*HOSTS, "lb"], "couchdb": HOSTS}) == ["done"] * 3
 
