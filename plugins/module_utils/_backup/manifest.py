@@ -35,13 +35,17 @@ __metaclass__ = type
 
 import hashlib
 import json
+import numbers
 import os
+import re
 import socket
+import stat
 
+from .. import _limits
 from .._errors import FleetError
-from .._host.files import digest_of, sync_path
-from .._host.paths import path_text, status
-from .._host.store import native, read_json, replace
+from .._host.files import sync_path
+from .._host.paths import path_text, status, unreadable
+from .._host.store import native, replace
 from .location import require_private
 
 try:
@@ -57,6 +61,19 @@ SUMS = "SHA256SUMS"
 FILES = "files"
 PACKAGE = "package"
 CHOOSE_ANOTHER = "choose another backup with fleet_backup_name"
+MAX_DEPTH = 32
+"""Of the manifest's lists and objects. The parser recurses, and so does all that handles its result."""
+MAX_LINE_BYTES = 64 << 10
+"""Of an entry, which has at most two paths."""
+SHAPE = (
+    (str, ("name", "product", "version", "host", "hostname", "entries_sha256")),
+    (numbers.Real, ("began", "ended", "bytes", "allocated_bytes", "files")),
+    (list, ("configuration", "supporting", "absent", "package")),
+    (dict, ("data", "links", "server")),
+)  # type: Any
+"""The fields that every manifest has, by type."""
+_ESCAPE = re.compile(r"\\.")
+_TEXT = re.compile(r'"[^"]*"')
 
 
 def is_finished(backup):
@@ -70,6 +87,7 @@ def write(backup, manifest, name):
     """Write the manifest durably, as PENDING or FINISHED."""
     sealed = dict(manifest, sha256=_checksum(manifest))
     text = json.dumps(sealed, sort_keys=True, indent=2, separators=(",", ": ")) + "\n"
+    _limits.MANIFEST.check(path_text(os.path.join(backup, name)), len(text))
     replace(os.path.join(backup, name), text.encode("ascii"), durable=True)
     sync_path(backup)
 
@@ -91,14 +109,80 @@ def read(backup, name=FINISHED):
         problem = "The backup {0} is unfinished: it has no {1}".format(path_text(backup), name)
         raise FleetError(problem, remedy=CHOOSE_ANOTHER, reason="unfinished")
     require_private(backup)
-    manifest = read_json(path)
-    if manifest.get("format", FORMAT) != FORMAT:
+    manifest = _parse(backup, name)
+    if not isinstance(manifest.get("format"), int):
+        raise altered(backup, name, "has no valid field format")
+    if manifest["format"] != FORMAT:
         problem = "The backup {0} has format {1}".format(path_text(backup), manifest["format"])
         remedy = "use the release of the collection that wrote it, or a later one"
         raise FleetError(problem, "format {0}".format(FORMAT), remedy, reason="format")
     if manifest.get("sha256") != _checksum(manifest):
         raise altered(backup, name, "does not match its checksum")
+    for kind, fields in SHAPE:
+        for field in fields:
+            if not isinstance(manifest.get(field), kind):
+                raise altered(backup, name, "has no valid field " + field)
     return manifest
+
+
+def peek(backup):
+    # type: (str) -> Dict[str, Any]
+    """Return the fields of SHAPE that a manifest still has, to rank a backup that may be damaged or unfinished."""
+    try:
+        manifest = _parse(backup, FINISHED)
+    except FleetError:
+        return {}
+    found = {}
+    for kind, fields in SHAPE:
+        for field in fields:
+            if isinstance(manifest.get(field), kind):
+                found[field] = manifest[field]
+    return found
+
+
+def _parse(backup, name):
+    # type: (str, str) -> Dict[str, Any]
+    """Return the JSON object in a file. Raises FleetError if it is none, or exceeds a limit."""
+    if _size_of_file(backup, name) > _limits.MANIFEST.maximum:
+        raise altered(backup, name, "exceeds the limit of " + _limits.MANIFEST.text)
+    path = os.path.join(backup, name)
+    try:
+        text = _limits.MANIFEST.read(path).decode("utf-8")
+        if _is_too_deep(text):
+            raise altered(backup, name, "exceeds the limit of {0} levels of nesting".format(MAX_DEPTH))
+        content = native(json.loads(text))
+    except ValueError:
+        raise altered(backup, name, "is not valid JSON")
+    except EnvironmentError as error:
+        raise unreadable(path, error)
+    if not isinstance(content, dict):
+        raise altered(backup, name, "is not a JSON object")
+    return content
+
+
+def _size_of_file(backup, name):
+    # type: (str, str) -> int
+    """Raise FleetError for anything but a regular file. Reading a pipe or a device may never end."""
+    info = status(os.path.join(backup, name), follow=True)
+    if info is None:
+        raise altered(backup, name, "is missing")
+    if not stat.S_ISREG(info.st_mode):
+        raise altered(backup, name, "is not a regular file")
+    return info.st_size
+
+
+def _is_too_deep(text):
+    # type: (str) -> bool
+    structure = _TEXT.sub("", _ESCAPE.sub("", text))
+    depth = 0
+    for character in structure:
+        if character in "[{":
+            depth += 1
+        elif character in "]}":
+            depth -= 1
+        if depth > MAX_DEPTH:
+            return True
+    return False
 
 
 def altered(backup, path, problem):
@@ -133,16 +217,26 @@ def _is_same_hostname(first, second):
 def require_entries(backup, manifest):
     # type: (str, Dict[str, Any]) -> None
     """Check the list of entries against the manifest."""
-    path = os.path.join(backup, ENTRIES)
-    if status(path, follow=False) is None:
-        raise altered(backup, ENTRIES, "is missing")
-    if digest_of(path) != manifest["entries_sha256"]:
+    digest = hashlib.sha256()
+    for line in _lines(backup):
+        digest.update(line)
+    if digest.hexdigest() != manifest["entries_sha256"]:
         raise altered(backup, ENTRIES, "does not match its checksum")
 
 
 def entries(backup):
     # type: (str) -> Iterator[Dict[str, Any]]
     """Yield the entries, parents first. Call require_entries() before."""
-    with open(os.path.join(backup, ENTRIES), "rb") as lines:
-        for line in lines:
-            yield native(json.loads(line.decode("ascii")))
+    for line in _lines(backup):
+        yield native(json.loads(line.decode("ascii")))
+
+
+def _lines(backup):
+    # type: (str) -> Iterator[bytes]
+    """Yield the lines of the list. One that cannot be an entry ends the reading, however long the file is."""
+    _size_of_file(backup, ENTRIES)
+    with open(os.path.join(backup, ENTRIES), "rb") as stream:
+        for line in iter(lambda: stream.readline(MAX_LINE_BYTES), b""):
+            if not line.startswith(b'{"') or not line.endswith(b"}\n"):
+                raise altered(backup, ENTRIES, "has a line that is not an entry")
+            yield line

@@ -13,17 +13,21 @@ __metaclass__ = type
 
 import io
 import os
+import re
 import stat
 
 from .._host.files import sync_path
-from .._host.paths import os_path, path_text, status
+from .._host.paths import list_dir, os_path, path_text, status
 from . import streams
 from .manifest import FILES, PACKAGE, altered, entries, require_entries
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+OF_FILE_SERVERS = re.compile(r"\.DS_Store$|\._|\.AppleDouble$|\.?@|Thumbs\.db$|desktop\.ini$", re.IGNORECASE)
+"""The names of what a NAS and its clients add. Outside files/ and package/, any other may be the operator's."""
 
 
 def read_back(backup, manifest, meter):
@@ -40,8 +44,11 @@ def read_back(backup, manifest, meter):
 
 
 def verify_listing(backup, manifest, meter):
-    # type: (str, Dict[str, Any], Any) -> None
-    """Raise FleetError for the first file that is missing, added or of another size. extract.py checks the content."""
+    # type: (str, Dict[str, Any], Any) -> List[str]
+    """Raise FleetError for the first file that is missing or of another size. extract.py checks the content.
+
+    Return what others have added, relative to the backup. Only listed entries are ever copied, so it does no harm.
+    """
     meter.begin("listing")
     require_entries(backup, manifest)
     listed = set()  # of hashes, which take a fraction of the paths' memory
@@ -50,11 +57,26 @@ def verify_listing(backup, manifest, meter):
         if entry["type"] == "file":
             stored_file(backup, entry)
         meter.add()
-    for parent, _directories, names in os.walk(os.path.join(backup, FILES)):
-        for name in names:
-            path = path_text(os.path.relpath(os.path.join(parent, name), backup))
-            if hash(path) not in listed:
-                raise altered(backup, path, "was added")
+    strays = [name for name in list_dir(backup) if OF_FILE_SERVERS.match(name)]
+    strays += [
+        os.path.join(os.pardir, name) for name in list_dir(os.path.dirname(backup)) if OF_FILE_SERVERS.match(name)
+    ]
+    for top in (FILES, PACKAGE):
+        strays += _unlisted(backup, top, listed, meter)
+    return sorted(path_text(path) for path in strays)
+
+
+def _unlisted(backup, top, listed, meter):
+    # type: (str, str, Set[int], Any) -> Iterator[str]
+    """Yield the outermost paths below a directory of the backup whose hashes are not listed."""
+    for parent, directories, names in os.walk(os.path.join(backup, top)):
+        for name in directories + names:
+            path = os.path.relpath(os.path.join(parent, name), backup)
+            if hash(path_text(path)) in listed:
+                continue
+            yield path
+            if name in directories:
+                directories.remove(name)
         meter.add()
 
 

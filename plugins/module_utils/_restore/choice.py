@@ -15,7 +15,6 @@ from .._backup.job import bounded
 from .._errors import FleetError, name_list
 from .._host import run_state
 from .._host.paths import os_path, path_text
-from .._host.store import read_json
 from .._product_names import AMBIGUOUS, concerns, how_to_choose, labels, product_of
 from .record import PREPARED, STARTED
 
@@ -104,7 +103,7 @@ def _read(directory, host, name, product):
 def _product(backup):
     # type: (str) -> str
     """Return a backup's product, or "" if it is unfinished or damaged."""
-    return product_of(read_json(os.path.join(os_path(backup), manifest.FINISHED)).get("product"))
+    return product_of(manifest.peek(os_path(backup)).get("product"))
 
 
 def _require_one_product(products, name, requested, host_directory):
@@ -134,6 +133,9 @@ def _require_one_product(products, name, requested, host_directory):
 def _began(backup):
     # type: (str) -> float
     """Return a backup's time. A damaged one keeps its rank, so that an older one is never restored unasked."""
-    path = os.path.join(os_path(backup), manifest.FINISHED)
-    began = read_json(path).get("began")
-    return began if isinstance(began, (int, float)) else os.path.getmtime(path)
+    began = manifest.peek(os_path(backup)).get("began")
+    if began is not None:
+        return float(began)
+    # The damage may have renewed the manifest's own time.
+    paths = [os.path.join(os_path(backup), name) for name in (manifest.FINISHED, manifest.SUMS)]
+    return min(os.lstat(path).st_mtime for path in paths if os.path.lexists(path))

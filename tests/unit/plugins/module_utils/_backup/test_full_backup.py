@@ -151,7 +151,6 @@ CHANGES = {
     "flipped": (lambda site: site.stored(SHARD).write("Points"), "altered"),
     "truncated": (lambda site: site.stored(SHARD).write("poi"), "altered"),
     "removed": (lambda site: site.stored(SHARD).remove(), "altered"),
-    "added": (lambda site: site.stored("data/more").write("x"), "altered"),
     "package": (lambda site: site.backup.join("package/server.deb").write("Package"), "altered"),
     "entries": (lambda site: site.backup.join(manifest.ENTRIES).write(""), "altered"),
     "manifest": (lambda site: edit_manifest(site, version="1.8.9"), "altered"),
@@ -168,6 +167,20 @@ def test_a_changed_backup_is_refused(site, name):
     site.verify()
     change(site)
     assert reason_of(site.verify) == reason
+
+
+def test_what_a_file_server_adds_is_named_and_not_extracted(site):
+    site.write()
+    assert verify.verify_listing(site.path, manifest.read(site.path), Meter()) == []
+    site.stored("data/@eaDir/db@SynoEAStream").ensure()
+    site.stored("data/db/unknown").ensure()
+    for name in (".DS_Store", "package/._server.deb", "../Thumbs.db", "../notes.txt"):
+        site.backup.join(name).ensure()
+    data = "files" + str(site.top / "data")
+    strays = verify.verify_listing(site.path, manifest.read(site.path), Meter())
+    assert strays == ["../Thumbs.db", ".DS_Store", data + "/@eaDir", data + "/db/unknown", "package/._server.deb"]
+    extract.extract(site.path, str(site.top / "data"), str(site.top / "copy"), Meter())
+    assert files.tree_listing(str(site.top / "copy")) == files.tree_listing(str(site.top / "data"))
 
 
 def test_extraction_checks_each_file(site):
