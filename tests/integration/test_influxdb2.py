@@ -268,7 +268,7 @@ def test_the_settings_are_those_of_flags_then_variables_then_the_file(tmp_path):
         'bolt-path = "/file"\nengine-path = "/file"\ntls-cert = "süd/it\'s #1"\n', "utf-8"
     )
     variables = {"INFLUXD_BOLT_PATH": "/variable", "INFLUXD_ENGINE_PATH": "/variable"}
-    environment = settings._complete(variables, ["influxd", "--bolt-path", "/flag"], str(tmp_path))
+    environment = settings.complete(variables, ["influxd", "--bolt-path", "/flag"], str(tmp_path))
     found = settings.read(str(Influxd2(tmp_path).binary), environment, Account(0, 0, []))
     assert [found[key] for key in ("bolt-path", "engine-path", "tls-cert")] == [
         "/flag",

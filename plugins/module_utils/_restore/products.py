@@ -140,13 +140,13 @@ class InfluxDB2(Product):
         # type: (str) -> None
         refuse_empty_shard(directory, self.data["data"])
 
-    def _parts_of_2x(self):
+    def parts_of_2x(self):
         # type: () -> Dict[str, str]
         return self.data
 
     def stop_hooks(self):
         # type: () -> Hooks
-        parts = self._parts_of_2x()
+        parts = self.parts_of_2x()
         if not parts or not os.path.isfile(parts["bolt"]):
             return Hooks()
         return Version2Hooks(parts["bolt"], parts["data"])
@@ -159,7 +159,7 @@ class InfluxDB(InfluxDB2):
         # type: () -> bool
         return self.node.packages.installed("influxdb2").version.startswith(V2_PREFIX)
 
-    def _parts_of_2x(self):
+    def parts_of_2x(self):
         # type: () -> Dict[str, str]
         """Return them according to the record of the conversion, the packaged configuration file, or the default."""
         for change in reversed(change_record.read(self.state_dir)["changes"]):
@@ -182,7 +182,7 @@ class InfluxDB(InfluxDB2):
 
     def superseded_data(self):
         # type: () -> List[str]
-        paths = with_queues(self._parts_of_2x()).values()
+        paths = with_queues(self.parts_of_2x()).values()
         return sorted(os.path.realpath(path) for path in paths if os.path.isabs(path) and os.path.exists(path))
 
     def added_files(self):
@@ -212,7 +212,7 @@ class InfluxDB(InfluxDB2):
 class ContainedInfluxDB(InfluxDB2):
     """1.x in a container, which is never converted and has no compaction guard."""
 
-    def _parts_of_2x(self):
+    def parts_of_2x(self):
         # type: () -> Dict[str, str]
         return {}
 

@@ -245,12 +245,8 @@ class Container(Host):
         server = self.server()
         if not server:
             raise socket.error(errno.ECONNREFUSED, "no server runs in the container " + self.name)
-        with open("/proc/thread-self/ns/net") as own, open("/proc/{0}/ns/net".format(server.pid)) as servers:
-            _enter_namespace(servers)
-            try:
-                yield
-            finally:
-                _enter_namespace(own)
+        with network_of(server.pid):
+            yield
 
     def bind_error(self, host):
         # type: (str) -> str
@@ -327,6 +323,18 @@ def _exits_soon(process):
     """Wait until a process is RESTART_LOOP_SECONDS old, and return whether it has exited by then."""
     seconds_left = process.started + RESTART_LOOP_SECONDS - time.time()
     return bool(wait_until(lambda: not procfs.alive(process), seconds_left))
+
+
+@contextlib.contextmanager
+def network_of(pid):
+    # type: (int) -> Iterator[None]
+    """Move this thread into the network namespace of a process."""
+    with open("/proc/thread-self/ns/net") as own, open("/proc/{0}/ns/net".format(pid)) as other:
+        _enter_namespace(other)
+        try:
+            yield
+        finally:
+            _enter_namespace(own)
 
 
 def _enter_namespace(namespace_file):

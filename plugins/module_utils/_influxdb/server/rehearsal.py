@@ -213,15 +213,16 @@ class Sandbox(object):
     """Runs a binary as a user, in a directory of its own. Leaving the context stops it and removes the directory.
 
     successor: for a staged container image, how its entry point starts the server. None for a package.
+    launcher: replaces the runtime's launcher for the program and the user.
     """
 
     # The lines of the log that show a complete start, and the port of the API. Subclasses for 2.x have others.
     is_up = IS_UP
     listens = HTTP_ADDRESS
 
-    def __init__(self, program, user, service=None, directory=None):
-        # type: (str, str, Optional[str], Optional[str]) -> None
-        self._launcher = runtime().launcher(program, user, service)
+    def __init__(self, program, user, service=None, directory=None, launcher=None):
+        # type: (str, str, Optional[str], Optional[str], Any) -> None
+        self._launcher = launcher or runtime().launcher(program, user, service)
         self.command = self._launcher.command
         self.successor = self._launcher.successor
         self._owner = self._launcher.account

@@ -24,7 +24,7 @@ from ..._http.ready import Probe
 from ..api.query import encode_form
 
 try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -41,13 +41,19 @@ def send(params, method, path, query=None, body=None, headers=None):
     probe = Probe(params["url"].rstrip("/") + "/ping", certificate=params["certificate"])
     if query:
         path += "?" + to_native(encode_form(query))
+    return send_through(lambda: probe.connection(params["timeout"]), params["url"], method, path, body, headers)
+
+
+def send_through(connect, address, method, path, body=None, headers=None):
+    # type: (Callable[[], Any], str, str, str, Optional[bytes], Optional[Dict[str, str]]) -> Response
+    """Like send(), over the connection that connect() returns. address names the server in an error."""
     all_headers = {"User-Agent": USER_AGENT, "Connection": "close"}
     all_headers.update(headers or {})
     try:
-        with contextlib.closing(probe.connection(params["timeout"])) as connection:
+        with contextlib.closing(connect()) as connection:
             connection.request(method, path, body, all_headers)
             response = connection.getresponse()
             text = response.read(MAX_BYTES).decode("utf-8", "replace")
             return Response(response.status, to_native(text))
     except (EnvironmentError, HTTPException) as error:
-        raise FleetError("InfluxDB does not respond at {0}: {1}".format(params["url"], error), reason="unreachable")
+        raise FleetError("The server does not respond at {0}: {1}".format(address, error), reason="unreachable")

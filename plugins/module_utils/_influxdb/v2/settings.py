@@ -63,7 +63,7 @@ def running_environment(pid):
         directory = procfs.inspect(pid, "cwd", os.readlink)
     except EnvironmentError as error:
         raise FleetError("The environment of influxd cannot be read: {0}".format(error))
-    return _complete(variables, procfs.command_line(pid), directory)
+    return complete(variables, procfs.command_line(pid), directory)
 
 
 def next_environment(service):
@@ -72,14 +72,14 @@ def next_environment(service):
     command = (service["exec"] or "").split()
     unit_variables = runtime().next_variables(service["name"], service["environment_files"])
     if not service["pid"]:
-        return _complete(unit_variables, command, os.sep)
+        return complete(unit_variables, command, os.sep)
 
     running = running_environment(service["pid"])
     is_standard_start = bool(command) and os.path.basename(command[0]) in ("influxd", START_SCRIPT)
     if not is_standard_start:
         # A custom script may set variables that the unit lacks. Otherwise they are gone after a restart.
         return running
-    return _complete(unit_variables, procfs.command_line(service["pid"]), running["PWD"])
+    return complete(unit_variables, procfs.command_line(service["pid"]), running["PWD"])
 
 
 def sandbox_environment(service, sandbox):
@@ -89,14 +89,14 @@ def sandbox_environment(service, sandbox):
     if not successor:
         return next_environment(service)
     # An image has its own variables, flags and configuration file.
-    environment = _complete(successor.environ, successor.args, successor.directory)
+    environment = complete(successor.environ, successor.args, successor.directory)
     if successor.config_file:
         copy = sandbox.copy(successor.config_file, os.path.basename(successor.config_file))
         environment[CONFIG_PATH] = runtime().layout.server_path(copy)
     return environment
 
 
-def _complete(variables, arguments, directory):
+def complete(variables, arguments, directory):
     # type: (Dict[str, str], List[str], str) -> Dict[str, str]
     """Return the environment for the variables, the command line and the working directory of a process."""
     environment = {
@@ -146,15 +146,21 @@ def configured_flag(key, environment, config_text):
 
     The installed binary cannot tell: it omits the settings of later versions, and prints a default like any value.
     """
-    value = environment.get(variable(key))
+    value = configured_value(key, environment, config_text)
     if not value:
-        # A key of TOML, YAML or JSON, with no comment sign before it.
-        assignment = r"""^(?:[^#\n]*[{,])?\s*["']?%s["']?\s*[=:]\s*["']?(\w+)""" % re.escape(key)
-        match = re.search(assignment, config_text, re.MULTILINE | re.IGNORECASE)
-        if not match:
-            return None
-        value = match.group(1)
+        return None
     return value.lower() in _TRUE
+
+
+def configured_value(key, environment, config_text):
+    # type: (str, Dict[str, str], str) -> str
+    """Return a setting of one word or number as the operator has given it, or "" if the default applies."""
+    if environment.get(variable(key)):
+        return environment[variable(key)]
+    # A key of TOML, YAML or JSON, with no comment sign before it.
+    assignment = r"""^(?:[^#\n]*[{,])?\s*["']?%s["']?\s*[=:]\s*["']?([\w.]+)""" % re.escape(key)
+    match = re.search(assignment, config_text, re.MULTILINE | re.IGNORECASE)
+    return match.group(1) if match else ""
 
 
 def read(program, environment, account):
