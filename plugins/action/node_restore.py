@@ -16,6 +16,8 @@ from ..plugin_utils._records import Result
 from .node_backup import describe
 
 STALL_TIMEOUT = 1800
+SHORT_STATES = ("inspected", "predicted", "reviewed")
+"""They need no detached job."""
 RESUMPTIONS = 2
 """How often a killed job is resumed, as after a reboot: its node may be down."""
 
@@ -27,7 +29,7 @@ class ActionModule(FollowingAction):
 
     def _run(self) -> Result:
         arguments = self.task.args
-        if self.task.check_mode or arguments.get("state", "inspected") == "inspected":
+        if self.task.check_mode or arguments.get("state", "inspected") in SHORT_STATES:
             return self._call(self.module, dict(arguments))
         self._run_id = uuid.uuid4().hex
         self._resumptions = 0

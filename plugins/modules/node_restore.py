@@ -39,8 +39,9 @@ options:
       - V(replaced) puts the data, the package and the configuration in place.
       - V(started) starts the service, and waits until the backup's version responds.
       - V(absent) abandons a restore that has replaced nothing, and starts a service that it has stopped.
+      - V(predicted) only reads, and returns RV(outlook) before a restore. V(reviewed) returns it after one, and logs in once.
     type: str
-    choices: [inspected, prepared, stopped, replaced, started, absent]
+    choices: [inspected, prepared, stopped, replaced, started, absent, predicted, reviewed]
     default: inspected
   directory:
     description: The directory of all hosts' backups. Defaults to that of an unfinished restore, or C(full-backup) below O(state_dir).
@@ -60,6 +61,25 @@ options:
     description: Begin a new restore even if RV(restored) is true, or an unfinished one has tried to start the server.
     type: bool
     default: false
+  keep_expired:
+    description:
+      - Lengthen the retention of InfluxDB's policies and buckets that would delete restored data, before the server starts.
+      - With V(reviewed), the running server is asked to, with O(credentials).
+    type: bool
+    default: false
+  credentials:
+    description: The login that V(predicted) compares with the backup, and that V(reviewed) tries.
+    type: dict
+    suboptions:
+      username:
+        description: An administrator of InfluxDB 1.x or CouchDB.
+        type: str
+      password:
+        description: That user's password.
+        type: str
+      token:
+        description: An operator token of InfluxDB 2.
+        type: str
   bandwidth:
     description: The most MB per second for reading the backup. V(0) is no limit.
     type: float
@@ -151,6 +171,12 @@ seconds:
   description: The duration of this work.
   returned: unless O(state=absent)
   type: float
+outlook:
+  description:
+    - The policies that delete restored data (C(threats)), and the names of the C(logins) that differ from those before the restore.
+    - After a restore also C(login), which is the result of the attempt. If the files cannot be read, it has only C(problem).
+  returned: with V(predicted) and V(reviewed), instead of the results above
+  type: dict
 finished:
   description: False only if the module is called without its action plugin.
   returned: success
@@ -187,7 +213,12 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-STATES = ["inspected", "prepared", "stopped", "replaced", "started", "absent"]
+STATES = ["inspected", "prepared", "stopped", "replaced", "started", "absent", "predicted", "reviewed"]
+CREDENTIALS = {
+    "username": {"type": "str"},
+    "password": {"type": "str", "no_log": True},
+    "token": {"type": "str", "no_log": True},
+}
 ARGUMENTS = {
     "state": {"type": "str", "choices": STATES, "default": "inspected"},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
@@ -196,6 +227,8 @@ ARGUMENTS = {
     "name": {"type": "str"},
     "product": {"type": "str", "choices": [INFLUXDB, COUCHDB]},
     "again": {"type": "bool", "default": False},
+    "keep_expired": {"type": "bool", "default": False},
+    "credentials": {"type": "dict", "options": CREDENTIALS},
     "bandwidth": {"type": "float", "default": 0},
     "wait": {"type": "float", "default": 8},
     "run": {"type": "str"},
@@ -216,6 +249,8 @@ def restore(options, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     """Inspect the node, or start or follow the work. The action plugin handles the timeouts."""
     call = Call(dict(options, run=options["run"] or uuid.uuid4().hex), _host_of)
+    if options["state"] in ("predicted", "reviewed"):
+        return call.outlook(check_mode)
     if check_mode or options["state"] == "inspected":
         return call.inspect()
     return call.follow()

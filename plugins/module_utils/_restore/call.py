@@ -26,6 +26,7 @@ from .._swap.journal import Store
 from .._swap.lease import Lease
 from . import history
 from .choice import KEYS, choose
+from .outlook.outlook import Outlook
 from .preparation import Preparation
 from .products import PRODUCTS
 from .record import PREPARED, REPLACED, STARTED, Record
@@ -78,6 +79,18 @@ class Call(object):
             bounded(check, backup["directory"], CHECK_SECONDS)
         return dict(result, changed=True)
 
+    def outlook(self, check_mode):
+        # type: (bool) -> Dict[str, Any]
+        """Return the result of state=predicted or state=reviewed."""
+        record = Record(self.state_dir)
+        backup = choose(self.options, record)
+        outlook = Outlook(backup, record, self._make_host(backup["manifest"], self.state_dir))
+        credentials = self.options["credentials"] or {}
+        if self.options["state"] == "predicted":
+            return {"changed": False, "outlook": outlook.predict(credentials)}
+        review = outlook.review(credentials, self.options["keep_expired"], check_mode)
+        return {"changed": review.pop("changed", False), "outlook": review}
+
     def follow(self):
         # type: () -> Dict[str, Any]
         """Return the job's result, or its progress with finished=false."""
@@ -123,7 +136,7 @@ class Call(object):
             if self.options["state"] == "absent":
                 restore.abandon()
             else:
-                restore.prepare(self.options["again"])
+                self._prepare(restore, record)
             if self.options["state"] not in ("absent", PREPARED):
                 self._exclude_swaps()
                 restore.reach(self.options["state"])
@@ -133,6 +146,15 @@ class Call(object):
             self._swap_lock.release()
         changed = before != (record.fields, record.is_unfinished())
         return dict(_describe(backup, record, host), changed=changed, seconds=round(time.time() - began, 2))
+
+    def _prepare(self, restore, record):
+        # type: (Restore, Record) -> None
+        """Prepare the restore. One that has begun with keep_expired ends with it, also in a call without."""
+        has_begun_keeping = record.is_unfinished() and record.fields.get("keeps_expired")
+        keeps_expired = bool(self.options.get("keep_expired") or has_begun_keeping)
+        restore.prepare(self.options["again"])
+        if keeps_expired != record.fields.get("keeps_expired", False):
+            record.save(keeps_expired=keeps_expired)
 
     def _exclude_swaps(self):
         # type: () -> None

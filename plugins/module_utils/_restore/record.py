@@ -15,6 +15,8 @@
     saved, kept, placed               the saved configuration, the part that stays, and the part from the backup
     destinations                      where former files go, also those of the restores that it follows
     landmarks                         the top entries of the data at the start
+    former_state, restored_state      the retention and the logins before and after (outlook/outlook.py)
+    keeps_expired                     a call has asked to keep expired data, which holds for a resumed restore too
     failure                           the error because of which the node returns to what it had
     notes, aside, stopped_at, downtime, process   the result, and the restored server
 

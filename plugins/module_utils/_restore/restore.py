@@ -32,6 +32,7 @@ from .._host.store import make_dir
 from .._swap.places import LOST_AND_FOUND, free_suffix, require_mounted, with_further
 from . import history, listing
 from .configuration import Configuration
+from .outlook.outlook import Outlook
 from .preparation import Preparation
 from .record import PREPARED, REPLACED, STARTED, STOPPED
 
@@ -96,6 +97,7 @@ class Restore(object):
         self.host = host
         self.meter = meter
         self.manifest = backup["manifest"]
+        self._outlook = Outlook(backup, record, host)
 
     def prepare(self, again):
         # type: (bool) -> None
@@ -112,6 +114,7 @@ class Restore(object):
         """After prepare(), do all that is missing up to a later state."""
         record = self.record
         if not record.has(BEGUN):
+            record.save(former_state=self._outlook.former_state())
             self._begin()
         if not record.has(REPLACED):
             self._lock_packages()
@@ -253,7 +256,8 @@ class Restore(object):
 
         if not record.has(STARTING):
             record.discard_staged_data()
-            record.add(STARTING, landmarks=_landmarks(record))
+            record.add(STARTING, landmarks=_landmarks(record), restored_state=self._outlook.current_state())
+        self._outlook.keep_expired()
         responded_at = self._start(self.host.node.probe, "starting the service")
         downtime = round(responded_at - record["stopped_at"], 2) if record["former"]["serves"] else None
         process = [self.host.current()["version"]] + self.host.process()

@@ -10,12 +10,14 @@ In a remedy or a step, each line after the first is a command.
 from __future__ import annotations
 
 from ..._records import Finding
+from . import outlook
 from .scope import Restore
 
 
 def expected(node: Restore) -> list[Finding]:
     """Return a blocker for each consequence. This changes nothing."""
     findings: list[Finding] = []
+    findings += outlook.expected(node)
 
     return findings
 
@@ -26,6 +28,7 @@ def follow_up(node: Restore) -> list[str]:
     This is repeated for a node that an earlier run has restored, but not in a dry run. Work sets node.entered.
     """
     steps: list[str] = []
+    steps += outlook.follow_up(node)
     if node.server.get("has_search"):
         steps.append(
             "Search indexes outside the data directories still have the newer data:"

@@ -86,6 +86,11 @@ class Restore(Fleet):
         self.steps += [state]
         return result
 
+    def outlook(self, state: str, credentials: Facts) -> Result:
+        """Return the result of node_restore about retention and logins, also if it has failed."""
+        options = self._options(self.found["name"])
+        return self.host.attempt("node_restore", state=state, credentials=credentials, **options)
+
     def _options(self, name: str) -> Facts:
         return {
             "state_dir": self.state_dir,
@@ -93,6 +98,7 @@ class Restore(Fleet):
             "host": self.host.name,
             "name": name or None,
             "product": self.requested_product or None,
+            "keep_expired": self.keep == "restored" and "undo" not in self.found.get("manifest", {}),
             "bandwidth": self.bandwidth,
             "reconnect_timeout": self.reconnect_timeout,
         }

@@ -14,6 +14,9 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore im
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore.scope import CAUSE, NEXT_STEPS, Restore
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.steps import restored_members
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._engine.test_restore_outlook import (
+    UNREMARKABLE,
+)
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import Modules, scripted
 
 HOSTS = ["a", "b", "c"]
@@ -49,10 +52,11 @@ class Cluster:
         server = {"role": "cloudant_db", "members": HOSTS, "node": host, "container": {}, "package": package}
         server["has_search"] = host == "c"
         current = {"running": running, "version": "3.3.1", "served_version": "", "paths": ["/data"]}
+        manifest = {"version": "3.2.2", "began": 86400 + HOSTS.index(host), "configuration": [], "server": server}
         return {
             "name": name,
             "backups": self.backups[host],
-            "manifest": {"version": "3.2.2", "began": 86400 + HOSTS.index(host), "configuration": [], "server": server},
+            "manifest": {**manifest, "product": "couchdb"},
             "current": {**current, "has_rollback": host == "c"},
             "unfinished": unfinished,
             "aside": ["/data.dbfleet-newer-1"] if state == "started" else [],
@@ -62,6 +66,8 @@ class Cluster:
     def node_restore(self, options):
         host = options["host"]
         state = options["state"]
+        if state in ("predicted", "reviewed"):
+            return {"changed": False, "outlook": UNREMARKABLE}
         if (host, state) == self.failure and (state == "inspected" or "again" in options):
             return {"failed": True, "msg": "It broke", "reason": "altered"}
         if "again" not in options:  # an inspection or a dry run

@@ -1,0 +1,59 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Asks the node what the restore means for retention and logins. A failure here never stops a restore."""
+
+from __future__ import annotations
+
+from ....module_utils._errors import error_in
+from ..._node.checks import finding
+from ..._records import Facts, Finding
+from . import credentials, retention
+from .scope import Restore
+
+
+def expected(node: Restore) -> list[Finding]:
+    """Return a blocker for each consequence."""
+    if not _applies(node):
+        return []
+    prediction = _query(node, "predicted")
+    if "problem" in prediction:
+        message = f"The backup's {_subjects(node)} could not be read: {prediction['problem']}"
+        warnings = [("unknown", message, "check them as soon as the server has started")]
+    else:
+        warnings = [*retention.warnings(node, prediction), *credentials.warnings(node, prediction)]
+    subjects = [node.found["name"]]
+    return [
+        finding("restore-replaces", "blocker", message, remedy, subjects=subjects, kind=kind)
+        for kind, message, remedy in warnings
+    ]
+
+
+def follow_up(node: Restore) -> list[str]:
+    """Keep expired data if that is asked for, try the inventory's credentials, and return the next steps."""
+    if not _applies(node):
+        return []
+    review = _query(node, "reviewed")
+    if "problem" in review:
+        return [f"Check the server's {_subjects(node)}, which could not be read: {review['problem']}."]
+    if review["changed"]:
+        node.entered = True
+    return [*credentials.next_steps(node, review), *retention.next_steps(node, review)]
+
+
+def _applies(node: Restore) -> bool:
+    """Return whether a backup's files replace the server's. An undo returns to the server's own durations and logins."""
+    return not node.is_online and "undo" not in node.found["manifest"]
+
+
+def _subjects(node: Restore) -> str:
+    return "admins" if node.backup_product == "couchdb" else "retention and credentials"
+
+
+def _query(node: Restore, state: str) -> Facts:
+    result = node.outlook(state, credentials.of_inventory(node))
+    if result.get("failed"):
+        return {"problem": error_in(result).problem}
+    outlook: Facts = {**result["outlook"], "changed": result["changed"]}
+    return outlook

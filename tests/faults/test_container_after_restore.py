@@ -1,0 +1,67 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Retention and credentials after the restore of a server in a container."""
+
+import re
+from dataclasses import replace
+
+import engines
+import pytest
+from engines import compose, podman_run, unit
+from influxdb2_fleet import NODE
+from test_after_restore import NEW_PASSWORD, Server1, Server2, blockers, play
+from test_restore import ACCEPTED, DIRECTORY, back_up, column
+
+from dbfleet_lab.datasets.influxdb_fixture import ADMIN
+from dbfleet_lab.shell import wait_until
+
+pytestmark = engines.needs_engines
+
+
+class Contained1(Server1):
+    def regain_access(self, step):
+        one = self.one
+        variables = dict(re.findall(r"(INFLUXDB_\w+)=([\w.:]+)", step))
+        opened = replace(one.server, environment={**one.server.environment, **variables})
+        one.sh(NODE, f"podman rm -f influxdb; {podman_run(opened).first}")
+        statement = f"SET PASSWORD FOR {ADMIN[0]} = '{NEW_PASSWORD}'"
+        command = f'podman exec influxdb influx -execute "{statement}" && echo done || true'
+        wait_until("the password is set", lambda: one.sh(NODE, command).endswith("done"))
+        one.sh(NODE, f"podman rm -f influxdb; {one.definition.first}")
+        self.require_new_password()
+
+
+def config_in_volume(one, name):
+    directory = one.sh(NODE, f"{one.definition.engine} volume inspect -f '{{{{.Mountpoint}}}}' {name}")
+    return one.sh(NODE, f"ls {directory}/influxdb.conf || echo {directory}/config.toml")
+
+
+def test_influxdb(fleet):
+    def with_mounted_config(server):
+        return podman_run(replace(server, volumes={**server.volumes, "config": "/etc/influxdb"}))
+
+    one = engines.influxdb(fleet, "1.12.4", "1.12.4", with_mounted_config)
+    play(Contained1(one, config_in_volume(one, "config"), "podman {} influxdb"))
+
+
+@pytest.mark.parametrize(
+    ("define", "volume", "control"),
+    [(compose, "influxdb_config", "docker {} influxdb"), (unit, "config", "systemctl {} influxdb")],
+    ids=["compose", "unit"],
+)
+def test_influxdb2(fleet, define, volume, control):
+    one = engines.influxdb(fleet, "2.7.12", "2.7.12", define)
+    play(Server2(one, config_in_volume(one, volume), control))
+
+
+def test_couchdb(fleet):
+    one = engines.couchdb(fleet, "3.5.*", "3.5.*", podman_run, nodes=1)
+    one.variables["fleet_backup_dir"] = DIRECTORY
+    back_up(one)
+    one.set("db1", "admins", "later", "later-password")
+    run = one.run(**ACCEPTED)
+    assert run.code == 0, run.text
+    assert re.findall(r'admin "(\w+)"', blockers(run)["credentials"]) == ["later"]
+    assert "cloudant_db_admin_password" not in repr([column(run, "findings"), column(run, "next_steps")])

@@ -1,0 +1,316 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a restore predicts about retention and logins. integration/test_restore_outlook.py asks real servers."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import json
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.protobuf import encode
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.raw_request import Response
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook import (
+    couchdb_state,
+    influxdb_state,
+    logins,
+    retention,
+)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook.outlook import Outlook
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook.server_files import BackupFiles
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._restore.test_node_restore import (  # noqa: F401 (a fixture)
+    Server,
+    quick,
+)
+
+DAY = 86400
+NOW = 1000 * DAY
+CONFIG = "/etc/influxdb/influxdb.conf"
+UNIT = "/usr/lib/systemd/system/influxdb.service"
+DROP_IN = "/etc/systemd/system/influxdb.service.d/own.conf"
+V1 = {"meta": "/db/meta", "data": "/db/data"}
+V2 = {"bolt": "/db/influxd.bolt", "data": "/db/engine/data"}
+# The password "secret", in the formats of CouchDB 3.3 and 3.4.
+SHA1 = "-pbkdf2-16d51d2b6f231c926e6d5b5e8417a9cd6b95c73d,0123456789abcdef0123456789abcdef,10"
+SHA256 = "-pbkdf2:sha256-c01d6cda49a12f7a004175fb23d38266ed9c371b66c2a53e17cf2129d39f9755,a1b2,20"
+
+
+def backup_of(tmpdir, texts, data=None, links=None, **server):
+    for path, text in texts.items():
+        tmpdir.ensure("files" + path).write_binary(text if isinstance(text, bytes) else text.encode("utf-8"))
+    manifest = {"version": "3.5.2", "data": data or V1, "server": server, "links": links or {}, "supporting": []}
+    manifest["configuration"] = [path for path in sorted(texts) if not path.startswith("/db/")]
+    return BackupFiles(manifest, str(tmpdir))
+
+
+def state(days=7, ages=(), interval=1800, **fields):
+    """Return a state with one policy, whose shards have ended so many days ago."""
+    shards = [{"id": age, "start": NOW - (age + 1) * DAY, "end": NOW - age * DAY} for age in ages]
+    policy = {"name": "db/rp", "database": "db", "policy": "rp", "duration": days * DAY, "shards": shards}
+    defaults = {"product": "influxdb", "policies": [policy], "check_interval": interval, "logins": {}}
+    defaults.update(checks_logins=True, requires_login=True)
+    return dict(defaults, **fields)
+
+
+def with_users(product="influxdb", **secrets):
+    found = {}
+    for user, secret in secrets.items():
+        name = '{0} "{1}"'.format("admin" if product == "couchdb" else "user", user)
+        found[name] = {"name": name, "secret": secret, "rights": [logins.ADMINISTRATOR]}
+    return state(product=product, logins=found)
+
+
+def differences(restored, former, **credentials):
+    return {kind: value for kind, value in logins.differences(restored, former, credentials).items() if value}
+
+
+# Retention
+
+
+@pytest.mark.parametrize(
+    ("restored", "former"),
+    [
+        (state(0, [900]), None),
+        (state(0, [900]), state(7)),
+        (state(7, [900], interval=None), state(0)),
+        (state(7, [0, 5]), state(7)),
+        (state(30, [10]), state(7)),
+        (state(7), None),
+    ],
+)
+def test_no_threat(restored, former):
+    assert retention.threats(restored, former, NOW) == []
+
+
+@pytest.mark.parametrize(
+    ("ages", "former", "expired", "expiring", "keeping"),
+    [
+        ([1, 8, 9], None, (10, 8), None, 0),
+        ([1, 8], state(7), (9, 8), None, 0),
+        ([1, 6.5], state(7), None, (7.5, 6.5), 0),
+        ([1, 8], state(30), (9, 8), (2, 1), 30),
+        ([1], state(0), None, (2, 1), 0),
+        ([40], state(30), (41, 40), None, 0),
+        ([], state(30), None, None, 30),
+    ],
+)
+def test_a_threat(ages, former, expired, expiring, keeping):
+    def ages_of(span):
+        return span and ((NOW - span["start"]) / DAY, (NOW - span["end"]) / DAY)
+
+    [threat] = retention.threats(state(7, ages), former, NOW)
+    assert (ages_of(threat["expired"]), ages_of(threat["expiring"])) == (expired, expiring)
+    assert threat["keeping"] == keeping * DAY
+
+
+def test_a_converted_policy_is_found_by_the_name_of_its_bucket():
+    converted = state(30, product="influxdb2")
+    converted["policies"][0].update(database="0123456789abcdef", policy="autogen")
+    assert retention.threats(state(7), converted, NOW)[0]["former_duration"] == 30 * DAY
+
+
+def test_the_outcome_names_deleted_shards_and_the_usual_duration():
+    restored = state(7, [1, 40])
+    assert retention.outcomes(restored, None, restored, NOW) == []
+    [lost] = retention.outcomes(restored, None, state(7, [1]), NOW)
+    assert (lost["deleted"]["end"], lost["is_lengthened"]) == (NOW - 40 * DAY, False)
+    [kept] = retention.outcomes(restored, state(30), state(0, [1, 40]), NOW)
+    assert (kept["deleted"], kept["is_lengthened"], kept["usual"]) == (None, True, 30 * DAY)
+
+
+def test_only_live_shards_with_files_count(tmpdir):
+    def group(number, deleted=0):
+        return encode(
+            5, encode(1, number) + encode(2, 0) + encode(3, 10**9) + encode(4, deleted) + encode(5, encode(1, number))
+        )
+
+    def database(name, groups):
+        policy = encode(1, b"rp") + encode(2, 3600 * 10**9) + encode(3, 1) + encode(4, 1) + groups
+        return encode(5, encode(1, name) + encode(2, b"rp") + encode(3, policy))
+
+    metastore = encode(2, 1) + encode(3, 1) + encode(8, 4) + encode(9, 4)
+    metastore += database(b"db", group(1) + group(2, deleted=5) + group(3)) + database(b"_internal", group(4))
+    texts = dict.fromkeys(["/db/data/db/rp/1/f", "/db/data/db/rp/2/f", "/db/data/_internal/rp/4/f"], "")
+    texts["/db/meta/meta.db"] = metastore
+    [policy] = influxdb_state.read(backup_of(tmpdir, texts))["policies"]
+    assert (policy["name"], policy["duration"], policy["shards"]) == ("db/rp", 3600, [{"id": 1, "start": 0, "end": 1}])
+
+
+# Settings
+
+
+@pytest.mark.parametrize(
+    ("texts", "interval"),
+    [
+        ({}, 1800),
+        ({CONFIG: "[retention]\n # enabled = false\n check-interval = '1m30s' # often\n[http]\nenabled = false"}, 90),
+        ({CONFIG: "[retention]\nenabled = false"}, None),
+        ({CONFIG: "retention.enabled = false"}, None),
+        ({CONFIG: "", "/etc/default/influxdb": "export INFLUXDB_RETENTION_ENABLED=false"}, None),
+        (
+            {
+                CONFIG: "[retention]\nenabled = false",
+                UNIT: "[Service]\nEnvironmentFile=-/etc/default/influxdb",
+                DROP_IN: "[Service]\nEnvironment=INFLUXDB_RETENTION_ENABLED=true",
+                "/etc/default/influxdb": "INFLUXDB_RETENTION_CHECK_INTERVAL=5s",
+            },
+            5,
+        ),
+        (
+            {CONFIG: "", UNIT: "[Service]\nExecStart=/bin/influxd -config /x/y", "/x/y": "[retention]\nenabled=false"},
+            None,
+        ),
+    ],
+)
+def test_the_interval_of_1x(tmpdir, texts, interval):
+    assert influxdb_state.read(backup_of(tmpdir, texts))["check_interval"] == interval
+
+
+@pytest.mark.parametrize(
+    ("texts", "interval"),
+    [
+        ({"/etc/influxdb/config.toml": '# storage-retention-check-interval = "1s"'}, 1800),
+        ({"/etc/influxdb/config.yaml": "storage-retention-check-interval: 1.5m"}, 90),
+        ({"/etc/influxdb/config.toml": 'storage-retention-check-interval = "876000h0m0s"'}, None),
+        ({UNIT: "[Service]\nExecStart=/bin/influxd --storage-retention-check-interval=2s"}, 2),
+    ],
+)
+def test_the_interval_of_2x(tmpdir, texts, interval):
+    assert influxdb_state.read(backup_of(tmpdir, texts, V2))["check_interval"] == interval
+
+
+def test_a_link_leads_to_the_file_in_the_backup(tmpdir):
+    files = backup_of(tmpdir, {"/srv/real": "[http]\nauth-enabled = true"}, links={CONFIG: "/srv/real"})
+    assert influxdb_state.read(files)["requires_login"]
+
+
+def test_couchdb_has_the_admins_of_its_last_file(tmpdir):
+    texts = {"/etc/c/local.ini": "[admins]\na = one\n;b = two", "/etc/c/local.d/z.ini": "[admins]\na = " + SHA1}
+    texts["/etc/c/default.d/x.ini"] = "[chttpd]\nrequire_valid_user = true"
+    found = couchdb_state.read(backup_of(tmpdir, texts, etc_dir="/etc/c"))
+    assert found["logins"] == with_users("couchdb", a=SHA1)["logins"]
+    assert (found["requires_login"], found["recovery"]) == (True, {"file": "/etc/c/local.d/z.ini"})
+
+
+def test_a_container_gets_its_admin_from_variables(tmpdir):
+    invocation = {"environ": {"COUCHDB_USER": "a", "COUCHDB_PASSWORD": "secret"}, "args": []}
+    tmpdir.ensure("package/container.json").write(json.dumps({"invocation": invocation}))
+    texts = {"/view/etc/local.d/docker.ini": "[admins]\nb = only in the container"}
+    files = backup_of(tmpdir, texts, etc_dir="/view/etc", container={"selection": {"root": "/view"}})
+    files.manifest["configuration"] = []
+    found = couchdb_state.read(files)
+    assert list(found["logins"]) == ['admin "a"']
+    assert "secret" not in found["logins"]['admin "a"']["secret"]
+    assert not logins.will_be_rejected(found, {"username": "a", "password": "secret"})
+
+
+# Logins
+
+
+def test_users_are_compared_by_name():
+    restored = with_users(same="1", dropped="2", reset="3", demoted="4")
+    former = with_users(same="1", created="5", reset="6", demoted="4")
+    former["logins"]['user "demoted"']["rights"] = ["READ on db"]
+    assert differences(restored, restored) == {}
+    assert differences(restored, former, username="reset", password="x") == {
+        "returning": ['user "dropped"'],
+        "lost": ['user "created"'],
+        "changed": ['user "reset"'],
+        "promoted": ['user "demoted"'],
+        "has_own_changed": True,
+    }
+
+
+def test_users_matter_only_with_authentication():
+    without = {"checks_logins": False, "requires_login": False}
+    wiped = state(policies=[], **without)
+    assert differences(dict(with_users(a="1"), **without), dict(with_users(b="1"), **without)) == {}
+    assert differences(dict(with_users(a="1"), **without), with_users(b="1")) == {"opens": True}
+    assert differences(with_users(a="1"), dict(with_users(a="1"), **without)) == {"closes": True}
+    assert differences(with_users(a="1"), wiped) == {}
+    assert differences(wiped, state(policies=[])) == {"opens": True}
+    assert not logins.will_be_rejected(wiped, {"username": "a"})
+
+
+def test_a_rehashed_password_is_no_change():
+    restored = with_users("couchdb", a=SHA1)
+    former = with_users("couchdb", a=SHA256)
+    assert differences(restored, former, username="a", password="secret") == {}
+    assert differences(restored, former) == {"rehashed": ['admin "a"']}
+
+
+@pytest.mark.parametrize(
+    ("credentials", "is_rejected"),
+    [
+        ({}, False),
+        ({"username": "a", "password": "secret"}, False),
+        ({"username": "a", "password": "other"}, True),
+        ({"username": "b", "password": "secret"}, True),
+    ],
+)
+@pytest.mark.parametrize("secret", [SHA1, SHA256, logins.stored_password("secret")])
+def test_the_inventorys_password_is_checked_against_the_hash(secret, credentials, is_rejected):
+    assert logins.will_be_rejected(with_users("couchdb", a=secret), credentials) == is_rejected
+
+
+def test_what_the_operator_has_repaired_is_not_repeated():
+    restored = with_users(dropped="1", reset="2")
+    former = with_users(reset="3", created="4")
+    assert logins.open_differences(restored, former, restored, {})["returning"] == ['user "dropped"']
+    assert not any(logins.open_differences(restored, former, with_users(reset="5", created="6"), {}).values())
+
+
+@pytest.mark.parametrize(
+    ("product", "response", "verdict"),
+    [
+        ("influxdb", Response(200, ""), logins.ACCEPTED),
+        ("influxdb", Response(403, ""), logins.REJECTED),
+        ("couchdb", Response(200, '{"userCtx": {"roles": ["_admin"]}}'), logins.ACCEPTED),
+        ("couchdb", Response(200, '{"userCtx": {"roles": []}}'), logins.REJECTED),
+        ("couchdb", Response(401, ""), logins.REJECTED),
+        ("couchdb", Response(403, ""), logins.LOCKED),
+    ],
+)
+def test_one_attempt(product, response, verdict):
+    responses = [response]
+    credentials = {"username": "a", "password": "x"}
+    assert logins.attempt(with_users(product, a="1"), credentials, lambda *_args, **_more: responses.pop()) == verdict
+    assert logins.attempt(with_users(product, a="1"), {}, None) == ""
+
+
+# In a restore
+
+
+@pytest.fixture
+def server(tmpdir):
+    found = Server(tmpdir)
+    found.write({"etc/local.ini": b"old"})
+    found.back_up("influx", product="influxdb")
+    return found
+
+
+def test_a_resumed_restore_still_keeps_the_data_before_it_starts_the_server(server, monkeypatch):
+    starts = []
+    monkeypatch.setattr(Outlook, "_lengthen_offline", lambda _self: starts.append(server.starts))
+    server.restore("replaced", name="influx", keep_expired=True)
+    server.boot = lambda: setattr(server, "is_running", True)
+    server.restore(name="influx")
+    assert (starts, server.starts) == ([0], 1)
+
+
+def test_a_server_whose_data_cannot_be_kept_is_not_started(server, monkeypatch):
+    def fail(_self):
+        raise FleetError("It broke")
+
+    monkeypatch.setattr(Outlook, "_lengthen_offline", fail)
+    server.is_running = False
+    server.boot = lambda: None
+    assert server.error(name="influx", keep_expired=True)["reason"] == "retention"
+    assert server.starts == 0
+    server.restore(name="influx")
+    assert server.starts == 1
