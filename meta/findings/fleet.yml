@@ -391,8 +391,9 @@ restart-unchecked:
   meaning: The playbook `status` could not check what the next start needs.
   action: Correct the cause that the message names, and run it again.
 restore-replaces:
-  severity: blocker
+  severity: [blocker, warning]
   meaning: The playbook `restore` replaces the version, the configuration and the data. Everything written since the backup began leaves the server.
+    In a rollback, the warning says that the last change is a restore, which only `restore` undoes.
   action: Check the backup's name and time, and accept the finding.
 rollback-none:
   severity: blocker

@@ -97,6 +97,18 @@ rollback_removed:
   type: list
   elements: str
   sample: [influxdb-1.8.10-1.12.4]
+undo_removed:
+  description: The backups whose restores this cleanup makes impossible to undo.
+  returned: success, or with RV(blockers)
+  type: list
+  elements: str
+  version_added: 0.7.0
+undo_kept:
+  description: The backups whose restores can be undone with entries of RV(kept).
+  returned: success, or with RV(blockers)
+  type: list
+  elements: str
+  version_added: 0.7.0
 blockers:
   description: Why the node still needs its backups.
   returned: when the node is locked, or a change is unfinished or unverified

@@ -148,6 +148,7 @@ node:
           C(service_unverified) is true until the service comparison of the last swap has passed.
           C(backfill_pending) is true until M(dbfleet.upgrade.influxdb_catch_up) has dealt with its downtime.
         - C(changes) and C(open) are the record of the node's changes. C(unreadable) names the records that are empty or damaged.
+        - C(undo) lists the restores that can be undone, the last first.
       type: dict
     disk:
       description: C(state_dir) with C(free) and C(total) bytes of the file system that holds the state directory or will hold it.

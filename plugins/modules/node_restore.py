@@ -20,6 +20,7 @@ description:
     below O(state_dir). Earlier upgrades can no longer be rolled back.
   - Runs as a detached process. If that is killed, the next call resumes it.
   - After a failure, a single node whose server ran returns to what it had. A member of a cluster does not.
+  - O(name=undo) puts back what the last restore has moved aside, through the same states. It needs no O(directory).
 author:
   - dbfleet contributors (@dbfleet)
 extends_documentation_fragment:
@@ -39,6 +40,7 @@ options:
       - V(replaced) puts the data, the package and the configuration in place.
       - V(started) starts the service, and waits until the backup's version responds.
       - V(absent) abandons a restore that has replaced nothing, and starts a service that it has stopped.
+        An undo can be abandoned until its start.
       - V(predicted) only reads, and returns RV(outlook) before a restore. V(reviewed) returns it after one, and logs in once.
     type: str
     choices: [inspected, prepared, stopped, replaced, started, absent, predicted, reviewed]
@@ -51,7 +53,9 @@ options:
     type: str
     required: true
   name:
-    description: The backup. Defaults to that of an unfinished restore, or the newest finished one.
+    description:
+      - The backup. Defaults to that of an unfinished restore, or the newest finished one.
+      - V(undo) stands for the server before the last restore, V(undo-2) for the one before the last two, and so on.
     type: str
   product:
     description: The product whose backup is restored. Required if the host has backups of both, unless O(name) is set.
@@ -147,6 +151,7 @@ unfinished:
   type: dict
 restored:
   description: Whether the server that a restore of this backup has started still serves its data. Then no state changes anything.
+    For an undo, whether it has been done.
   returned: unless O(state=absent)
   type: bool
 aside:
@@ -154,6 +159,15 @@ aside:
   returned: unless O(state=absent)
   type: list
   elements: str
+undo:
+  description: The restores that can be undone, the last first, each with the C(name) for O(name), its C(backup) and its C(time).
+  returned: unless O(state=absent)
+  type: list
+  elements: dict
+undo_obstacle:
+  description: Why a restore that began now could not be undone. Otherwise empty.
+  returned: with O(state=inspected)
+  type: str
 notes:
   description: Further messages.
   returned: unless O(state=absent)

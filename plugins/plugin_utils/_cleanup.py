@@ -166,6 +166,12 @@ def cleanup_listing(result: Facts, is_dry_run: bool) -> list[str]:
         lines.append(f"Rollback {becomes} unavailable for {', '.join(result['rollback_removed'])}.")
     if any(entry["kind"] == "newer-data" for entry in result["kept"]):
         lines.append("Entries of kind newer-data are removed only with cleanup_remove_newer_data=true.")
+    ended = result.get("undo_removed", [])
+    if ended:
+        can = "could then" if is_dry_run else "can"
+        lines.append(f"The restore of {names(ended)} {can} no longer be undone.")
+    if remaining := [backup for backup in result.get("undo_kept", ()) if backup not in ended]:
+        lines.append(f"The restore of {names(remaining)} can still be undone. Removing the newer-data ends that.")
     return lines
 
 

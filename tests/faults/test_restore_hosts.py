@@ -18,6 +18,11 @@ from dbfleet_lab.containers.node import container_name
 NODE = "influx1"
 COUNT = "curl -sG localhost:8086/query?db=d --data-urlencode 'q=SELECT count(v) FROM m'"
 WRITE = "curl -sf localhost:8086/write?db=d -d 'm v=1'"
+TO_ARCHIVE = (
+    "set -e; systemctl stop influxdb; mkdir /opt/db; cp /usr/bin/influxd /usr/bin/influx_inspect /opt/db;"
+    " sed s,/usr/bin/,/opt/db/, /lib/systemd/system/influxdb.service > /etc/systemd/system/influxdb.service;"
+    " dpkg -r influxdb; systemctl daemon-reload; systemctl start influxdb"
+)
 LEFTOVERS = "find /etc /opt /var/lib -name '*dbfleet-restore*' -o -name 'influxdb*.dpkg-*' -o -name '*.rpmnew'"
 
 
@@ -88,12 +93,7 @@ def test_a_purged_couchdb_gets_its_own_configuration(fleet):
 def test_an_archive_whose_binary_is_gone(fleet):
     one = fleet("--data", "none")
     one.sh(NODE, f"curl -sf localhost:8086/query -d 'q=CREATE DATABASE d' && {WRITE}")
-    one.sh(
-        NODE,
-        "set -e; systemctl stop influxdb; mkdir /opt/db; cp /usr/bin/influxd /usr/bin/influx_inspect /opt/db;"
-        " sed s,/usr/bin/,/opt/db/, /lib/systemd/system/influxdb.service > /etc/systemd/system/influxdb.service;"
-        " dpkg -r influxdb; systemctl daemon-reload; systemctl start influxdb",
-    )
+    one.sh(NODE, TO_ARCHIVE)
     back_up(one, NODE)
     one.sh(NODE, "systemctl stop influxdb; rm -r /opt/db /etc/systemd/system/influxdb.service /var/lib/influxdb")
     restore(one)

@@ -44,7 +44,8 @@ def find(state_dir, accept, products=tuple(_product_names.ALL)):
     """Return one sentence for the host's lock, and for each unfinished or unverified change of some products."""
     restore = run_state.unfinished_restore(state_dir)
     if restore:  # it ends every other change
-        return ["the restore of the backup {name} is unfinished".format(**restore)]
+        subject, _remedy = run_state.describe_restore(restore)
+        return [subject + " is unfinished"]
     sentences = []  # type: List[str]
     for product in products:
         state = run_state.state(state_dir, product)

@@ -121,6 +121,8 @@ def _clean(state_dir, params, check_mode):
     changes = [path_text(name) for name in names if leftovers.RETIRED_MARK not in name]
 
     result = _result(removable, kept, changes)
+    result["undo_removed"] = _restores_that_need(removable, state_dir, products)
+    result["undo_kept"] = _restores_that_need(kept, state_dir, products)
     _refuse_if_backups_are_needed(state_dir, params["accept"], products, result)
     if removable and not check_mode:
         _withdraw_backups(state_dir, changes, directories, intact_backups)
@@ -129,6 +131,18 @@ def _clean(state_dir, params, check_mode):
         for product in products:
             remove_view(state_dir, product)
     return result
+
+
+def _restores_that_need(items, state_dir, products):
+    # type: (List[leftovers.Item], str, List[str]) -> List[str]
+    """Return the backups whose restores can be undone only with some of these items."""
+    paths = {item.path for item in items}
+    backups = []
+    for product in products:
+        for offer in run_state.undoable_restores(state_dir, product):
+            if any(os.path.realpath(os_path(path)) in paths for path in offer["aside"]):
+                backups.append(offer["backup"])
+    return backups
 
 
 def _cancel_abandoned_trial(state_dir, accept, products):
@@ -199,8 +213,10 @@ def _refuse_if_backups_are_needed(state_dir, accept, products, result):
     reasons = blockers.find(state_dir, accept, products)
     if reasons:
         remedy = "finish and verify the change with its playbook or dbfleet.upgrade.recover, then run cleanup again"
-        if run_state.unfinished_restore(state_dir):
-            remedy = "finish it with dbfleet.upgrade.restore, then run cleanup again"
+        restore = run_state.unfinished_restore(state_dir)
+        if restore:
+            _subject, how_to_finish = run_state.describe_restore(restore)
+            remedy = how_to_finish + ", then run cleanup again"
         raise _refusal(reasons, remedy, result)
     findings = _unaccepted_drift(state_dir, accept, products)
     if findings:
@@ -229,6 +245,8 @@ def _result(removable, kept, changes):
         "bytes": sum(entry["bytes"] for entry in removed),
         "freed_bytes": sum(entry["freed_bytes"] for entry in removed),
         "rollback_removed": changes,
+        "undo_removed": [],
+        "undo_kept": [],
     }
 
 

@@ -221,7 +221,7 @@ def _save_running_image(container, archive, earlier):
     definition = definition_of(container)
     is_recorded = earlier.get("id") == image["Id"]
     if not (is_recorded and os.path.exists(archive)):
-        _write_archive(container.engine, image, archive)
+        write_archive(container.engine, image, archive)
 
     if definition.image().get("Id") == image["Id"]:
         reference = definition.reference()
@@ -238,7 +238,7 @@ def _save_running_image(container, archive, earlier):
     }
 
 
-def _write_archive(engine, image, archive):
+def write_archive(engine, image, archive):
     # type: (Engine, Dict[str, Any], str) -> None
     """Save an image to a file, which gets its name only once it is complete and on disk."""
     require_disk_space(os.path.dirname(archive), image["Size"])

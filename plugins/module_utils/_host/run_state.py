@@ -23,6 +23,7 @@ docs/state_directory.md has the files that an operator needs. These are the othe
     cleanup.json                  the backups that a cleanup removed
     influxdb_to_enterprise.json   the databases created in the cluster, and whether the migration has finished
     restore.json, restore-job.*   the latest restore (_restore/record.py), and its process
+    undo-PRODUCT.json             the restores that can be undone (undo_points.py)
     join.json                     the phase of a join
     cloudant_to_new_cluster.json  the state of each database (state.py of that product)
 
@@ -57,16 +58,17 @@ __metaclass__ = type
 import os
 
 from .._errors import FleetError
-from .._product_names import INFLUXDB, concerns
+from .._product_names import COUCHDB, INFLUXDB, concerns
 from . import change_record, journal, latest, lock
 from .binding import Binding
 from .copies import CLEANED
 from .job import Lock, wait_until
 from .paths import free_space
 from .store import read_json
+from .undo_points import Points, is_undo
 
 try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -99,7 +101,18 @@ def state(state_dir, product=""):
         "backups": [name for name in backups(backups_dir) if concerns(name, product)],
         "unproved": [change for change in unverified(backups_dir) if concerns(change["id"], product)],
         "unreadable": unreadable(state_dir),
+        "undo": undoable_restores(state_dir, product),
     }
+
+
+def undoable_restores(state_dir, product):
+    # type: (str, str) -> List[Dict[str, Any]]
+    """Describe the restores of a product, or of both databases, that can be undone."""
+    offers = []  # type: List[Dict[str, Any]]
+    for database in (INFLUXDB, COUCHDB):
+        if concerns(database, product):
+            offers += Points(state_dir, database).offers()
+    return offers
 
 
 def container(state_dir, product):
@@ -198,9 +211,17 @@ def refuse_during_restore(state_dir):
     """Raise FleetError while a restore is unfinished: the node's package, files and records do not belong together."""
     restore = unfinished_restore(state_dir)
     if restore:
-        problem = "The service may be stopped until the restore of the backup {name} is finished".format(**restore)
-        remedy = "repeat the same command of dbfleet.upgrade.restore"
+        subject, remedy = describe_restore(restore)
+        problem = "The service may be stopped until {0} is finished".format(subject)
         raise FleetError(problem, remedy=remedy, reason="restoring")
+
+
+def describe_restore(restore):
+    # type: (Dict[str, Any]) -> Tuple[str, str]
+    """Return what an unfinished restore is called, and how to finish it."""
+    if is_undo(restore["name"]):
+        return "the undo of a restore", "run dbfleet.upgrade.restore with -e fleet_backup_name={name}".format(**restore)
+    return "the restore of the backup {name}".format(**restore), "repeat the same command of dbfleet.upgrade.restore"
 
 
 def wait_for_swap(state_dir, seconds, sleep):

@@ -18,19 +18,23 @@ from .._backup.job import Job, bounded, is_full, patience_for
 from .._backup.location import RESTORE_JOB
 from .._backup.meter import Meter
 from .._backup.verify import verify_listing
-from .._errors import FleetError
-from .._host import run_state
+from .._errors import FleetError, problem_of
+from .._host import run_state, undo_points
 from .._host.activity import io_mebibytes
-from .._host.paths import os_path, path_text
+from .._host.paths import list_dir, os_path, path_text
+from .._host.undo_points import UNDO, Points
+from .._product_names import product_of
 from .._swap.journal import Store
 from .._swap.lease import Lease
-from . import history
+from .._swap.places import LOST_AND_FOUND
+from . import history, undo_choice
 from .choice import KEYS, choose
 from .outlook.outlook import Outlook
 from .preparation import Preparation
 from .products import PRODUCTS
 from .record import PREPARED, REPLACED, STARTED, Record
 from .restore import Restore, is_restored
+from .undo import Undo, is_undone
 
 try:
     from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
@@ -61,10 +65,12 @@ class Call(object):
         state = self.options["state"]
         if state == "absent":
             return {"changed": _can_abandon(record), "finished": True}
-        backup = choose(self.options, record)
+        backup = self._choose(record)
         host = self._make_host(backup["manifest"], self.state_dir)
         result = _describe(backup, record, host)
-        if state == "inspected" or (result["restored"] and not self.options["again"]):
+        if state == "inspected":
+            return dict(result, undo_obstacle=_undo_obstacle(backup["manifest"], record, host, result))
+        if self._is_done(backup, record, host):
             return result
         if not self._swap_lock.is_free() and self._swap_lock.holder().get("id") != HOLDER:
             raise self._busy()
@@ -75,7 +81,10 @@ class Call(object):
             host.require_installable(os_path(backup["path"]))
             return Preparation(backup, record, host).plan()
 
-        if not record.is_unfinished() or not record.is_about(backup):
+        is_resumed = record.is_unfinished() and record.is_about(backup)
+        if not is_resumed and UNDO in backup["manifest"]:
+            Undo(backup, record, host, Meter()).check()
+        elif not is_resumed:
             bounded(check, backup["directory"], CHECK_SECONDS)
         return dict(result, changed=True)
 
@@ -90,6 +99,18 @@ class Call(object):
             return {"changed": False, "outlook": outlook.predict(credentials)}
         review = outlook.review(credentials, self.options["keep_expired"], check_mode)
         return {"changed": review.pop("changed", False), "outlook": review}
+
+    def _choose(self, record):
+        # type: (Record) -> Dict[str, Any]
+        undo_name = undo_choice.requested_name(self.options, self.state_dir)
+        if undo_name:
+            return undo_choice.choose(undo_name, self.options.get("product") or "", record)
+        return choose(self.options, record)
+
+    def _is_done(self, backup, record, host):
+        # type: (Dict[str, Any], Record, Host) -> bool
+        is_repeated = self.options["again"] and UNDO not in backup["manifest"]
+        return not is_repeated and _is_restored(backup, record, host)
 
     def follow(self):
         # type: () -> Dict[str, Any]
@@ -114,7 +135,7 @@ class Call(object):
         """Reach the requested state in this process."""
         record = Record(self.state_dir)
         if self.options["state"] != "absent":
-            backup = choose(self.options, record)
+            backup = self._choose(record)
         elif _can_abandon(record):
             backup = {key: record[key] for key in KEYS}
         else:
@@ -123,7 +144,7 @@ class Call(object):
             problem = "node_restore cannot restore a backup of {product}".format(**backup["manifest"])
             raise FleetError(problem, remedy="use the playbook dbfleet.upgrade.restore", reason="format")
         host = self._make_host(backup["manifest"], self.state_dir)
-        if is_restored(backup, record, host) and not self.options["again"]:
+        if self._is_done(backup, record, host):
             return _describe(backup, record, host)
 
         if not self._swap_lock.is_free():
@@ -132,7 +153,8 @@ class Call(object):
         before = (record.fields, record.is_unfinished())
         try:
             host.node.service.adopt(os.getpid())
-            restore = Restore(backup, record, host, meter)
+            work_class = Undo if UNDO in backup["manifest"] else Restore
+            restore = work_class(backup, record, host, meter)
             if self.options["state"] == "absent":
                 restore.abandon()
             else:
@@ -174,6 +196,36 @@ def _can_abandon(record):
     return bool(record.fields) and not record.has(STARTED)
 
 
+def _is_restored(backup, record, host):
+    # type: (Dict[str, Any], Record, Host) -> bool
+    if UNDO in backup["manifest"]:
+        return is_undone(backup["manifest"], record)
+    return is_restored(backup, record, host)
+
+
+def _undo_obstacle(manifest, record, host, described):
+    # type: (Dict[str, Any], Record, Host, Dict[str, Any]) -> str
+    """Return why a restore that began now could not be undone, or ""."""
+    if UNDO in manifest or record.is_unfinished() or described["restored"] or manifest["product"] not in PRODUCTS:
+        return ""
+    current = described["current"]
+    if undo_points.is_empty(current, manifest, _has_data(manifest, host)):
+        return undo_points.NO_DATA
+    if not current["package"]:
+        return undo_points.NOT_INSTALLED
+    try:
+        host.require_keepable(current)
+    except (FleetError, EnvironmentError) as error:
+        return problem_of(error)
+    return ""
+
+
+def _has_data(manifest, host):
+    # type: (Dict[str, Any], Host) -> bool
+    paths = [os_path(path) for path in manifest["data"].values()] + host.product.superseded_data()
+    return any(os.path.isfile(path) or set(list_dir(path)) - {LOST_AND_FOUND} for path in paths)
+
+
 def _describe(backup, record, host):
     # type: (Dict[str, Any], Record, Host) -> Dict[str, Any]
     manifest = backup["manifest"]
@@ -194,7 +246,8 @@ def _describe(backup, record, host):
         finished=True,
         current=dict(host.current(), paths=existing, has_rollback=has_rollback),
         unfinished=unfinished,
-        restored=is_restored(backup, record, host),
+        restored=_is_restored(backup, record, host),
+        undo=Points(record.state_dir, product_of(manifest["product"])).offers(),
         aside=own.get("aside", []),
         notes=own.get("notes", []),
         downtime=own.get("downtime"),

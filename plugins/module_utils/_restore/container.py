@@ -7,6 +7,7 @@
 From the stop to the start, a placeholder stands for the container. The start creates a new one from a model: the
 backup's description (_container/backup.py) or, for a return, that of the container before the restore. Only the start
 edits the definition, and only its image. Its missing files are put back, and no others are touched.
+In an undo, the container before the undone restore takes the place of the backup's.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -26,12 +27,13 @@ from .._container.plain import Plain
 from .._container.products import PRODUCTS
 from .._container.reference import parse
 from .._container.service import EngineService, Processes, UnitService
-from .._errors import FleetError, name_list
+from .._errors import FleetError, name_list, problem_of
 from .._host import files, links
 from .._host.binding import Binding
 from .._host.mounts import Mounts
 from .._host.paths import os_path
 from .._host.store import make_dir, read_json, write_json
+from .._host.undo_points import UNDO
 from .._packages.lock import PackageLock
 from .._runtime import current, view
 from .._runtime.engine import image_of, pid_of, variables
@@ -42,6 +44,7 @@ from .._swap.node import node_from
 from .._swap.places import free_suffix
 from . import listing
 from .host import Host, swap_options
+from .moved_files import link_or_copy
 from .products import IN_CONTAINERS
 from .record import Record
 from .start_bar import NoBar
@@ -208,13 +211,13 @@ class ContainerHost(Host):
         for entry in manifests.entries(directory):
             if is_below(entry["path"], manifests.PACKAGE) and not entry["path"].endswith(images.ARCHIVE):
                 require_checksum(directory, entry, files.digest_of(os.path.join(directory, entry["path"])))
-        self._require_replaceable(directory)
+        self._require_replaceable(self._model_in(directory))
         if not self._missing_files(directory) and not self._unit:  # those checks need files or a reload
             self._require_definition(directory)
 
     def prepare(self, workspace):
         # type: (str) -> None
-        self._require_replaceable(workspace)
+        self._require_replaceable(self._model_in(workspace))
         self._provide()
         with _definitions_locked(), self._lent_files():
             self._require_definition(workspace)
@@ -257,11 +260,10 @@ class ContainerHost(Host):
         images.provide(self.engine, self._record_in(self._workspace))
         recreation.provide_volumes(self.engine, self._model_in(self._workspace))
 
-    def _require_replaceable(self, directory):
-        # type: (str) -> None
+    def _require_replaceable(self, model):
+        # type: (Dict[str, Any]) -> None
         if self._bound and self._bound["name"] != self.container.name:
             raise shared_state(self.state_dir, self._bound)
-        model = self._model_in(directory)
         recreation.require_replaceable(self.container, model, self._data)
         restored = self._data + self.manifest["configuration"] + self.manifest["supporting"]
         recreation.require_sources(model, restored + list(self.manifest["links"]))
@@ -272,6 +274,9 @@ class ContainerHost(Host):
         present = self.container.inspect()
         if present:
             model["references"] = [image_of(present)]
+        if UNDO in self.manifest:  # the restore has left the definition as it was, apart from the image
+            recreation.definition_like(self.container, model).edits(model["reference"])
+            return
         record = read_json(self._record_in(directory))
         recreation.require_definition(self.container, model, record, os.path.join(directory, manifests.FILES))
 
@@ -308,8 +313,45 @@ class ContainerHost(Host):
 
     def keep_package(self, former, workspace, note):
         # type: (Dict[str, Any], str, Callable[[str], None]) -> str
-        """Return the running image's id. The placeholder keeps it on the node."""
-        return str(former["model"]["image"]["Id"])
+        """Return the archive of the present image, or else its id. For a return, the placeholder keeps it on the node."""
+        image = self.container.described().image
+        if UNDO in self.manifest:
+            return str(image["Id"])
+        if image["Id"] == self._model_in(workspace)["image"]["Id"]:
+            return self._package_in(workspace)
+        archive = os.path.join(workspace, image["Id"].rpartition(":")[2] + images.ARCHIVE)
+        try:
+            if not os.path.exists(archive):
+                images.write_archive(self.engine, image, archive)
+        except (FleetError, EnvironmentError) as error:
+            note("the replaced image could not be saved, so a prune ends the undo: " + problem_of(error))
+            return str(image["Id"])
+        return archive
+
+    def require_keepable(self, current):
+        # type: (Dict[str, Any]) -> None
+        """Do nothing: the engine keeps the image, even if there is no room for its archive."""
+
+    def require_former(self, former, kept, directory):
+        # type: (Dict[str, Any], str, str) -> None
+        model = former["model"]
+        if not kept and not self.engine.inspect("image", model["image"]["Id"]):
+            problem = "The restore cannot be undone without the image {0}, with the id {1}"
+            remedy = "pull or load it, and run again"
+            raise FleetError(problem.format(model["reference"], model["image"]["Id"]), remedy=remedy, reason="package")
+        missing = [path for path in model["files"] if not os.path.exists(path)]
+        if missing:
+            raise recreation.refusal("The container's definition lacks " + name_list(missing), "put that back")
+        self._require_replaceable(model)
+
+    def provide_former(self, former, kept, workspace):
+        # type: (Dict[str, Any], str, str) -> None
+        model = former["model"]
+        if kept:
+            link_or_copy(kept, self._package_in(workspace))
+        image_id = model["image"]["Id"]
+        write_json(self._record_in(workspace), {"id": image_id, "reference": model["reference"], "digests": [image_id]})
+        write_json(os.path.join(workspace, manifests.PACKAGE, DESCRIPTION), model)
 
     # From the stop on
 
@@ -343,7 +385,7 @@ class ContainerHost(Host):
             record = Record(self.state_dir)
             write_json(os.path.join(record.base + record["suffix"], DESCRIPTION), former["model"]["container"])
             model["references"] = [former["model"]["reference"]]
-        self._set_model(dict(model, is_backup=True))
+        self._set_model(dict(model, is_backup=UNDO not in self.manifest))
 
     def reinstall(self, former):
         # type: (Dict[str, Any]) -> None

@@ -20,6 +20,7 @@ from .._host import change_record, files, journal, latest, run_state
 from .._host.copies import CLEANED
 from .._host.paths import path_text
 from .._host.store import read_json, write_json
+from .._host.undo_points import UNDO
 from .._node_state import APPLIED
 from .._product_names import COUCHDB, INFLUXDB, concerns, product_of
 
@@ -90,5 +91,7 @@ def log(state_dir, manifest):
     # type: (str, Dict[str, Any]) -> None
     """Add the restore to the journal, which dates the server's last change."""
     detail = "restored {version} from the backup {name}".format(**manifest)
+    if UNDO in manifest:
+        detail = "undid a restore, which has brought back {version}".format(**manifest)
     entry = journal.entry("", "restore", "ok", detail, {"product": product_of(manifest["product"])}, time.time())
     journal.append(os.path.join(state_dir, journal.NAME), entry)

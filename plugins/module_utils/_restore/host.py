@@ -27,6 +27,7 @@ from .._swap.node import node_from
 from .._swap.service_state import is_persistent, ownerships, restore_enablement
 from .._swap.starting import Starting
 from . import obstacles
+from .moved_files import link_or_copy
 from .products import PRODUCTS, Product
 from .start_bar import ScriptBar, UnitBar
 
@@ -207,16 +208,54 @@ class Host(object):
 
     def keep_package(self, former, workspace, note):
         # type: (Dict[str, Any], str, Callable[[str], None]) -> str
-        """Return the path of the installed version's package, for a return to it, or "" if there is none."""
-        if (former["package"], former["version"]) == (self._package["name"], self._package["version"]):
+        """Return the path of the installed version's package, for a return or an undo, or "" if there is none."""
+        if self._is_backups_package(former):
             return self._package_in(workspace)
         try:
-            packages, wanted = staging.wanted_here(former["package"], former["version"], binary=self._binary)
-            sources = [staging.Cache(packages), staging.Installed(packages)]
-            return str(staging.obtain(sources, wanted, os.path.join(self.state_dir, "stage"), packages)["path"])
+            return self._obtain(former, check_mode=False)
         except (FleetError, EnvironmentError) as error:
-            note("a failed restore could not have been undone: " + problem_of(error))
+            note("the replaced version could not be saved: " + problem_of(error))
             return ""
+
+    def require_keepable(self, current):
+        # type: (Dict[str, Any]) -> None
+        """Raise FleetError if keep_package() would fail. Read-only."""
+        if not self._is_backups_package(current):
+            self._obtain(current, check_mode=True)
+
+    def _is_backups_package(self, server):
+        # type: (Dict[str, Any]) -> bool
+        return (server["package"], server["version"]) == (self._package["name"], self._package["version"])
+
+    def _obtain(self, server, check_mode):
+        # type: (Dict[str, Any], bool) -> str
+        """Return the path of a server's staged package, which may come from the cache or from the installed files."""
+        packages, wanted = staging.wanted_here(server["package"], server["version"], binary=self._binary)
+        sources = [staging.Cache(packages), staging.Installed(packages)]
+        stage = os.path.join(self.state_dir, "stage")
+        return str(staging.obtain(sources, wanted, stage, packages, check_mode)["path"])
+
+    def require_former(self, former, kept, directory):
+        # type: (Dict[str, Any], str, str) -> None
+        """Raise FleetError unless an undo can install the former version. kept: its file in directory, or ""."""
+        try:
+            if kept:
+                packages, wanted = staging.wanted_here(former["package"], former["version"], binary=self._binary)
+                staging.verify(kept, wanted, packages)
+            path = kept or self._obtain(former, check_mode=True)
+        except FleetError as error:
+            problem = "The restore cannot be undone without the package {package} {version}".format(**former)
+            if kept:
+                problem += ": " + error.problem
+            remedy = "copy its file to the directory {0}, as the only one there, and run again".format(directory)
+            raise FleetError(problem, remedy=remedy, reason="package")
+        if os.path.exists(path):  # otherwise it is yet to be staged
+            obstacles.refuse(path, self._binary, self._rivals(former["package"]), self.node.run_command)
+
+    def provide_former(self, former, kept, workspace):
+        # type: (Dict[str, Any], str, str) -> None
+        """Put the former version into an undo's workspace, where a backup's package would be."""
+        link_or_copy(kept or self._obtain(former, check_mode=False), self._package_in(workspace))
 
     def install(self, workspace, former):
         # type: (str, Dict[str, Any]) -> None
@@ -311,6 +350,15 @@ class Host(object):
             manager.reset_start_timeout(0.0)
             raise error.with_facts(**dict(error.facts, reason="start"))
         return float(responded_at)
+
+    def stays_up(self):
+        # type: () -> bool
+        """Return whether the service has started and keeps its process, whether or not it responds."""
+        try:
+            Starting(self.node, job=None).stay()
+        except FleetError:
+            return False
+        return bool(self.node.service.state().running)
 
 
 def _number(look_up, name, default):

@@ -29,11 +29,12 @@ from .._runtime.layout import is_below
 from .._swap.places import LOST_AND_FOUND, RESTORE_SUFFIX
 from .._text import byte_size
 from . import history, listing
+from .moved_files import keep_point
 from .record import PREPARED
 from .survey import Survey
 
 try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 
     from .._swap.places import Place  # noqa: F401
     from .host import Host  # noqa: F401
@@ -117,21 +118,7 @@ class Preparation(object):
                 needs.append((place.base + RESTORE_SUFFIX, current.length))
                 needs.append((os.path.join(place.live, ""), sum(sizes) - current.on_disk))
         needs.append((self.record.workspace, other_bytes - measure([self.record.workspace], Meter()).length))
-
-        by_device = collections.defaultdict(lambda: streams.RESERVE)  # type: Dict[int, int]
-        for path, size in needs:
-            by_device[free_space(path)["device"]] += max(0, size)
-        for path, size in needs:
-            disk = free_space(path)
-            if size > 0 and disk["free"] < by_device[disk["device"]]:
-                problem = "There is not enough disk space for the restore: {0} has {1} free"
-                return FleetError(
-                    problem.format(path_text(os.path.dirname(path)), byte_size(disk["free"])),
-                    byte_size(by_device[disk["device"]]) + ", because the current data is kept",
-                    "free some; or stop the service, and move the current data to another disk",
-                    reason="space",
-                )
-        return None
+        return shortage_of(needs)
 
     def is_usable(self):
         # type: () -> bool
@@ -155,6 +142,7 @@ class Preparation(object):
         """Replace any earlier record and its copies."""
         record = self.record
         verify_listing(self.path, self.manifest, meter)
+        keep_point(record)
         record.discard()
         fields = dict(self.backup, **self.plan())
         record.save(done=[], notes=[], follows_unfinished=record.is_unfinished(), **fields)
@@ -198,3 +186,22 @@ class Preparation(object):
         copy = place.staged_path(place.live)
         make_dir(os.path.dirname(copy))
         extract(self.path, place.source, copy, meter, omit=lambda path: not place.live_path(os_path(path)))
+
+
+def shortage_of(needs):
+    # type: (List[Tuple[str, int]]) -> Optional[FleetError]
+    """Return the error for a disk that lacks the room. needs: paths, each with the bytes that it will get."""
+    by_device = collections.defaultdict(lambda: streams.RESERVE)  # type: Dict[int, int]
+    for path, size in needs:
+        by_device[free_space(path)["device"]] += max(0, size)
+    for path, size in needs:
+        disk = free_space(path)
+        if size > 0 and disk["free"] < by_device[disk["device"]]:
+            problem = "There is not enough disk space for the restore: {0} has {1} free"
+            return FleetError(
+                problem.format(path_text(os.path.dirname(path)), byte_size(disk["free"])),
+                byte_size(by_device[disk["device"]]) + ", because the current data is kept",
+                "free some; or stop the service, and move the current data to another disk",
+                reason="space",
+            )
+    return None

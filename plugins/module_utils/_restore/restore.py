@@ -13,7 +13,7 @@ Data is placed before the package is installed, so a script that got past the ba
 server may have written is removed only after a recorded step has moved or copied it elsewhere.
 
 After a failure, a single node whose server ran returns to what it had, in recorded steps too. Any other node stays as it is:
-a member must not meet restored peers with its newer data.
+a member must not meet restored peers with its newer data. undo.py takes a node back later, through the same steps.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -32,6 +32,7 @@ from .._host.store import make_dir
 from .._swap.places import LOST_AND_FOUND, free_suffix, require_mounted, with_further
 from . import history, listing
 from .configuration import Configuration
+from .moved_files import keep_point
 from .outlook.outlook import Outlook
 from .preparation import Preparation
 from .record import PREPARED, REPLACED, STARTED, STOPPED
@@ -50,6 +51,7 @@ BEGUN = "begun"
 SAVED = "saved"
 SET_ASIDE = "set_aside"
 CLEARED = "cleared"
+FILLED = "filled"
 STARTING = "starting"
 RETURNED = "returned"
 
@@ -90,6 +92,12 @@ def _was_emptied(record):
 class Restore(object):
     """One process's work on a restore. backup: the result of choose()."""
 
+    # For the message of a failure.
+    subject = "restore"
+    other_choice = "choose another backup"
+    replaced_name = "former"
+    placed_name = "restored"
+
     def __init__(self, backup, record, host, meter):
         # type: (Dict[str, Any], Record, Host, Meter) -> None
         self.backup = backup
@@ -108,6 +116,8 @@ class Restore(object):
         if record.is_unfinished() and record.fields.get("failure"):
             self._resume_return()
         self._provide_copies(again)
+        if not record.has(BEGUN) and not self._is_single():  # before any member is down
+            self._keep_package(self.host.current())
 
     def reach(self, state):
         # type: (str) -> None
@@ -166,6 +176,10 @@ class Restore(object):
         self._show("waiting for the package manager")
         self.host.node.packages.lock.acquire(self.host.node.sleep)
 
+    def _is_single(self):
+        # type: () -> bool
+        return len(self.manifest["server"]["members"]) <= 1
+
     def _free_suffix(self):
         # type: () -> str
         return free_suffix(self._bases())
@@ -219,18 +233,14 @@ class Restore(object):
         # type: () -> None
         """Record the server as it is, with all that a return to it needs."""
         record = self.record
-        self.meter.begin("saving the installed version")
         directories = [place.directory for place in record.places()]
         mounts = []  # type: List[str]
         for place in record.places():
             mounts += place.disks()
-        former = self.host.observe(directories)
+        former = self._observe(directories)
         earlier = record.handed_down()
         former.update(earlier["former"])
-        is_single = len(self.manifest["server"]["members"]) <= 1
-        former["package_path"] = ""
-        if is_single and former["running"] and former["package"] and not record["follows_unfinished"]:
-            former["package_path"] = self.host.keep_package(former, record.workspace, record.note)
+        former["package_path"] = self._keep_package(former)
         self._lock_packages()
         self.meter.begin("stopping the service")  # the last chance to cancel
         destinations = earlier["destinations"] + self.host.save_volatile_files()
@@ -239,6 +249,17 @@ class Restore(object):
         now = self.host.node.now()
         record.add(BEGUN, former=former, mounts=mounts, suffix=suffix, destinations=destinations, stopped_at=now)
         record.mark_unfinished()
+
+    def _observe(self, directories):
+        # type: (List[str]) -> Dict[str, Any]
+        return self.host.observe(directories)
+
+    def _keep_package(self, former):
+        # type: (Dict[str, Any]) -> str
+        if not former["package"]:
+            return ""
+        self.meter.begin("saving the installed version")
+        return self.host.keep_package(former, self.record.workspace, self.record.note)
 
     def _advance(self, state):
         # type: (str) -> None
@@ -255,13 +276,22 @@ class Restore(object):
             return
 
         if not record.has(STARTING):
-            record.discard_staged_data()
+            self._discard_spare_data()
             record.add(STARTING, landmarks=_landmarks(record), restored_state=self._outlook.current_state())
         self._outlook.keep_expired()
-        responded_at = self._start(self.host.node.probe, "starting the service")
+        responded_at = self._start_replaced()
         downtime = round(responded_at - record["stopped_at"], 2) if record["former"]["serves"] else None
         process = [self.host.current()["version"]] + self.host.process()
         record.add(STARTED, downtime=downtime, process=process, landmarks=_landmarks(record))
+
+    def _discard_spare_data(self):
+        # type: () -> None
+        """Remove the second copy of the data that is in place."""
+        self.record.discard_staged_data()
+
+    def _start_replaced(self):
+        # type: () -> float
+        return self._start(self.host.node.probe, "starting the service")
 
     def _record_last_response(self, moment):
         # type: (float) -> None
@@ -276,7 +306,7 @@ class Restore(object):
         self._step(SAVED, "saving the current configuration", configuration.save)
         self._step_in_places(SET_ASIDE, moving, lambda place: place.set_aside(record["suffix"]))
         self._step_in_places(CLEARED, moving, lambda place: place.vacate(record["suffix"]))
-        self._step_in_places("filled", "placing the data", self._fill)
+        self._step_in_places(FILLED, "placing the data", self._fill)
         self._step("installed", "installing the package", lambda: self._install(configuration))
         self._step(REPLACED, "placing the configuration", lambda: self._configure(configuration))
 
@@ -302,15 +332,19 @@ class Restore(object):
                 if listing.is_present(live, entry):
                     listing.give(live, self.host.owner_of(entry), entry["mode"])
         configuration.give_owners()
-        self.host.product.configure_service(record.note)
-        self.host.restore_service(record["former"])
+        self._configure_service()
         record.save(aside=self._aside())
         for note in self.host.notes(record["aside"]):
             record.note(note)
         missing = self._missing_file()
         if missing:
             record.add(REPLACED)  # so that the next attempt copies the backup again
-            raise FleetError("{0} was removed or changed during the restore".format(path_text(missing)))
+            raise FleetError("{0} was removed or changed during the {1}".format(path_text(missing), self.subject))
+
+    def _configure_service(self):
+        # type: () -> None
+        self.host.product.configure_service(self.record.note)
+        self.host.restore_service(self.record["former"])
 
     def _start(self, probe, activity):
         # type: (Any, str) -> float
@@ -322,6 +356,10 @@ class Restore(object):
     def _finish(self):
         # type: () -> None
         record = self.record
+        try:
+            keep_point(record)
+        except EnvironmentError:  # the disk is full, and until the next restore the record says the same
+            traceback.print_exc()
         record.discard_copies()
         moved = [base for base in self._bases() if with_further(base + record["suffix"])]
         history.announce_leftovers(record.state_dir, self.manifest, moved)
@@ -335,33 +373,50 @@ class Restore(object):
         # type: (FleetError) -> FleetError
         """Return the node to what it had if that is possible, and return the error for the user."""
         record = self.record
-        remedy = "{0}, and repeat the restore; or choose another backup with fleet_backup_name"
-        remedy = remedy.format(error.remedy or "remove the cause")
-        problem = "The restore failed: " + error.description
-        if record["former"]["package_path"]:
-            failed_suffix = self._free_suffix()
+        remedy = "{0}, and repeat the {1}; or {2} with fleet_backup_name"
+        remedy = remedy.format(error.remedy or "remove the cause", self.subject, self.other_choice)
+        problem = "The {0} failed: {1}".format(self.subject, error.description)
+        if self._can_return():
+            failed_suffix = self._failed_suffix()
             was_started = record.has(STARTING)
             has_served = record["former"]["serves"]
             try:
                 record.save(failure=error.fields(), failed_suffix=failed_suffix)
                 left = self._return()
             except Exception as second:
-                problem += ". The return to the former version failed too: " + _explained(second).problem
+                problem += ". The return to the {0} version failed too: ".format(self.replaced_name)
+                problem += _explained(second).problem
             else:
                 if has_served:
-                    problem += ". The node serves its former version and data again"
+                    problem += ". The node serves its {0} version and data again".format(self.replaced_name)
                 else:
-                    problem += ". The former version was started on its data. Check that it serves"
+                    problem += ". The {0} version was started on its data. Check that it serves".format(
+                        self.replaced_name
+                    )
                 if left:
-                    problem += ". Some former files remain in " + ", ".join(left)
+                    problem += ". Some {0} files remain in {1}".format(self.replaced_name, ", ".join(left))
                 if was_started:
-                    problem += ". The restored data is beside it, with the suffix " + failed_suffix
+                    problem += ". The {0} data is beside it, with the suffix {1}".format(
+                        self.placed_name, failed_suffix
+                    )
                 return FleetError(problem, remedy=remedy, changed=True, returned=True, **error.facts)
         aside = self._aside()
         problem += ". It is unfinished"
         if aside:
-            problem += ", and the former files are in " + ", ".join(aside)
+            problem += ", and the {0} files are in {1}".format(self.replaced_name, ", ".join(aside))
         return FleetError(problem, remedy=remedy, changed=True, returned=False, aside=aside, **error.facts)
+
+    def _can_return(self):
+        # type: () -> bool
+        former = self.record["former"]
+        if not self._is_single() or self.record["follows_unfinished"]:
+            return False
+        return bool(former["running"] and former["package_path"])
+
+    def _failed_suffix(self):
+        # type: () -> str
+        """Return the suffix for the data with which the server has failed."""
+        return self._free_suffix()
 
     def _resume_return(self):
         # type: () -> None
@@ -398,10 +453,7 @@ class Restore(object):
         activity = "putting the former data back"
         self._lock_packages()
         self.host.stop()
-        for place in record.places():  # first, because the disk may be full
-            self._discard_staged(place)
-        if record.has(STARTING):  # the restored server may have acknowledged writes
-            self._step_in_places("kept", activity, lambda place: place.set_aside(record["failed_suffix"]))
+        self._withdraw()
         if record.has(SET_ASIDE):
             self._step_in_places("emptied", activity, self._remove_restored)
             self._step_in_places("put_back", activity, lambda place: place.fill(place.base + suffix, suffix))
@@ -415,6 +467,16 @@ class Restore(object):
         for directory in record["former"]["owners"]:
             files.restore_owner(directory)
         self.host.restore_service(record["former"])
+
+    def _withdraw(self):
+        # type: () -> None
+        """Remove the copies of the backup's data, and save the data in place if that may be more than a copy."""
+        record = self.record
+        for place in record.places():  # first, because the disk may be full
+            self._discard_staged(place)
+        if record.has(STARTING):  # the restored server may have acknowledged writes
+            activity = "moving the restored data aside"
+            self._step_in_places("kept", activity, lambda place: place.set_aside(record["failed_suffix"]))
 
     def _discard_staged(self, place):
         # type: (Any) -> None

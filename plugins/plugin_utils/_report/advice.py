@@ -166,13 +166,20 @@ def _run_steps(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeRep
     if any(node["moves"] for node in nodes):
         return [_AFTER_MIGRATION]
     if status.is_rollback(plan):
-        return [_AFTER_ROLLBACK]
+        return _undo_steps(nodes) or [_AFTER_ROLLBACK]
     if any(node["one_way"] for node in nodes):
         return [_AFTER_ONE_WAY]
     converted = [node for node in nodes if _has_converted(node)]
     if any(node["full_backup"] for node in converted):
         return [_AFTER_CONVERSION]
     return [_AFTER_ONE_WAY if converted else _AFTER_UPGRADE]
+
+
+def _undo_steps(nodes: Sequence[NodeReport]) -> list[str]:
+    """Return the commands for the nodes whose last change is a restore."""
+    findings = [finding for node in nodes for finding in node["findings"] if finding["id"] == "restore-replaces"]
+    remedies = dict.fromkeys(finding["remedy"] for finding in findings)
+    return [f"A rollback leaves a restore as it is; {remedy}" for remedy in remedies]
 
 
 def _has_converted(node: NodeReport) -> bool:

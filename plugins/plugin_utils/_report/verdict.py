@@ -96,7 +96,7 @@ def is_ok(run: RunDetails, plan: PlanReport | None, nodes: Nodes) -> bool:
 
 def verdict(run: RunDetails, plan: PlanReport | None, nodes: Nodes) -> str:
     """Return the verdict on a run as one sentence, or a few short ones."""
-    result = " ".join([_result(run, plan, nodes), *_tolerated_relapses(nodes)])
+    result = " ".join([_result(run, plan, nodes), *_tolerated_relapses(nodes), *_standing_restores(nodes)])
     if run["out_of_service"]:
         result = f"{out_of_service.headline(run['out_of_service'])} {result}"
     if interrupted := interruptions.hosts(nodes):
@@ -112,6 +112,16 @@ def _tolerated_relapses(nodes: Nodes) -> list[str]:
             hosts = fmt.hosts([node["name"] for node in affected])
             sentences.append(f"Since the upgrade, {hosts} {phrase.of(affected)} ({finding_id}).")
     return sentences
+
+
+def _standing_restores(nodes: Nodes) -> list[str]:
+    """Return the sentence for the nodes that a rollback leaves as a restore has made them."""
+    restored = [node["name"] for node in nodes if _tolerates(node, "restore-replaces")]
+    if not restored:
+        return []
+    return [
+        f"The restore of {fmt.hosts(restored)} stays: dbfleet.upgrade.restore undoes it, with fleet_backup_name=undo."
+    ]
 
 
 def _tolerates(node: NodeReport, finding_id: str) -> bool:

@@ -173,7 +173,9 @@ argument_specs:
         type: str
         default: ""
       fleet_backup_name:
-        description: The backup that the playbook C(restore) returns to, which is the id of the run that wrote it. By default, the newest.
+        description:
+          - The backup that the playbook C(restore) returns to, which is the id of the run that wrote it. By default, the newest.
+          - V(undo) puts back what the last restore has moved aside, and V(undo-2) what the one before it has.
         type: str
         default: ""
       fleet_restore_keep:

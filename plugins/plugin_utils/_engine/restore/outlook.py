@@ -44,7 +44,7 @@ def follow_up(node: Restore) -> list[str]:
 
 def _applies(node: Restore) -> bool:
     """Return whether a backup's files replace the server's. An undo returns to the server's own durations and logins."""
-    return not node.is_online and "undo" not in node.found["manifest"]
+    return not node.is_online and not node.is_undo
 
 
 def _subjects(node: Restore) -> str:

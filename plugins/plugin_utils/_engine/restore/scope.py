@@ -9,6 +9,7 @@ from __future__ import annotations
 from functools import cached_property
 
 from ....module_utils._errors import FleetError
+from ....module_utils._host.undo_points import UNDO
 from ....module_utils._product_names import product_of
 from ..._node.fleet import Fleet
 from ..._products.influxdb_enterprise.steps import cluster_restore
@@ -56,6 +57,16 @@ class Restore(Fleet):
         """Whether the vendor's tool restores the data into the running cluster."""
         return bool(self.server["role"] == "influxdb_enterprise")
 
+    @property
+    def is_undo(self) -> bool:
+        """Whether the backup is the server as it was before a restore."""
+        return UNDO in self.found.get("manifest", {})
+
+    def latest_result(self, member: str) -> Facts:
+        """Return what node_restore has last said about a member."""
+        facts = self.host.hostvars[member]
+        return dict(facts.get(RESULT) or facts[FOUND])
+
     def members_before(self, step: str) -> list[str]:
         """Return the members that have not reached a step."""
         return [name for name in self.members if step not in self.host.hostvars[name].get("fleet_steps", ())]
@@ -98,7 +109,7 @@ class Restore(Fleet):
             "host": self.host.name,
             "name": name or None,
             "product": self.requested_product or None,
-            "keep_expired": self.keep == "restored" and "undo" not in self.found.get("manifest", {}),
+            "keep_expired": self.keep == "restored" and not self.is_undo,
             "bandwidth": self.bandwidth,
             "reconnect_timeout": self.reconnect_timeout,
         }

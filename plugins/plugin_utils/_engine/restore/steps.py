@@ -19,7 +19,7 @@ from ..._inputs import products
 from ..._node.checks import blocking_findings
 from ..._node.gates import fail_on
 from ..._products.cloudant_db.steps import restored_members
-from ..._records import Facts
+from ..._records import Facts, Finding
 from ..._report.formatting import clause, names
 from ..._steps.modules import NODE_LOCK
 from ..._steps.scope import Role
@@ -27,7 +27,7 @@ from .. import utility
 from ..results import marked_findings
 from ..steps.locks import lost_lock
 from ..steps.selection import require_own_lock
-from . import choice, consequences, wording
+from . import choice, consequences, undo, wording
 from .scope import CAUSE, FOUND, NEXT_STEPS, RESULT, Restore
 
 
@@ -72,15 +72,23 @@ def approve(node: Restore) -> None:
     _require_members(node, "checked")  # the chosen backup may have other members than the newest
     cluster = node.found_by_member
     choice.require_same(cluster)
+    if node.is_undo:
+        undo.require_same_moment(cluster)
     if _is_couchdb(node):
         _require_no_new_member(node)
     if choice.needs_acceptance(node.host.name, cluster):
-        node.findings += [wording.loss(node.host.name, cluster, node.is_online)]
+        node.findings += _losses(node)
         node.findings += consequences.expected(node)
     _require_acceptance(node)
     if node.keep or node.has_stale_lock or not _is_restored(node):
         utility.lock(node)
     node.steps += ["approved"]
+
+
+def _losses(node: Restore) -> list[Finding]:
+    if node.is_undo:
+        return [undo.loss(node)]
+    return [wording.loss(node.host.name, node.found_by_member, node.is_online), *undo.obstacles(node)]
 
 
 def _require_acceptance(node: Restore) -> None:
@@ -124,10 +132,11 @@ def prepare(node: Restore) -> None:
     if _is_restored(node):
         _confirm(node)
     elif utility.is_dry_run(node):
-        if not node.is_online:
+        if not node.is_online and not node.is_undo:
             node.notes += ["A dry run does not verify the files' checksums"]
         verb = "begin" if node.findings else "be resumed"
-        _set_outcome(node, "planned", f"The restore of {name} would {verb}")
+        subject = "The undo" if node.is_undo else f"The restore of {name}"
+        _set_outcome(node, "planned", f"{subject} would {verb}")
     else:
         node.reach("prepared", again=choice.has_other_data(cluster))
         node.turns = [node.members[0] if len(cluster) > 1 else ""]
@@ -138,8 +147,12 @@ def _confirm(node: Restore) -> None:
     _require_connected(node)
     if not utility.is_dry_run(node):
         node.next_steps += consequences.follow_up(node)
+    node.next_steps += undo.next_steps(node)
     status = "done" if node.entered else "nothing"
-    _set_outcome(node, status, wording.already_restored(node.found, node.is_online))
+    if node.is_undo:
+        _set_outcome(node, status, undo.already_undone(node.found))
+    else:
+        _set_outcome(node, status, wording.already_restored(node.found, node.is_online))
 
 
 def stop(node: Restore) -> None:
@@ -167,7 +180,14 @@ def verify(node: Restore) -> None:
     node.require_all("started")
     _require_connected(node)
     node.next_steps += consequences.follow_up(node)
-    _set_outcome(node, "done", wording.success(node.found, node.result))
+    node.next_steps += undo.next_steps(node)
+    _set_outcome(node, "done", _success(node))
+
+
+def _success(node: Restore) -> str:
+    if node.is_undo:
+        return undo.success(node.found, node.result)
+    return wording.success(node.found, node.result)
 
 
 def _require_connected(node: Restore) -> None:
@@ -205,9 +225,10 @@ def record_failure(node: Restore) -> None:
     if _can_abandon(node):
         _abandon(node)
     elif "started" in node.steps:
-        node.notes += [wording.success(node.found, node.result)]
+        node.notes += [_success(node)]
     elif _is_held(node):
-        node.notes += ["The restore is unfinished, and the server stays stopped until this playbook finishes it"]
+        subject = "undo" if node.is_undo else "restore"
+        node.notes += [f"The {subject} is unfinished, and the server stays stopped until this playbook finishes it"]
     _set_outcome(node, node.outcome["status"], node.outcome["reason"])
 
 
@@ -218,12 +239,15 @@ def _is_held(node: Restore) -> bool:
 
 
 def _can_abandon(node: Restore) -> bool:
-    """Return whether the node has a copy to remove, and no member can have begun to replace its data."""
+    """Return whether the node has a copy to remove, and no member can have begun to replace its data.
+
+    The members can return from an undo for longer: until one may have started on the former data.
+    """
     if "prepared" not in node.steps or node.lock_lost or len(node.members) == 1:
         return False
     if any(found["unfinished"] for found in node.found_by_member.values()):
         return False
-    return bool(node.members_before("stopped"))
+    return bool(node.members_before("replaced" if node.is_undo else "stopped"))
 
 
 def _abandon(node: Restore) -> None:
@@ -232,7 +256,9 @@ def _abandon(node: Restore) -> None:
     except (FleetError, AnsibleConnectionFailure) as error:
         node.notes += [f"The restore could not be canceled, so the server may be stopped: {problem_of(error)}"]
     else:
-        node.notes += ["The node keeps its data"]
+        node.notes += [
+            "The undo was canceled, and the node keeps its data" if node.is_undo else "The node keeps its data"
+        ]
 
 
 def report(node: Restore) -> None:

@@ -24,7 +24,7 @@ def loss(member: str, cluster: Cluster, is_online: bool) -> Finding:
     if is_online:
         sentences.append("influxd-ctl replaces the metadata and _internal, and does not restore subscriptions")
     else:
-        sentences.append(_version_change(found))
+        sentences.append(version_change(found))
         paths = found["current"]["paths"]
         data = [path for path in paths if path not in found["manifest"]["configuration"]]
         if data:
@@ -42,7 +42,7 @@ def loss(member: str, cluster: Cluster, is_online: bool) -> Finding:
     return finding("restore-replaces", "blocker", ". ".join(sentences), remedy, subjects=[found["name"]])
 
 
-def _version_change(found: Facts) -> str:
+def version_change(found: Facts) -> str:
     manifest = found["manifest"]
     current = found["current"]["served_version"] or found["current"]["version"]
     if not current:
@@ -57,16 +57,16 @@ def success(found: Facts, result: Facts) -> str:
     text = f"{found['manifest']['version']} serves the backup {found['name']}."
     if result.get("downtime") is not None:
         text += f" Downtime: {seconds(result['downtime'])}."
-    return text + _moved_aside(result)
+    return text + moved_aside(result)
 
 
 def already_restored(found: Facts, is_online: bool) -> str:
     """Describe a node that an earlier run has restored. If that was interrupted, nobody has seen its paths."""
     first = "drop its databases" if is_online else "stop the service"
-    return f"Already restored from {found['name']}.{_moved_aside(found)} To restore it again, {first} first"
+    return f"Already restored from {found['name']}.{moved_aside(found)} To restore it again, {first} first"
 
 
-def _moved_aside(result: Facts) -> str:
+def moved_aside(result: Facts) -> str:
     if aside := result.get("aside"):
         return f" Moved aside: {', '.join(aside)}."
     return ""

@@ -41,6 +41,7 @@ from ..hook_findings import hook_failure, read_findings
 from ..hooks import succeeded
 from ..packages import moves
 from ..peers import peer_findings, peer_gate, peers_to_check, unreadable_findings
+from ..restore import undo
 from . import container, earlier_runs, handback, host_checks, pulse, review, selection
 from .journal import announce
 from .restart import check_start
@@ -253,6 +254,7 @@ def finish_preflight(fleet: Fleet) -> None:
         Found(fleet.host).out = is_left_out(fleet, handback.node_record(fleet))
     if fleet.direction == "rollback" and fleet.node:
         fleet.cleanup_record = fleet.host.slurp(f"{fleet.state_dir}/cleanup.json")
+        fleet.findings += undo.rollback_findings(fleet)
     try:
         check_start(fleet)
     except (FleetError, AnsibleConnectionFailure) as error:  # as a finding, it reaches the plan

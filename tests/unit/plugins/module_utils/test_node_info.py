@@ -313,7 +313,7 @@ def test_state_of_a_node_never_touched(tmp_path):
         unproved=[],
     )
     assert run_state.state(str(tmp_path / "none")) == dict(
-        expected, service_unverified=False, backfill_pending=False, changes=[], open={}, unreadable=[]
+        expected, service_unverified=False, backfill_pending=False, changes=[], open={}, unreadable=[], undo=[]
     )
 
 
@@ -353,6 +353,7 @@ def test_state_reports_what_is_there(tmp_path):
         "unproved": [],
         "service_unverified": False,
         "backfill_pending": False,
+        "undo": [],
     }
 
 

@@ -130,7 +130,7 @@ class Server(host.Host):
             "configuration": [str(self.root / "etc")],
             "supporting": [str(self.top / "key.pem")],
             "package": [str(self.top.ensure("db.deb"))],
-            "server": {"members": self.members},
+            "server": {"members": self.members, "package": {"name": "db", "version": "1"}, "ready": {}},
             "proof": {},
         }
         backup = writing.Backup(options)
@@ -146,7 +146,11 @@ class Server(host.Host):
             "again": False,
         }
         self.product = Product({"data": {}}, self.node, "")
-        return Call(dict(defaults, state=state, **options), lambda _manifest, _state_dir: self)
+        return Call(dict(defaults, state=state, **options), self.for_manifest)
+
+    def for_manifest(self, manifest, _state_dir):
+        self.manifest = manifest
+        return self
 
     def restore(self, state="started", **options):
         return self.call(state, **options).work(Meter())
@@ -179,7 +183,8 @@ class Server(host.Host):
 
     def current(self):
         serves = self.is_running and self.responds
-        return {"package": "db", "version": self.version, "running": self.is_running, "serves": serves}
+        version = {"version": self.version, "served_version": self.version if serves else ""}
+        return dict(version, package="db", running=self.is_running, serves=serves)
 
     def process(self):
         return [self.starts]
@@ -191,7 +196,7 @@ class Server(host.Host):
         return []
 
     added_files = service_files
-    defines_service = require_installable = restore_service = Anything()
+    defines_service = require_installable = require_keepable = restore_service = Anything()
 
     def keep_package(self, former, workspace, note):
         return "db.deb"

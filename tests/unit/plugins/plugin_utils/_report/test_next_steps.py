@@ -48,6 +48,14 @@ def test_a_success_ends_with_the_cleanup(one_way, kept):
     assert text == f"  Nothing. Once you no longer need {kept}, free the disk space with dbfleet.upgrade.cleanup."
 
 
+def test_a_rollback_after_a_restore_ends_with_the_command_that_undoes_it():
+    warning = {"id": "restore-replaces", "severity": "warning", "message": "A restore", "remedy": "to undo it, run: X"}
+    rollback = plan(node("a", findings=[warning]), direction="rollback")
+    report = build(model.RUN, rollback.to_dict(), [{**model.nothing("a"), "findings": [warning]}])
+    assert report["ok"] and "fleet_backup_name=undo" in report["verdict"]
+    assert ending(report).endswith("to undo it, run: X")
+
+
 def test_a_success_with_a_full_backup_says_how_to_restore_it():
     backup = {"name": "r1", "path": "/mnt/a/r1", "members": ["a"]}
     text = ending(build(model.RUN, model.plan(model.row("a")), [{**model.done("a"), "full_backup": backup}]))

@@ -1,0 +1,133 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What the playbooks say about the undo of a restore, and what they require of a cluster for it.
+
+node_restore presents the server before a restore as a backup with the name "undo", so the steps are those of a restore.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Sequence
+
+from ....module_utils._errors import FleetError
+from ....module_utils._host.undo_points import NO_DATA, UNDO
+from ....module_utils._product_names import LABELS, product_of
+from ..._node.checks import finding
+from ..._node.fleet import Fleet
+from ..._node.product import role_record
+from ..._records import Facts, Finding
+from ..._report.formatting import clause, names, seconds, timestamp
+from .choice import Cluster
+from .scope import Restore
+from .wording import moved_aside, version_change
+
+
+def require_same_moment(cluster: Cluster) -> None:
+    """Refuse members that would return to the time before different restores, because their data would mix."""
+    undos = {member: found["manifest"][UNDO] for member, found in cluster.items()}
+    if not set.intersection(*(set(undo["backups"]) for undo in undos.values())):
+        listed = [f"{names(undo['backups'])} on {member}" for member, undo in undos.items()]
+        problem = f"The members would undo the restores of different backups: {names(listed)}"
+        raise FleetError(problem, remedy="restore a backup instead", reason="cluster-incomplete")
+    if all(undo["is_shared"] for undo in undos.values()):
+        return
+    for member, undo in undos.items():
+        if undo["furthest"] != cluster[member]["name"]:
+            problem = f"An earlier restore had not finished on {member}, so the last one cannot be undone alone"
+            remedy = f"undo both, with -e fleet_backup_name={undo['furthest']}"
+            raise FleetError(problem, remedy=remedy, reason="cluster-incomplete")
+
+
+def loss(node: Restore) -> Finding:
+    """Return the blocker of an undo. Members that are alike get the same text."""
+    found = node.found
+    undo = found["manifest"][UNDO]
+    stopped_at = min(one["manifest"][UNDO]["time"] for one in node.found_by_member.values())
+    sentences = [
+        f"Undoing the restore of {names(undo['backups'])} returns {LABELS[node.backup_product]} to its data and"
+        f" configuration of {timestamp(stopped_at)}",
+        "The writes and other changes since then leave the server. They move aside, and nothing is deleted",
+        version_change(found),
+    ]
+    if not undo["served"]:
+        sentences.append("The server did not respond before that restore, and may fail to start")
+    if found["current"]["has_rollback"]:
+        sentences.append("The upgrade since the restore is undone too, and can then no longer be rolled back")
+    remedy = "add restore-replaces to fleet_accept"
+    for offer in _earlier_offers(found["undo"], undo["time"]):
+        remedy += (
+            f". For the data before the earlier restore of {offer['backup']}, use fleet_backup_name={offer['name']}"
+        )
+    subject = f"{UNDO} {undo['backups'][-1]}"
+    return finding("restore-replaces", "blocker", ". ".join(sentences), remedy, subjects=[subject])
+
+
+def _earlier_offers(offers: Sequence[Facts], moment: float) -> list[Facts]:
+    return [offer for offer in offers if offer["time"] < moment][:1]
+
+
+def success(found: Facts, result: Facts) -> str:
+    text = f"{found['manifest']['version']} serves the data from before {_restore_of(found)}."
+    if result.get("downtime") is not None:
+        text += f" Downtime: {seconds(result['downtime'])}."
+    return text + moved_aside(result)
+
+
+def already_undone(found: Facts) -> str:
+    return f"An earlier run has undone {_restore_of(found)}.{moved_aside(found)}"
+
+
+def _restore_of(found: Facts) -> str:
+    return f"the restore of {names(found['manifest'][UNDO]['backups'])}"
+
+
+def obstacles(node: Restore) -> list[Finding]:
+    """Return the blocker for a restore that could not be undone. An empty cluster has nothing to return to."""
+    obstacle = node.found.get("undo_obstacle")
+    is_empty = all(found.get("undo_obstacle") == NO_DATA for found in node.found_by_member.values())
+    if not obstacle or is_empty:
+        return []
+    message = f"This restore cannot be undone with fleet_backup_name={UNDO}: {clause(obstacle)}"
+    remedy = "if you may need the current data again, copy it or take a backup first"
+    return [finding("restore-replaces", "blocker", message, remedy, subjects=[node.found["name"]], kind=UNDO)]
+
+
+def next_steps(node: Restore) -> list[str]:
+    """Return how to undo the last restore, and the one before it."""
+    if any(found.get("undo_obstacle") for found in node.found_by_member.values()):
+        return []
+    offers_by_member = [_offers(node, member) for member in node.members]
+    common = set.intersection(*({offer["name"] for offer in offers} for offers in offers_by_member))
+    offers = [offer for offer in _offers(node, node.host.name) if offer["name"] in common]
+    steps = []
+    for offer in offers[:2]:
+        purpose = f"To return to the data from before the earlier restore of {offer['backup']}"
+        if offer["name"] == UNDO:
+            purpose = "If this was the wrong backup, undo the restore"
+        steps.append(f"{purpose}:\n{_command(node, offer)}")
+    return steps
+
+
+def _offers(node: Restore, member: str) -> list[Facts]:
+    return list(node.latest_result(member).get("undo", ()))
+
+
+def rollback_findings(fleet: Fleet) -> list[Finding]:
+    """Return the warning of a rollback that has nothing to do because the node's last change is a restore."""
+    offers = role_record(fleet.variables).get("state", {}).get("undo", ())
+    offers = [offer for offer in offers if product_of(offer["product"]) == fleet.product]
+    if not offers or offers[0]["name"] != UNDO or fleet.recovery.get("last") or fleet.recovery.get("unfinished"):
+        return []
+    message = f"The last change is the restore of the backup {offers[0]['backup']}, which a rollback does not undo"
+    return [finding("restore-replaces", "warning", message, f"to undo it, run: {_command(fleet, offers[0])}")]
+
+
+def _command(fleet: Fleet, offer: Facts) -> str:
+    words = ["ansible-playbook", "dbfleet.upgrade.restore"]
+    for source in fleet.variables.get("ansible_inventory_sources") or ["INVENTORY"]:
+        words += ["-i", str(source)]
+    words += ["-e", f"fleet_hosts={','.join(offer['members'])}", "-e", f"fleet_product={product_of(offer['product'])}"]
+    return shlex.join([*words, "-e", f"fleet_backup_name={offer['name']}"])
