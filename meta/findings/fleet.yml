@@ -193,9 +193,11 @@ hold-unsupported:
     archives or Cloudant Local.
   action: Install the versionlock plugin, or set `fleet_hold=false` for the host.
 full-backup:
-  severity: [error, warning]
-  meaning: No full backup can be written. It is a warning if the run relies on an earlier one, resumes a change, or `fleet_backup_dir` is not set.
-  action: Follow the message. Accepting the finding only turns off the default backup before a one-way upgrade.
+  severity: [error, blocker, warning]
+  meaning: >-
+    No full backup can be written. It is a blocker if the run relies on one that is more than a day old, or older than a damaged one.
+    It is a warning if that one is fresh, if the upgrade has begun, or if `fleet_backup_dir` is not set and there is none.
+  action: Follow the message. Accepting the finding also turns off the default backup before a one-way upgrade.
 hook-failed:
   severity: error
   meaning: The [preflight hook](../hooks.md#your-own-preflight-checks) failed, did not finish, or set an invalid finding.

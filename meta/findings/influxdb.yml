@@ -114,7 +114,9 @@ config-unreadable:
   action: Correct it, or set `influxdb_config_path`.
 data-damaged:
   severity: blocker
-  meaning: A file is damaged or missing, and the running server has not noticed.
+  meaning: >-
+    A file is damaged or missing, and the running server has not noticed. For a [full backup](../backup.md) of any product, the server
+    had lost data: the files are saved, but a restore or an upgrade uses them only if you accept the finding.
   action: Do not restart. Save the data by query, or restore the file. If you accept the finding, the report lists the shard as not compared.
 data-missing:
   severity: blocker
@@ -122,7 +124,7 @@ data-missing:
   action: See [Data verification](../verification.md#results).
 data-unchecked:
   severity: blocker
-  meaning: The server's open files are not visible, so it may serve deleted files that a restart loses.
+  meaning: The server's open files are not visible, so it may serve deleted files that a restart loses. In a full backup, the data check failed.
   action: Look for deleted `.tsm` and `.wal` files in `/proc/PID/fd`. If there are none, accept the finding.
 data-unserved:
   severity: warning

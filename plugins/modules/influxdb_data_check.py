@@ -43,6 +43,12 @@ options:
     type: bool
     version_added: 0.4.0
     default: false
+  files_only:
+    description:
+      - Send no request, as for a server that is down. Only RV(damage), RV(damage_subjects) and RV(progress) are returned.
+    type: bool
+    version_added: 0.7.0
+    default: false
   survey:
     description:
       - Used by the roles, to save a module run. The options C(service), C(program), C(config) and C(clients) of

@@ -127,7 +127,7 @@ seconds:
   returned: once it is copied
   type: float
 proof:
-  description: How it was proved. For InfluxDB, empty until it is finished.
+  description: How it was verified, and the findings of any C(damage). For InfluxDB, incomplete until it is finished.
   returned: once it is copied
   type: dict
 free_bytes:
@@ -139,7 +139,9 @@ shares_disk:
   returned: in check mode
   type: bool
 backups:
-  description: Oldest first, each with C(name), C(path), C(product), C(version), C(began), C(bytes), C(files), C(proof) and C(members).
+  description:
+    - Oldest first, each with C(name), C(path), C(product), C(version), C(began), C(ended),
+      C(bytes), C(files), C(proof), C(damage) and C(members).
   returned: with O(state=inspected)
   type: list
   elements: dict
@@ -151,6 +153,10 @@ shares_state_disk:
   description: Whether O(state_dir) is on that file system too.
   returned: with O(state=inspected)
   type: bool
+state_free_bytes:
+  description: The space that is available in O(state_dir).
+  returned: with O(state=inspected)
+  type: int
 reason:
   description: The kind of failure, such as V(directory), V(space), V(source), V(altered) or V(killed).
   returned: failure
@@ -165,6 +171,7 @@ from ..module_utils._couchdb.backup import live_copy, trial
 from ..module_utils._errors import run_module
 from ..module_utils._host.paths import os_path
 from ..module_utils._influxdb.backup import copying
+from ..module_utils._restore.losses import FIND_LOSSES
 from ..module_utils._runtime.current import runtime
 
 try:
@@ -226,7 +233,7 @@ def _check(options, image_bytes):
 def _copy(options, meter):
     # type: (Dict[str, Any], Meter) -> Dict[str, Any]
     product = options["product"]
-    return writing.Backup(options).copy(COPY_DATA[product], meter, PROVE.get(product))
+    return writing.Backup(options).copy(COPY_DATA[product], meter, PROVE.get(product), FIND_LOSSES.get(product))
 
 
 def _copy_container(container, options, check_mode):
@@ -249,7 +256,9 @@ def back_up(options, check_mode):
     """Bring the backup into the requested state, or return the progress toward it."""
     if options["state"] == "inspected":
         directory = options["directory"]
-        return bounded(lambda: listing.inspect(directory, options["host"], options["state_dir"]), directory)
+        return bounded(
+            lambda: listing.inspect(directory, options["host"], options["state_dir"], FIND_LOSSES), directory
+        )
     if options["state"] == "absent":
         state_dir = os_path(options["state_dir"])
         if check_mode:

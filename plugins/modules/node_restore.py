@@ -134,6 +134,10 @@ backups:
   returned: unless O(state=absent)
   type: list
   elements: str
+damaged:
+  description: Why any of them is not whole, by its name.
+  returned: unless the backup has been copied to the node
+  type: dict
 incomplete:
   description: Its unfinished ones.
   returned: unless O(state=absent)

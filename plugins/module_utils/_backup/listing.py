@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Lists a host's finished backups, and identifies their file system. Only the manifests are read."""
+"""Lists a host's finished backups, and identifies their file system."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -10,10 +10,9 @@ __metaclass__ = type
 
 import os
 
-from .._errors import FleetError
 from .._host.paths import free_space, os_path, path_text
 from .._host.procfs import read_text
-from . import location, manifest
+from . import damage
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -25,24 +24,22 @@ LOOPBACK = ("localhost", "127.", "[::1]")
 """Behind such a server, as with a TLS tunnel, each node may have other storage."""
 
 
-def inspect(directory, host, state_dir):
-    # type: (str, str, str) -> Dict[str, Any]
-    """Return the result of node_backup's state inspected."""
-    backups = []
-    for name in location.backups(directory, host):
-        path = location.path_of(directory, host, name)
-        try:
-            written = manifest.read(path)
-            manifest.require_own(path, written, host)
-        except FleetError:  # a restore would refuse it
-            continue
-        backups.append(_summary(path, written))
+def inspect(directory, host, state_dir, find_losses):
+    # type: (str, str, str, Dict[str, Any]) -> Dict[str, Any]
+    """Return the result of node_backup's state inspected. find_losses: see damage.py, by product."""
+    finished = damage.finished(directory, host)
+    damaged = damage.of_newest(finished, find_losses)
+    backups = [_summary(stored.path, stored.manifest) for stored in finished]
+    for backup in backups:
+        backup["damage"] = damaged.get(backup["name"], [])
+    state_disk = free_space(os_path(state_dir))
     device = free_space(os_path(directory))["device"]
     return {
         "changed": False,
-        "backups": sorted(backups, key=lambda backup: backup["began"]),
+        "backups": backups,
         "file_system": file_system(device),
-        "shares_state_disk": device == free_space(os_path(state_dir))["device"],
+        "shares_state_disk": device == state_disk["device"],
+        "state_free_bytes": state_disk["free"],
     }
 
 
@@ -54,6 +51,7 @@ def _summary(path, written):
         "product": written["product"],
         "version": written["version"],
         "began": written["began"],
+        "ended": written["ended"],
         "bytes": written["allocated_bytes"],
         "files": written["files"],
         "proof": written["proof"],

@@ -23,6 +23,7 @@ The manifest has:
     links           the target of each symbolic link on the way to a requested path
     package         the names in package/, the package itself first
     server, proof   the controller's description of the server, and of how the backup was proved
+    proof.damage    from 0.7.0: why the backup is not whole, each cause with id, message and accepted; or []
     bytes, allocated_bytes, files
     entries_sha256, sha256   of entries.jsonl, and of the manifest's other fields
 

@@ -21,8 +21,9 @@ from .._errors import FleetError
 from .._host import files, links
 from .._host.paths import free_space, os_path, path_text
 from .._host.store import read_json, write_json
+from .._runtime.layout import is_below
 from .._text import byte_size
-from . import location, manifest, streams
+from . import damage, location, manifest, streams
 from .contents import Contents, Size, measure, outermost  # noqa: F401 (Size is read by type comments)
 from .job import is_full
 from .meter import Meter
@@ -98,9 +99,9 @@ class Backup(object):
             remedy = "mount it for writing; on NFS, let the user to whom root is mapped write there"
             raise FleetError("Root cannot write in {0}".format(path_text(parent)), remedy=remedy, reason="directory")
 
-    def copy(self, copy_data, meter, prove=None):
-        # type: (Callable[[Dict[str, str], Writer, str], None], Meter, Any) -> Dict[str, Any]
-        """Copy everything and read it back. copy_data and prove are the product's, for its live data and a trial."""
+    def copy(self, copy_data, meter, prove=None, find_losses=None):
+        # type: (Callable[[Dict[str, str], Writer, str], None], Meter, Any, Any) -> Dict[str, Any]
+        """Copy everything and read it back. The functions are the product's: for its live data, a trial and damage.py."""
         meter.begin("measuring")
         contents = Contents(self.options)
         size = measure(contents.tops() + contents.package, meter)
@@ -108,6 +109,7 @@ class Backup(object):
         if not checked["changed"]:
             return checked
         discard(self.state_dir, meter)
+        self._remove_stale_package(contents)
         if os.path.lexists(self.path):
             problem = "{0} exists, and this node did not begin it".format(path_text(self.path))
             raise FleetError(problem, remedy="run the playbook again, which chooses a new name", reason="foreign")
@@ -118,8 +120,7 @@ class Backup(object):
             written = self._fill(contents, copy_data, meter)
             self._read_back(written, meter)
             written["ended"] = time.time()
-            if prove:
-                written["proof"] = prove(self.path, written, self.state_dir, meter)
+            written["proof"] = self._prove(written, meter, prove, find_losses)
             manifest.write(self.path, written, manifest.PENDING)
         except Exception as error:
             _discard_after_failure(self.state_dir)
@@ -128,6 +129,26 @@ class Backup(object):
                 raise FleetError(problem, remedy=MAKE_ROOM, reason="space")
             raise
         return self._result(written, changed=True)
+
+    def _remove_stale_package(self, contents):
+        # type: (Contents) -> None
+        """Remove the package that a killed run has staged beside the backups."""
+        stage = os.path.join(os.path.dirname(self.path), location.PACKAGE_BESIDE_BACKUPS)
+        if not any(is_below(path, stage) for path in contents.package):
+            files.remove_entry(stage)
+
+    def _prove(self, written, meter, prove, find_losses):
+        # type: (Dict[str, Any], Meter, Any, Any) -> Dict[str, Any]
+        """Return as much of the proof as the node can give, with the findings of any damage."""
+        losses = []
+        if find_losses:
+            meter.begin("looking for lost files")
+            losses = damage.of_new_backup(damage.Stored(self.path, written, meter), self.state_dir, find_losses)
+        if losses:
+            return {"method": "read", "detail": "the server is damaged", "damage": losses}
+        if prove:
+            return dict(prove(self.path, written, self.state_dir, meter))
+        return {}
 
     def _create(self):
         # type: () -> None

@@ -10,6 +10,7 @@ __metaclass__ = type
 
 from .._influxdb.verify import job
 from .._influxdb.verify.check import Check
+from .._influxdb.verify.file_check import FileCheck
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
@@ -20,6 +21,7 @@ ARGUMENTS = dict(
     job.ARGUMENTS,
     query_all={"type": "bool", "default": False},
     trial_follows={"type": "bool", "default": False},
+    files_only={"type": "bool", "default": False},
     survey={"type": "dict"},
 )
 SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
@@ -50,6 +52,8 @@ def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     """Run or continue the check. The first call of a run also returns the survey, if one is requested."""
     job.lower_io_priority()
+    if params["files_only"]:
+        return FileCheck(params).run()
     result = {}  # type: Dict[str, Any]
     # The survey comes first, so that the request log is read before the check's own queries fill it.
     if params["survey"] and _is_first_call(params["resume"]):

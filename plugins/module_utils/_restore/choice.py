@@ -10,16 +10,17 @@ __metaclass__ = type
 
 import os
 
-from .._backup import location, manifest
+from .._backup import damage, location, manifest
 from .._backup.job import bounded
 from .._errors import FleetError, name_list
 from .._host import run_state
 from .._host.paths import os_path, path_text
 from .._product_names import AMBIGUOUS, concerns, how_to_choose, labels, product_of
+from .losses import FIND_LOSSES
 from .record import PREPARED, STARTED
 
 try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
 
     from .record import Record  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
@@ -40,7 +41,10 @@ def choose(options, record):
 
 def _find(options, record):
     # type: (Dict[str, Any], Record) -> Dict[str, Any]
-    """Return the KEYS of a backup. One that is already on the node needs no storage, which may hang or be gone."""
+    """Return the KEYS of a backup. One that is already on the node needs no storage, which may hang or be gone.
+
+    Any other also has "damaged": why any backup is not whole, by its name.
+    """
     unfinished = run_state.unfinished_restore(record.state_dir) or {}
     name = options["name"] or unfinished.get("name")
     directory = options["directory"] or unfinished.get("directory", "")
@@ -97,7 +101,17 @@ def _read(directory, host, name, product):
         "manifest": content,
         "backups": finished,
         "incomplete": sorted(set(paths) - set(finished)),
+        "damaged": _damaged(directory, host, finished, damage.Stored(path, content)),
     }
+
+
+def _damaged(directory, host, names, chosen):
+    # type: (str, str, List[str], damage.Stored) -> Dict[str, List[str]]
+    """Return why any of these backups is not whole, by its name."""
+    backups = [stored for stored in damage.finished(directory, host) if os.path.basename(stored.path) in names]
+    damaged = damage.of_newest(backups, FIND_LOSSES)
+    damaged.update(damage.of_newest([chosen], FIND_LOSSES))
+    return damaged
 
 
 def _product(backup):

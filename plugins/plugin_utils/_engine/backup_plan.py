@@ -7,6 +7,7 @@
 A cluster is restored from one backup of all its members. So a run writes one only if it has every member, and none has
 begun the upgrade. Otherwise it relies on the newest one of the running versions, which thus stays the newest.
 It also does so if a default backup is impossible, or if it has a deadline and an earlier backup has outlasted one.
+Relying on an old or a damaged backup is a decision, unless the upgrade has begun. A whole one is preferred.
 
 A requested backup that is impossible is an error. A default one is left out with a warning, and so is that of a cluster
 with an interrupted member, which may be out of service. Only mounts of the same name are known to be shared.
@@ -27,6 +28,9 @@ from .._report.formatting import seconds, size, timestamp
 from .._versions import same
 
 RESTORE = "to undo it, run dbfleet.upgrade.restore, which returns to the full backup without the writes since"
+FRESH_SECONDS = 24 * 3600
+"""From a backup's end, so that one that has outlasted a nightly window serves in the next."""
+DAMAGED = "data-damaged"
 
 
 def shortages(surveys: Mapping[str, BackupSurvey]) -> dict[str, FleetError]:
@@ -110,7 +114,8 @@ class BackupPlan:
         can_write = not others and not is_resumed
         may_be_drained = any(node["hooks_pending"] for node in present)
         prefers_earlier = may_be_drained or self._is_too_slow(surveyed, members) or self._lacks_default(errors)
-        if (prefers_earlier or not can_write) and self._reuse(surveyed, members):
+        has_begun = is_resumed or may_be_drained or self._has_changed_member(present, surveyed)
+        if (prefers_earlier or not can_write) and self._reuse(surveyed, members, has_begun):
             return
         if can_write and not errors:
             self._to_write.append(members)
@@ -133,6 +138,15 @@ class BackupPlan:
         is_past_swap = node["hooks_pending"] and node["name"] not in self._surveys
         return bool(node["unfinished"] or is_past_swap or facts.get("fleet_found_out"))
 
+    def _has_changed_member(self, present: list[PlannerNode], surveyed: list[str]) -> bool:
+        """Return whether a member has another version than all that are still to change."""
+        old_versions = [self._surveys[name]["version"] for name in surveyed]
+        for node in present:
+            version = self._hostvars[node["name"]].get("fleet_node", {}).get("version")
+            if version and not any(same(version, old_version) for old_version in old_versions):
+                return True
+        return False
+
     def _is_too_slow(self, surveyed: list[str], members: list[str]) -> bool:
         """Return whether a further backup would probably use up this run too."""
         earlier: list[FinishedBackup] = []
@@ -144,7 +158,7 @@ class BackupPlan:
         """Return whether a backup is impossible, and nobody has asked for it."""
         return bool(errors) and all(self._surveys[name]["is_default"] for name in errors)
 
-    def _reuse(self, surveyed: list[str], members: list[str]) -> bool:
+    def _reuse(self, surveyed: list[str], members: list[str], has_begun: bool) -> bool:
         """Choose the newest backup that all these members have of their versions. Return whether there is one."""
         usable = {name: _usable_backups(self._surveys[name], members) for name in surveyed}
         common = list(usable[surveyed[0]])
@@ -152,21 +166,22 @@ class BackupPlan:
             common = [backup_name for backup_name in common if backup_name in backups]
         if not common:
             return False
-        newest = common[-1]
-        began = min(backups[newest]["began"] for backups in usable.values())
-        age = seconds(max(0, time.time() - began))
-        message = (
-            f"This run writes no full backup, and relies on {newest}, which has the writes until {timestamp(began)}"
-            f" ({age} ago)"
-        )
-        if unchecked := [name for name in members if name not in surveyed]:
-            message += f". A restore needs it on every member, which was not checked on {some(unchecked)}"
-        remedy = "if that is too old and no member has changed yet, first run dbfleet.upgrade.backup on all members"
-        for name in surveyed:
-            self.reused[name] = {**usable[name][newest], "reused": True}
+        eligible = [backup_name for backup_name in common if self._is_eligible(backup_name, usable)]
+        chosen = (eligible or common)[-1]
+        parts = {name: usable[name][chosen] for name in surveyed}
+        passed_over = common[common.index(chosen) + 1 :]
+        unchecked = [name for name in members if name not in surveyed]
+        reliance = _reliance(list(parts.values()), passed_over, unchecked, has_begun)
+        for name, part in parts.items():
+            self.reused[name] = {**part, "reused": True}
             self._nodes[name]["full_backup"] = self._surveys[name]["directory"]
-            self._nodes[name]["findings"].append(finding(FINDING, "warning", message, remedy))
+            self._nodes[name]["findings"] += [reliance, *_damage_findings(part, has_begun)]
         return True
+
+    def _is_eligible(self, backup_name: str, usable: Mapping[str, Mapping[str, FinishedBackup]]) -> bool:
+        """Return whether a backup is whole on every member that has not accepted damage."""
+        damaged = [name for name, backups in usable.items() if backups[backup_name].get("damage")]
+        return all(DAMAGED in self._nodes[name]["accept"] for name in damaged)
 
     def _omit(self, errors: Mapping[str, Finding], is_optional: bool = False) -> None:
         for name, error in errors.items():
@@ -182,7 +197,7 @@ class BackupPlan:
         short = shortages(surveys)
         for members in self._to_write:
             errors = {name: error_finding(short[name]) for name in members if name in short}
-            if not self._lacks_default(errors) or not self._reuse(members, members):
+            if not self._lacks_default(errors) or not self._reuse(members, members, has_begun=False):
                 self._omit(errors)
         self._to_write = [members for members in self._to_write if short.keys().isdisjoint(members)]
 
@@ -204,3 +219,38 @@ def _usable_backups(survey: BackupSurvey, members: list[str]) -> dict[str, Finis
         if same(backup["version"], survey["version"]) and set(backup["members"]).issuperset(members):
             usable[backup["name"]] = backup
     return usable
+
+
+def _reliance(parts: list[FinishedBackup], passed_over: list[str], unchecked: list[str], has_begun: bool) -> Finding:
+    """Return the finding for relying on a backup. parts: those of its members."""
+    name = parts[0]["name"]
+    began = min(part["began"] for part in parts)
+    age = seconds(max(0, time.time() - began))
+    message = (
+        f"This run writes no full backup, and relies on {name}, which has the writes until {timestamp(began)}"
+        f" ({age} ago)"
+    )
+    if passed_over:
+        message += f". Newer, but not whole: {some(reversed(passed_over))}"
+    if unchecked:
+        message += f". A restore needs it on every member, which was not checked on {some(unchecked)}"
+    is_fresh = time.time() - max(part["ended"] for part in parts) <= FRESH_SECONDS
+    if has_begun or (is_fresh and not passed_over):
+        remedy = "if that is too old and no member has changed yet, first run dbfleet.upgrade.backup on all members"
+        return finding(FINDING, "warning", message, remedy)
+    remedy = (
+        "if no member has changed yet, first run dbfleet.upgrade.backup on all members."
+        f" To rely on this backup, add {FINDING} to fleet_accept"
+    )
+    return finding("full-backup", "blocker", message, remedy, subjects=[name])
+
+
+def _damage_findings(backup: FinishedBackup, has_begun: bool) -> list[Finding]:
+    if not backup.get("damage"):
+        return []
+    message = f"The backup {backup['name']}, on which this run relies, is not whole: {'. '.join(backup['damage'])}"
+    remedy = "repair the server, and run dbfleet.upgrade.backup on all members"
+    if has_begun:
+        return [finding("data-damaged", "warning", message, f"after the upgrade, {remedy}")]
+    remedy += f". To rely on this backup, add {DAMAGED} to fleet_accept"
+    return [finding("data-damaged", "blocker", message, remedy, subjects=[backup["name"]])]

@@ -27,7 +27,7 @@ from .._steps.scope import Role
 from .._versions import same
 from . import utility
 from .backup_plan import shortages
-from .results import finished_backup
+from .results import finished_backup, marked_findings
 from .steps import container, inspection, selection
 from .steps.locks import lost_lock
 from .steps.selection import Servers
@@ -136,6 +136,7 @@ def finish(fleet: Fleet) -> None:
         full_backup.discard(fleet)
         raise _without_members(failed)
     full_backup.finish(fleet)
+    fail_on(full_backup.damage_error(fleet))
     backup = fleet.full_backup
     text = f"{backup['path']}, {size(backup['bytes'])}. {verification(backup['proof'])}"
     fleet.outcome = {"status": "done", "reason": text}
@@ -149,6 +150,7 @@ def end_turn(fleet: Fleet) -> None:
         "product": fleet.variables["__fleet_turn"],
         "outcome": fleet.outcome,
         "full_backup": finished_backup(fleet.variables) or None,
+        "findings": [found for found in marked_findings(fleet.variables) if found["severity"] == "blocker"],
         "unwritten": fleet.backup_survey if is_planned else None,  # a dry run leaves its space free
     }
     Servers(fleet.host).results += [result]
@@ -162,6 +164,7 @@ def report(fleet: Fleet) -> None:
         notes = facts.get(selection.NOTES, [])
         for result in facts.get(selection.RESULTS) or [_without_turn(facts)]:
             details = {"product": result["product"], "full_backup": result["full_backup"], "notes": notes}
+            details["findings"] = result.get("findings", [])
             entries.append(utility.entry(name, result["outcome"], details))
     utility.conclude(fleet, "backed up", entries, _how_to_restore(entries))
 

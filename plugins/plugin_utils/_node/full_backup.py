@@ -6,6 +6,8 @@
 
 survey() changes nothing. write() copies and proves, and finish() makes the backup count. Each needs a task of its own:
 a member goes on only if the whole cluster has passed the step before, so that a failure leaves no part of a set.
+
+Damage is no such failure: the files may be the last copy. It is in the proof, and the caller fails after finish().
 """
 
 from __future__ import annotations
@@ -18,14 +20,14 @@ from typing import Any
 
 from ansible.errors import AnsibleConnectionFailure
 
-from ...module_utils._backup.location import IN_STATE_DIR, PACKAGE_STAGE
+from ...module_utils._backup.location import IN_STATE_DIR, PACKAGE_BESIDE_BACKUPS, PACKAGE_STAGE, host_directory
 from ...module_utils._errors import FleetError, error_in
 from ...module_utils._product_names import concerns
 from .._records import Facts, Finding
-from .._records.full_backup import BackupContents, BackupServer, BackupSurvey
+from .._records.full_backup import BackupContents, BackupServer, BackupSurvey, RecordedDamage
 from .._steps.modules import NODE_BACKUP
 from . import live_process, packages
-from .checks import finding
+from .checks import blocking_findings, finding
 from .fleet import Fleet
 from .gates import fail_on
 from .product import FullBackup, Product
@@ -36,6 +38,9 @@ FINDING = "full-backup"
 DUE = "due"
 COPIED = "copied"
 FINISHED = "finished"
+
+PACKAGE_ROOM = 1 << 30
+"""Enough for rebuilding any supported package, and for the server that may share the disk."""
 
 
 def _support(fleet: Fleet, product: Product[Any]) -> FullBackup[Any]:
@@ -119,6 +124,7 @@ def _inspect_directory(fleet: Fleet, found: BackupSurvey) -> None:
     listing = fleet.host.dry_run.call("node_backup", state="inspected", **_location(fleet, found["directory"]))
     found["backups"] = [backup for backup in listing["backups"] if concerns(backup["product"], fleet.product)]
     found["file_system"] = listing["file_system"]
+    found["package_stages"] = _package_stages(fleet, found["directory"], listing)
     found["other_bytes"] = 0
     if listing["shares_state_disk"]:
         found["other_bytes"] = fleet.runtime.get("unsaved_bytes", 0)
@@ -126,11 +132,23 @@ def _inspect_directory(fleet: Fleet, found: BackupSurvey) -> None:
             found["other_bytes"] += fleet.node.get("disk_needed", 0)
 
 
+def _package_stages(fleet: Fleet, directory: str, listing: Facts) -> list[str]:
+    """Return where the package can wait for its copy. Among the staged ones, it would look like a planned change."""
+    stages = [f"{fleet.state_dir}/{PACKAGE_STAGE}"]
+    has_room = listing["state_free_bytes"] >= PACKAGE_ROOM + fleet.runtime.get("unsaved_bytes", 0)
+    if not has_room and not listing["shares_state_disk"]:
+        stages.insert(0, posixpath.join(host_directory(directory, fleet.host.name), PACKAGE_BESIDE_BACKUPS))
+    return stages
+
+
 def _measure(fleet: Fleet, product: Product[Any], found: BackupSurvey) -> None:
     contents = _contents(fleet, product)
     found["members"] = contents["server"]["members"]
     checked = fleet.host.dry_run.call("node_backup", state="copied", **_location(fleet, found["directory"]), **contents)
-    package = packages.find_rollback_package(fleet, _node(fleet)["package"]["name"], found["version"])
+    name = _node(fleet)["package"]["name"]
+    package = packages.find_rollback_package(fleet, name, found["version"])
+    if "source" not in package and len(found["package_stages"]) > 1:  # a rebuild may lack only the disk space
+        package = packages.find_rollback_package(fleet, name, found["version"], found["package_stages"][0])
     if "source" not in package:
         problem = f"A full backup needs the package of the running version. {error_in(package).problem}"
         raise FleetError(problem, remedy="give it as fleet_rollback_package")
@@ -148,22 +166,31 @@ def members_without(fleet: Fleet, progress: Sequence[str]) -> list[str]:
 
 
 def write(fleet: Fleet, product: Product[Any]) -> None:
-    """Copy the server's files and prove the copy, which is removed if that fails."""
+    """Copy the server's files and prove the copy, which is removed after an error."""
     if fleet.old_package:
         _copy_and_prove(fleet, product)
         return
     name = _node(fleet)["package"]["name"]
     version = fleet.backup_survey["version"]
     available = packages.find_rollback_package(fleet, name, version)
-    is_staged = not fleet.packages["old"] and not available.get("changed")
-    # Among the staged packages, a new one would look like a planned change.
-    temporary = f"{fleet.state_dir}/{PACKAGE_STAGE}"
+    is_staged = not fleet.packages["old"] and "source" in available and not available.get("changed")
+    stages = fleet.backup_survey["package_stages"]
     try:
-        packages.stage_rollback_package(fleet, name, version, "" if is_staged else temporary)
+        _stage_package(fleet, name, version, [""] if is_staged else stages)
         _copy_and_prove(fleet, product)
     finally:
         fleet.rollback_staged = {}
-        fleet.host.remove(temporary)
+        for stage in stages:
+            fleet.host.remove(stage)
+
+
+def _stage_package(fleet: Fleet, name: str, version: str, stages: list[str]) -> None:
+    """Use the first directory that works. Root cannot own one on every storage."""
+    for stage in stages[:-1]:
+        with suppress(FleetError):
+            packages.stage_rollback_package(fleet, name, version, stage)
+            return
+    packages.stage_rollback_package(fleet, name, version, stages[-1])
 
 
 def _copy_and_prove(fleet: Fleet, product: Product[Any]) -> None:
@@ -179,7 +206,8 @@ def _copy_and_prove(fleet: Fleet, product: Product[Any]) -> None:
     )
     try:
         proof = _support(fleet, product).prove(product.scope(fleet.host), copied)
-        fail_on(live_process.check(fleet, "during its full backup"))
+        if not proof.get("damage"):  # a damaged server may not survive its check
+            fail_on(live_process.check(fleet, "during its full backup"))
     except FleetError:
         discard(fleet)
         raise
@@ -191,18 +219,52 @@ def _copy_and_prove(fleet: Fleet, product: Product[Any]) -> None:
         "bytes": copied["bytes"],
         "files": copied["files"],
         "proof": proof,
+        "blockers": blocking_findings(proof.get("damage", []), fleet.accept),
         "members": contents["server"]["members"],
     }
     fleet.backup_progress = COPIED
 
 
 def finish(fleet: Fleet, is_late: bool = False) -> None:
+    """Write the manifest, and add the findings for any damage."""
     proof = fleet.full_backup["proof"].copy()
+    findings = proof.get("damage", [])
+    proof["damage"] = [_recorded(fleet, found) for found in findings]
     if is_late:
         proof["after_deadline"] = True
     location = _location(fleet, fleet.backup_survey["directory"])
     fleet.host.call(NODE_BACKUP, state="finished", **location, proof=proof)
     fleet.backup_progress = FINISHED
+    fleet.findings += [_with_acceptance(fleet, found) for found in findings if not _was_shown(fleet, found)]
+
+
+def _recorded(fleet: Fleet, found: Finding) -> RecordedDamage:
+    return {"id": found["id"], "message": found["message"], "accepted": found["id"] in fleet.accept}
+
+
+def _was_shown(fleet: Fleet, found: Finding) -> bool:
+    """Return whether an upgrade's preflight has the same finding."""
+    return any(earlier["message"] == found["message"] for earlier in fleet.findings)
+
+
+def _with_acceptance(fleet: Fleet, found: Finding) -> Finding:
+    if found["id"] in fleet.withheld:  # a saved plan cannot show what only a backup finds
+        return found
+    return {**found, "remedy": f"{found['remedy']}. To go on with this backup, add {found['id']} to fleet_accept"}
+
+
+def unaccepted_damage(facts: Facts) -> list[Finding]:
+    """Return the findings for which a host's new backup fails the run."""
+    return facts.get("fleet_full_backup", {}).get("blockers", [])
+
+
+def damage_error(fleet: Fleet) -> str:
+    """Return why the node's finished backup fails the run, or ""."""
+    blockers = unaccepted_damage(fleet.variables)
+    if not blockers:
+        return ""
+    causes = ". ".join(f"{found['id']}: {found['message']}" for found in blockers)
+    return f"The files are saved in {fleet.full_backup['path']}, but that backup is not whole. {causes}"
 
 
 def discard(fleet: Fleet) -> None:

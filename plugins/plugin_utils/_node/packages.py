@@ -40,9 +40,9 @@ def rollback_summary(staged: StagedPackage, requested: Facts) -> RollbackPackage
     return {"path": staged["path"], "version": staged["version"], "source": source}
 
 
-def _options(fleet: Fleet, name: str, version: str) -> Result:
+def _options(fleet: Fleet, name: str, version: str, directory: str = "") -> Result:
     """Return the options of node_package that name a package and where it is staged."""
-    return {"name": name, "binary": fleet.binary, "version": version, "dest": fleet.stage_dir}
+    return {"name": name, "binary": fleet.binary, "version": version, "dest": directory or fleet.stage_dir}
 
 
 def describe_target(fleet: Fleet, installed: str = "", version: str = "") -> PackageInfo:
@@ -69,17 +69,19 @@ def describe_target(fleet: Fleet, installed: str = "", version: str = "") -> Pac
     return described
 
 
-def find_rollback_package(fleet: Fleet, name: str, version: str) -> PackageInfo | StagedPackage:
+def find_rollback_package(fleet: Fleet, name: str, version: str, directory: str = "") -> PackageInfo | StagedPackage:
     """Return the package that a rollback would use, with its source; or the error, with msg. Changes nothing."""
-    return find_rollback_package_later(fleet, name, version)()
+    return find_rollback_package_later(fleet, name, version, directory)()
 
 
-def find_rollback_package_later(fleet: Fleet, name: str, version: str) -> Callable[[], PackageInfo | StagedPackage]:
+def find_rollback_package_later(
+    fleet: Fleet, name: str, version: str, directory: str = ""
+) -> Callable[[], PackageInfo | StagedPackage]:
     """The same, together with the step's next call. Return a function that gives the package."""
     given = fleet.packages["old"]
     if given and given.get("source") != "repository":
         return lambda: given
-    options = _options(fleet, name, version)
+    options = _options(fleet, name, version, directory)
     return fleet.host.dry_run.attempt_later(NODE_PACKAGE, **options, sources=_old_sources(fleet))
 
 
@@ -191,9 +193,7 @@ def _stage_target(fleet: Fleet, name: str, planned_sha256: str) -> None:
 def stage_rollback_package(fleet: Fleet, name: str, version: str, directory: str = "") -> None:
     """Stage the package of the running version, by default beside the target."""
     package = fleet.packages["old"]
-    options = _options(fleet, name, version)
-    if directory:
-        options["dest"] = directory
+    options = _options(fleet, name, version, directory)
     fleet.old_package = fleet.host.call(
         NODE_PACKAGE,
         **options,

@@ -73,7 +73,7 @@ class FullBackup(Generic[S]):
     contents: Callable[[S], BackupContents]
     """Returns what to copy, and changes nothing. Raises FleetError if this server cannot be backed up."""
     prove: Callable[[S, CopiedBackup], BackupProof]
-    """Lets the running version serve a clone of the backup, if possible. Raises FleetError if it does not serve."""
+    """Checks the server's data, and lets its version serve a clone of the backup. The proof has what either finds."""
 
 
 @dataclass(frozen=True)

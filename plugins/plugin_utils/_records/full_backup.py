@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from typing import Literal, TypedDict
+from typing import Any, Literal, TypedDict
 
 from . import Facts, Finding, ModuleResult
 from .container import Container
@@ -64,6 +64,7 @@ class CopiedBackup(ModuleResult, total=False):
     backups: list[FinishedBackup]
     file_system: str
     shares_state_disk: bool
+    state_free_bytes: int
     reason: str
 
 
@@ -71,6 +72,14 @@ class BackupProof(TypedDict, total=False):
     method: Literal["started", "read"]
     detail: str  # what was served, or why no trial was possible
     after_deadline: bool  # it came too late for its upgrade
+    damage: list[Any]  # why it is not whole: each a Finding, and in the manifest a RecordedDamage
+    unchecked: str  # what the check of the server's data has skipped
+
+
+class RecordedDamage(TypedDict):
+    id: str
+    message: str
+    accepted: bool
 
 
 class FinishedBackup(TypedDict, total=False):
@@ -80,9 +89,12 @@ class FinishedBackup(TypedDict, total=False):
     path: str
     version: str
     began: float
+    ended: float
     bytes: int
     files: int
     proof: BackupProof
+    blockers: list[Finding]  # the damage of a new one that is not accepted
+    damage: list[str]  # why an earlier one is not whole
     members: list[str]
     reused: bool  # an earlier run wrote it
 
@@ -100,4 +112,5 @@ class BackupSurvey(TypedDict, total=False):
     bytes: int
     file_system: str
     free_bytes: int
+    package_stages: list[str]  # where the package can wait for its copy, the best first
     other_bytes: int  # what the upgrade itself needs on that file system

@@ -26,6 +26,8 @@ def verification(proof: Facts | None) -> str:
     text = _METHODS.get(proof.get("method", ""), "NOT verified")
     if detail := proof.get("detail"):
         text += f": {detail.rstrip('.')}"
+    if unchecked := proof.get("unchecked"):
+        text += f". Not checked: {unchecked}"
     return text + "."
 
 

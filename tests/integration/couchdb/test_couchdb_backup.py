@@ -55,6 +55,11 @@ def back_up(server, directory, prove=trial.prove, meter=None):
     return Backup(options).copy(live_copy.copy_data, meter or Meter(), prove)
 
 
+def damage_of(server, directory):
+    (found,) = back_up(server, directory)["proof"]["damage"]
+    return found["message"]
+
+
 @contextmanager
 def busy(server):
     """Yield the ids of the acknowledged writes to /shop, which is compacted while other databases come and go."""
@@ -166,16 +171,21 @@ def test_a_shard_that_does_not_open_fails_the_backup(new, tmp_path):
     content = shard.read_bytes()
     position = content.index(b"q7Zx4Lp9")
     shard.write_bytes(bytes(position) + content[position:])
-    with pytest.raises(FleetError, match="cannot open these shards of the backup: shards/00000000-ffffffff/shop"):
-        back_up(new, tmp_path)
+    assert "cannot open these shards of the backup: shards/00000000-ffffffff/shop" in damage_of(new, tmp_path)
+
+
+@needs_root
+def test_a_shard_that_the_server_has_lost_fails_the_backup(new, tmp_path):
+    new.put("/shop?q=1")
+    (shard,) = new.directory.glob("data/shards/*/shop.*.couch")
+    shard.unlink()
+    assert "have no file" in damage_of(new, tmp_path)
 
 
 @needs_root
 def test_an_omitted_shard_fails_the_backup(new, tmp_path, monkeypatch):
     monkeypatch.setattr(live_copy, "_hold_shards", lambda _held, _top: None)
-    with pytest.raises(FleetError, match="lacks these shards: shards/00000000-ffffffff/_replicator"):
-        back_up(new, tmp_path)
-    assert not list((tmp_path / "a").iterdir())
+    assert "lacks these shards: shards/00000000-ffffffff/_replicator" in damage_of(new, tmp_path)
 
 
 @needs_root

@@ -17,7 +17,7 @@ import os
 import re
 import signal
 
-from ..._backup import location, manifest
+from ..._backup import damage, location, manifest
 from ..._backup.extract import extract
 from ..._backup.job import is_full
 from ..._errors import FleetError, name_list
@@ -27,8 +27,8 @@ from ..._host.memory import node_memory
 from ..._host.paths import free_space, os_path, path_text
 from ..._host.progress import Deadline
 from ..._host.store import make_dir
-from ..._text import all_of, byte_size, plural
-from . import trial_server
+from ..._text import all_of, byte_size
+from . import losses, trial_server
 from .live_copy import DISK_RESERVE
 from .locations import Installation
 
@@ -52,36 +52,46 @@ class NoTrial(Exception):
     """Why no trial is possible. It says nothing about the backup."""
 
 
+class _DoesNotStart(Exception):
+    """The backup is why the trial server has not finished."""
+
+
 def prove(backup, written, state_dir, meter):
-    # type: (str, Dict[str, Any], str, Any) -> Dict[str, str]
-    """Return the proof for a backup and its manifest. Raises FleetError if the backup does not serve."""
+    # type: (str, Dict[str, Any], str, Any) -> Dict[str, Any]
+    """Return the proof for a backup and its manifest. It has a finding in "damage" if the backup does not serve."""
     directory = os.path.join(state_dir, DIRECTORY)
     remove_entry(directory)
     try:
         shards = _Trial(backup, written, directory, meter).run()
     except NoTrial as obstacle:
         return {"method": "read", "detail": str(obstacle)}
+    except _DoesNotStart as failure:
+        return _failed(str(failure), "check the live server's log, and repeat the backup")
     finally:
         remove_entry(directory)
-    return {"method": "started", "detail": judge(shards, written)}
+    return judge(shards, written)
 
 
 def judge(shards, written):
-    # type: (Dict[str, List[str]], Dict[str, Any]) -> str
-    """Describe what the server has opened, or raise FleetError. shards: their names, by outcome."""
+    # type: (Dict[str, List[str]], Dict[str, Any]) -> Dict[str, Any]
+    """Return the proof. shards: their names, by outcome."""
     server = "CouchDB " + written["version"]
     if shards["unreadable"]:
         problem = "{0} cannot open these shards of the backup: {1}".format(server, name_list(shards["unreadable"]))
-        raise FleetError(problem, remedy="check whether the live server can open them", reason="unserved")
-    live_dir = os_path(written["data"]["database"])
-    omitted = [name for name in shards["missing"] if os.path.exists(os.path.join(live_dir, name + ".couch"))]
+        return _failed(problem, "repeat the backup if the live server can open them. Otherwise " + damage.RESTORE)
+    live_dir = written["data"]["database"]
+    missing = [name for name in shards["missing"] if not losses.is_newer(name + ".couch", written)]
+    omitted = [name for name in missing if os.path.exists(os_path(os.path.join(live_dir, name + ".couch")))]
     if omitted:
-        problem = "The backup lacks these shards: {0}".format(name_list(omitted))
-        raise FleetError(problem, remedy="repeat the backup", reason="unserved")
-    if shards["missing"]:
-        detail = "{0} opened {1}; these are missing, as on the node: {2}"
-        return detail.format(server, plural(len(shards["opened"]), "shard"), name_list(shards["missing"]))
-    return "{0} opened {1}".format(server, all_of(len(shards["opened"]), "shard"))
+        return _failed("The backup lacks these shards: {0}".format(name_list(omitted)), "repeat the backup")
+    if missing:
+        return _failed("These shards have no file in {0}: {1}".format(live_dir, name_list(missing)), damage.RESTORE)
+    return {"method": "started", "detail": "{0} opened {1}".format(server, all_of(len(shards["opened"]), "shard"))}
+
+
+def _failed(problem, remedy):
+    # type: (str, str) -> Dict[str, Any]
+    return {"method": "read", "detail": "its trial failed", "damage": [damage.loss(problem, remedy)]}
 
 
 class _Trial(object):
@@ -117,8 +127,7 @@ class _Trial(object):
         make_dir(self._home)
         if not self._serve()["finished"]:
             raise NoTrial("a trial server does not start here even without data: " + self._last_output())
-        problem = "CouchDB does not start on a clone of the backup: " + last_output
-        raise FleetError(problem, remedy="check the live server's log, and repeat the backup", reason="unserved")
+        raise _DoesNotStart("CouchDB does not start on a clone of the backup: " + last_output)
 
     def _clone(self):
         # type: () -> None

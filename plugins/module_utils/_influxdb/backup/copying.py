@@ -6,6 +6,8 @@
 
 The clone takes the place of a trial, with its lock. After a kill, the next backup, trial or cleanup removes it. It keeps
 the files that compactions replace meanwhile, and so is given up before the server's disk is full.
+
+If neither the data's disk nor the state directory has room for it, the clone is inside the unfinished backup.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -21,8 +23,10 @@ import shutil
 from ..._backup.contents import outermost
 from ..._backup.disk_watch import giving_way
 from ..._errors import FleetError
+from ..._host.files import remove_entry
 from ..._host.paths import free_space, os_path, path_text
 from ..._host.store import make_dir
+from ..snapshot.placement import mutable_bytes_in
 from ..trial.resources import disk_reserve
 from ..trial.workspace import Workspace
 from .clone import ServerClone
@@ -31,6 +35,8 @@ try:
     from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+CLONE_IN_BACKUP = "clone"
 
 
 def copy_data(data, writer, state_dir):
@@ -46,13 +52,13 @@ def copy_data(data, writer, state_dir):
     _soft_limit, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard_limit, hard_limit))  # for the files that cannot be linked
 
-    with _storage(state_dir, parts["data"]) as root:
+    with _storage(state_dir, parts, writer.backup) as root:
         own_directories = [os.path.realpath(os_path(state_dir)), os.path.dirname(root)]
         clone = ServerClone(parts, root, own_directories, writer.meter.add)
         try:
             clone.take()
-            _require_metadata(parts, root)
-            reserve = disk_reserve(free_space(parts["data"])) // 2
+            disk = free_space(parts["data"])
+            reserve = min(disk_reserve(disk), disk["free"]) // 2
             with giving_way({parts["data"]: reserve}, lambda: _give_up(clone, root)):
                 for path in outermost(parts.values()):
                     if os.path.exists(root + path):
@@ -61,35 +67,57 @@ def copy_data(data, writer, state_dir):
             clone.release()
 
 
-def _require_metadata(parts, root):
-    # type: (Dict[str, str], str) -> None
-    """Refuse a clone without the metadata. A server keeps running without that file, and no trial may follow."""
-    remedy = "check the configuration. If the file was deleted, do not stop the server, which may have the only copy"
-    if "bolt" in parts:
-        path = parts["bolt"]
-    else:
-        path = os.path.join(parts["meta"], "meta.db")
-        remedy += ": save it with influxdb_metastore_backup and any_version: true"
-    if not os.path.isfile(root + path):
-        problem = "{0} does not exist, so the backup would restore an empty server".format(path_text(path))
-        raise FleetError(problem, remedy=remedy, reason="source")
-
-
 @contextlib.contextmanager
-def _storage(state_dir, data_dir):
-    # type: (str, str) -> Iterator[str]
-    """Yield an empty directory, on the data's file system if possible."""
+def _storage(state_dir, parts, backup):
+    # type: (str, Dict[str, str], str) -> Iterator[str]
+    """Yield an empty directory with room for the files that cannot be linked."""
     workspace = Workspace(state_dir)
     workspace.cancel()
     make_dir(workspace.path)
     if not workspace.lock.take({"run_id": "backup"}):
         raise FleetError("A trial is using {0}".format(path_text(workspace.path)), remedy="wait for it, and run again")
+    in_backup = os.path.join(backup, CLONE_IN_BACKUP)
     try:
-        workspace.create_storage(data_dir)
-        yield os.path.realpath(workspace.storage)
+        needed = sum(mutable_bytes_in(path) for path in outermost(parts.values()))
+        root = workspace.storage
+        if _has_room(workspace.storage_for(parts["data"]), needed):
+            workspace.create_storage(parts["data"])
+        elif _has_room(root, needed):
+            make_dir(root)
+        else:
+            root = in_backup
+            _create_in_backup(root, parts["data"])
+        yield os.path.realpath(root)
     finally:
         workspace.remove()
         workspace.lock.release()
+        remove_entry(in_backup)
+
+
+def _has_room(path, needed):
+    # type: (str, int) -> bool
+    disk = free_space(path)
+    return disk["free"] - disk_reserve(disk) >= needed
+
+
+def _create_in_backup(root, data_dir):
+    # type: (str, str) -> None
+    """Create a clone's directory. Raises FleetError unless the storage keeps the owners and links that it needs."""
+    make_dir(root)
+    owner = os.stat(data_dir)
+    probe = os.path.join(root, "probe")
+    try:
+        os.symlink("nowhere", probe)
+        os.lchown(probe, owner.st_uid, owner.st_gid)
+        is_suitable = os.lstat(probe).st_uid == owner.st_uid
+    except OSError:
+        is_suitable = False
+    remove_entry(probe)
+    if not is_suitable:
+        problem = "There is not enough disk space for a temporary copy beside {0} or in the state directory"
+        problem += ", and the backup's storage cannot hold one, because it keeps no owners or links"
+        remedy = "free some, or set fleet_backup_dir to a local disk"
+        raise FleetError(problem.format(path_text(data_dir)), remedy=remedy, reason="space")
 
 
 def _move(path, root, writer):
@@ -108,5 +136,5 @@ def _move(path, root, writer):
 
 def _give_up(clone, root):
     # type: (ServerClone, str) -> None
+    clone.release()  # first, because a clone in the backup hangs with it
     shutil.rmtree(root, ignore_errors=True)
-    clone.release()

@@ -163,8 +163,9 @@ def try_bolt(source, target):
             commit = bolt.newest_meta(stream)
             copy_start(stream, target, size_of(stream))
             return bolt.newest_meta(stream) == commit
-        except ValueError as error:
-            raise FleetError("{0} cannot be read: {1}".format(path_text(source), error), "the bolt file of InfluxDB 2")
+        except ValueError:  # damage
+            copy_start(stream, target, size_of(stream))
+            return True
 
 
 def try_sqlite(source, target):

@@ -97,6 +97,7 @@ def describe_server(params, service):
     open_files = set(runtime().descriptors(service["pid"]).values()) if service["pid"] else set()
     # The running server uses another bolt file than its next start would.
     has_other_bolt = bool(open_files) and os.path.realpath(bolt_path) not in open_files
+    was_open = os.path.realpath(bolt_path) in {procfs.original_path(path) for path in open_files}
     shards = _survey_shards(summary, service)
     if open_files:
         storage_error = error_in(shards, "").problem
@@ -124,6 +125,7 @@ def describe_server(params, service):
         "has_config": bool(existing_configs) and os.path.getsize(config_path) > 0,
         "use_hashed_tokens": settings.configured_flag("use-hashed-tokens", environment, procfs.read_text(config_path)),
         "other_bolt": has_other_bolt,
+        "lost_bolt": was_open and not os.path.exists(bolt_path),
         "storage_error": storage_error,
         "shards": shards,
         "server": server,

@@ -89,10 +89,7 @@ class Check(job.Job):
         truncations collects where each round has found the WAL to end inside an entry.
         """
         directory = self.live_directory(task.path)
-        # The TSM files come first, because a task that pauses reads the WAL again. The task remembers each of them.
-        for name in shards.names(directory, tsm_file.SUFFIX):
-            with unless_removed(), contextlib.closing(tsm_file.TsmFile(os.path.join(directory, name))) as source:
-                task.examine(source, self.whole)
+        self._examine_files(task)
 
         search = {}  # type: Dict[str, Any]
         with Outline(self.dirs, os_path(task.path)) as outline:
@@ -121,6 +118,14 @@ class Check(job.Job):
             result["names"] = search["names"]
         for name in ("skipped", "unqueried", "is_deferred"):
             result[name] = search.get(name)
+
+    def _examine_files(self, task):
+        # type: (Task) -> None
+        """Read a shard's TSM files. They come first, because a task that pauses remembers them, but not the WAL."""
+        directory = self.live_directory(task.path)
+        for name in shards.names(directory, tsm_file.SUFFIX):
+            with unless_removed(), contextlib.closing(tsm_file.TsmFile(os.path.join(directory, name))) as source:
+                task.examine(source, self.whole)
 
     def _type_conflict(self, path, outline):
         # type: (str, Outline) -> str

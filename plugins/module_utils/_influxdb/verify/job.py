@@ -122,10 +122,15 @@ class Job(object):
         self.dirs = snapshot.directories(params)
         self.backup_dir = os_path(params["backup_dir"])
         self.whole = params["level"] == "points"
-        self.api = api2.connect(params)
+        self.api = self.connect()
         self.index_files = IndexFiles(self.dirs["data"])
         self.state = {}  # type: Dict[str, Any]
         self.pause = rounds.PAUSE
+
+    def connect(self):
+        # type: () -> Any
+        """Return the server's client."""
+        return api2.connect(self.params)
 
     def shards(self):
         # type: () -> List[str]

@@ -5,7 +5,7 @@
 """Finds what the running server has written and its files no longer hold. It serves that from memory until it stops.
 
     links          a database or retention policy is a symbolic link, which a start ignores
-    WAL segments   one is missing that this process has written
+    WAL segments   one is missing that this process has written, or is shorter than what it has written
     tsi1 logs      a log has fewer valid bytes than the process has written to it
 
 Missing segments are seen only if the server reports its WAL in SHOW STATS, and logs only if /proc shows the process.
@@ -50,6 +50,7 @@ SKIPPED_LINK = "{0} is a symbolic link, which the server ignores when it starts;
 MISSING_SEGMENT = "The WAL segment _{0:05d}.wal is missing from {1}; {2}"
 FLUSH = "a restart loses its points unless the server writes them to disk first, which influxd backup makes it do"
 SHORT_LOG = "{0} lacks series that the server has written to it, and a restart hides them"
+SHORT_SEGMENT = "{0} lacks points that the server has written to it; {1}"
 
 Problem = collections.namedtuple("Problem", ["shard", "sentence", "subject"])
 Segment = collections.namedtuple("Segment", ["number", "status"])
@@ -113,7 +114,27 @@ def problems(statistics, dirs, shards):
             for number in _missing_segments(statistics.api, segments[shard], closed_bytes):
                 sentence = MISSING_SEGMENT.format(number, path_text(wal_dirs[shard]), FLUSH)
                 all_problems.append(Problem(shard, sentence, "segment|{0}|{1}".format(shard, number)))
-    return all_problems + _short_logs(dirs["data"], shards)
+    return all_problems + short_files(dirs, shards)
+
+
+def short_files(dirs, shards):
+    # type: (Dict[str, str], List[str]) -> List[Problem]
+    """Return the problems that need no request: the files that have less than a server has written to them."""
+    return _short_segments(dirs["wal"], shards) + _short_logs(dirs["data"], shards)
+
+
+def _short_segments(wal_dir, shards):
+    # type: (str, List[str]) -> List[Problem]
+    shard_by_directory = {os.path.realpath(os.path.join(wal_dir, os_path(shard))): shard for shard in shards}
+    short = []
+    for process in runtime().processes("influxd"):
+        for path, written_bytes in _write_positions(process["pid"], ".wal"):
+            shard = shard_by_directory.get(os.path.dirname(path))
+            info = status(path, True)
+            if shard and info and info.st_size < written_bytes:
+                sentence = SHORT_SEGMENT.format(path_text(path), FLUSH)
+                short.append(Problem(shard, sentence, "short|" + path_text(path)))
+    return short
 
 
 def _skipped_links(data_dir, shard):

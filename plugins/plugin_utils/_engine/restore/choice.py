@@ -14,11 +14,13 @@ from collections.abc import Collection, Mapping
 
 from ....module_utils._errors import FleetError
 from ....module_utils._product_names import AMBIGUOUS, HAPROXY, LABELS, how_to_choose, labels
-from ..._records import Facts
+from ..._node.checks import finding
+from ..._records import Facts, Finding
 from ..._report.formatting import names
 
 Cluster = Mapping[str, Facts]
 """The results of node_restore, by member."""
+PASSED_OVER_SHOWN = 3
 
 
 def wanted_products(requested: Collection[str]) -> list[str]:
@@ -66,16 +68,20 @@ def require_known(current: Collection[str], backed_up: Collection[str], backup: 
 
 
 def default_backup(cluster: Cluster) -> str:
-    """Return the backup of an unfinished restore, or else the newest that is finished on every member."""
+    """Return the backup of an unfinished restore, or else the newest that is whole on every member.
+
+    If none is, return the newest that is finished on every member.
+    """
     begun = {found["unfinished"]["name"] for found in cluster.values() if found["unfinished"]}
     if len(begun) > 1:
         problem = f"The members have unfinished restores of different backups: {names(sorted(begun))}"
         raise FleetError(problem, remedy="choose one with -e fleet_backup_name=NAME", reason="unfinished")
     if begun:
         return str(begun.pop())
-    for name in reversed(cluster[min(cluster)]["backups"]):
-        if not _members_without(name, cluster):
-            return str(name)
+    finished = [name for name in cluster[min(cluster)]["backups"] if not _members_without(name, cluster)]
+    whole = [name for name in finished if not _damage_by_member(name, cluster)]
+    if finished:
+        return str((whole or finished)[-1])
     problem = f"No backup is finished on all of {names(sorted(cluster))}"
     raise FleetError(problem, remedy="check fleet_backup_dir on each of them", reason="unfinished")
 
@@ -84,17 +90,46 @@ def _members_without(backup: str, cluster: Cluster) -> list[str]:
     return [member for member, found in cluster.items() if backup not in found["backups"]]
 
 
-def passed_over(chosen: str, cluster: Cluster) -> list[str]:
-    """Describe the newer backups that cannot be used. A name begins with its run's time."""
+def _damage_by_member(backup: str, cluster: Cluster) -> dict[str, list[str]]:
+    causes = {member: found.get("damaged", {}).get(backup) for member, found in cluster.items()}
+    return {member: member_causes for member, member_causes in causes.items() if member_causes}
+
+
+def passed_over(chosen: str, cluster: Cluster, with_cause: bool = False) -> list[str]:
+    """Describe the newer backups that are unfinished or not whole, newest first. A name begins with its run's time."""
     known: set[str] = set()
     for found in cluster.values():
         known.update(found["backups"], found.get("incomplete", ()))
     described = []
     for name in sorted(known, reverse=True):
-        lacking = _members_without(name, cluster)
-        if name > chosen and lacking:
+        if name <= chosen:
+            continue
+        if lacking := _members_without(name, cluster):
             described.append(f"{name} (not finished on {names(lacking)})")
+        elif damage := _damage_by_member(name, cluster):
+            member = min(damage)
+            where = f" on {member}" if len(cluster) > 1 else ""
+            cause = f": {damage[member][0]}" if with_cause else ""
+            described.append(f"{name} (not whole{where}{cause})")
     return described
+
+
+def blockers(member: str, cluster: Cluster, is_named: bool) -> list[Finding]:
+    """Return the decisions about the chosen backup. is_named: fleet_backup_name has chosen it."""
+    found = cluster[member]
+    chosen = found["name"]
+    findings = []
+    if not is_named and (newer := passed_over(chosen, cluster, with_cause=True)):
+        message = f"{chosen} is not the newest backup. Passed over: {names(newer, PASSED_OVER_SHOWN)}"
+        remedy = "to restore another backup, pass -e fleet_backup_name=NAME. A damaged one also needs data-damaged in fleet_accept"
+        findings.append(finding("restore-replaces", "blocker", message, remedy, subjects=[chosen]))
+    if causes := found.get("damaged", {}).get(chosen):
+        message = f"The backup {chosen} is not whole: {'. '.join(causes)}"
+        remedy = "to restore it nevertheless, add data-damaged to fleet_accept"
+        if is_named:
+            remedy = f"leave out fleet_backup_name to get the newest whole backup, if there is one; or, {remedy}"
+        findings.append(finding("data-damaged", "blocker", message, remedy, subjects=[chosen]))
+    return findings
 
 
 def require_same(cluster: Cluster) -> None:

@@ -88,7 +88,9 @@ def approve(node: Restore) -> None:
 def _losses(node: Restore) -> list[Finding]:
     if node.is_undo:
         return [undo.loss(node)]
-    return [wording.loss(node.host.name, node.found_by_member, node.is_online), *undo.obstacles(node)]
+    cluster = node.found_by_member
+    about_backup = choice.blockers(node.host.name, cluster, is_named=bool(node.full_backup_name))
+    return [wording.loss(node.host.name, cluster, node.is_online), *about_backup, *undo.obstacles(node)]
 
 
 def _require_acceptance(node: Restore) -> None:

@@ -82,6 +82,11 @@ def finish_backup(fleet: Fleet) -> None:
         _leave_out(fleet, _refused_with(failed[0]))
         return
     full_backup.finish(fleet, is_late=fleet.run.is_past_deadline(time.time()))
+    fail_on(full_backup.damage_error(fleet))
+    hostvars = fleet.host.hostvars
+    if damaged := [name for name in fleet.backup_survey["members"] if full_backup.unaccepted_damage(hostvars[name])]:
+        _leave_out(fleet, _refused_with(damaged[0]), "the full backup of another member is not whole")
+        return
     announce(fleet, "stage", "ok", ", ".join(filter(None, [fleet.staged_detail, "full backup written"])))
     fleet.ready = True
 
@@ -90,6 +95,8 @@ def _refused_with(member: str) -> Outcome:
     return {"status": "refused", "phase": "gate", "reason": left_out_with(member), "reason_kind": CLUSTER_REFUSED}
 
 
-def _leave_out(fleet: Fleet, outcome: Outcome) -> None:
+def _leave_out(
+    fleet: Fleet, outcome: Outcome, detail: str = "no full backup, because another node was refused"
+) -> None:
     fleet.outcome = outcome
-    announce(fleet, "stage", "skipped", "no full backup, because another node was refused")
+    announce(fleet, "stage", "skipped", detail)

@@ -2,34 +2,39 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a full backup of InfluxDB 1.x or 2.x holds, and its trial.
+"""What a full backup of InfluxDB 1.x or 2.x holds, the check of the server's data, and the backup's trial.
 
-The installed version decides, not the role. A backup that fails its trial is refused, unless fleet_accept has the
-finding that the same result raises in the trial of an upgrade. It then counts only as read back.
+The installed version decides, not the role. Damage and a failed trial give the findings that they give in an upgrade.
+A server that cannot be queried still has its files checked.
 """
 
 from __future__ import annotations
 
 import posixpath
 
-from ....module_utils._errors import FleetError, split_remedy
+from ....module_utils._backup.damage import RESTORE
+from ....module_utils._errors import FleetError, error_in, split_remedy
+from ....module_utils._evidence import unknown
 from ....module_utils._influxdb.snapshot import snapshot
 from ....module_utils._influxdb.v2.queues import with_queues
 from ....module_utils._verdict import coverage, gaps
-from ..._records import Result
+from ..._node.checks import blocking_findings, finding
+from ..._records import Finding, Result
 from ..._records.full_backup import BackupContents, BackupProof, CopiedBackup
 from ..._toml import mask
 from ..._versions import parse, release
 from . import arguments
 from .scope import InfluxDB
+from .steps import data as data_steps
 from .steps.trial import POLL_SECONDS, trial_id
 from .trial import POLICIES, SHORTAGES, trial_problem, trial_refusal
-from .verification import first_few
+from .verification import damage_findings, first_few
 
 OBSTACLES = (*SHORTAGES, "unsupported", "credentials")
 """The reasons of influxdb_trial that say nothing about the backup."""
 UNPACKED_BYTES = 400 << 20
 """The allowance for the unpacked package."""
+SAVE_FIRST = f"do not restart the server before you have saved by query what it still serves. Then {RESTORE}"
 
 
 def contents(db: InfluxDB) -> BackupContents:
@@ -81,7 +86,11 @@ def _require_supported(db: InfluxDB) -> None:
     if error := node["config_error"] or node.get("folders_error"):
         problem, remedy = split_remedy(str(error))
         raise FleetError(problem, remedy=remedy)
-    if node.get("other_bolt") or node.get("shards", {}).get("elsewhere"):
+    # What was deleted under the server is damage, and the rest is saved.
+    configured = tuple(node["settings"][name].rstrip("/") + "/" for name in ("data_dir", "wal_dir"))
+    elsewhere = [path for path in node.get("shards", {}).get("elsewhere", ()) if not path.startswith(configured)]
+    has_other_bolt = node.get("other_bolt") and not node.get("lost_bolt")
+    if has_other_bolt or elsewhere:
         raise FleetError(
             "The server runs on other files than its configuration names, so a backup would miss its data",
             remedy=f"correct the paths in {node['config_path']}",
@@ -91,7 +100,39 @@ def _require_supported(db: InfluxDB) -> None:
 
 
 def prove(db: InfluxDB, copied: CopiedBackup) -> BackupProof:
-    """Let the backup's version serve a copy of it. Raises FleetError if it does not serve what the files hold."""
+    """Check the server's data, and let the backup's version serve a copy of the backup."""
+    if copied["proof"].get("damage"):  # node_backup has seen that in the files
+        return copied["proof"]
+    damage, unchecked = _check_data(db)
+    proof: BackupProof = {"method": "read", "detail": "the server is damaged"}
+    if not blocking_findings(damage, db.fleet.accept):
+        proof = _try_out(db, copied)
+    proof["damage"] = damage + proof.get("damage", [])
+    if unchecked:
+        proof["unchecked"] = unchecked
+    return proof
+
+
+def _check_data(db: InfluxDB) -> tuple[list[Finding], str]:
+    """Return the findings of an upgrade's data check for damage, and what it has skipped."""
+    check = db.data_check  # of this run's preflight
+    if not check and db.node["server"]:
+        check = data_steps.look_for_damage(db, files_only=False)
+    if "damage" in check:
+        unchecked = "whether the server has deleted files open" if "open_files" in check["unseen"] else ""
+        return damage_findings(check, SAVE_FIRST), unchecked
+
+    cause = error_in(check).problem if check else error_in(db.node["api"], key="message").problem
+    check = data_steps.look_for_damage(db, files_only=True)
+    if "damage" not in check:
+        remedy = "fix the cause, and run again"
+        return [unknown("data-unchecked", "whether the server is damaged", error_in(check).problem, remedy, [])], ""
+    if not db.node["service"]["active"]:
+        return damage_findings(check, RESTORE), ""
+    return damage_findings(check, SAVE_FIRST), f"what the server has only in memory ({cause})"
+
+
+def _try_out(db: InfluxDB, copied: CopiedBackup) -> BackupProof:
     version = db.node["version"]
     if refusal := trial_refusal(db.node, version, package={}, policy=db.trial):
         return _without_trial(db, refusal)
@@ -156,9 +197,6 @@ def _without_trial(db: InfluxDB, cause: str) -> BackupProof:
 
 def _failed(db: InfluxDB, problem: str, finding_id: str) -> BackupProof:
     description, _remedy = split_remedy(problem)
-    if finding_id not in db.fleet.accept:
-        raise FleetError(
-            f"The backup failed its trial with {db.node['version']}: {description}",
-            remedy=f"fix the cause, which a restart would probably meet too; or add {finding_id} to fleet_accept",
-        )
-    return {"method": "read", "detail": f"its trial failed ({finding_id} is accepted): {description.rstrip('.')}"}
+    message = f"The backup failed its trial with {db.node['version']}: {description}"
+    failure = finding(finding_id, "blocker", message, "fix the cause, which a restart would probably meet too")
+    return {"method": "read", "detail": "its trial failed", "damage": [failure]}

@@ -30,6 +30,10 @@ from .records import InfluxNode, Server
 SHOWN = 5
 """How many problems a finding lists."""
 DIFFERENCES_SHOWN = 3
+DAMAGE_REMEDY = (
+    "do not restart the server. Save the data by query while it is still served, or restore the file from a backup."
+    " To continue without the damaged data, add data-damaged to fleet_accept"
+)
 
 
 def local_url(node: Server) -> str:
@@ -77,20 +81,21 @@ def data_findings(check: Facts, obstacle: str) -> list[Finding]:
     return findings
 
 
+def damage_findings(check: Facts, remedy: str = DAMAGE_REMEDY) -> list[Finding]:
+    """Return the finding for what influxdb_data_check found damaged, if anything."""
+    damage = check["damage"]
+    if not damage:
+        return []
+    message = f"A restart would expose damage: {first_few(damage)}"
+    # The reviewer of a plan must see every shard that it approves.
+    if len(damage) > SHOWN and (damaged_shards := check.get("baseline", {}).get("damaged")):
+        message += f". All damaged shards: {', '.join(damaged_shards)}"
+    return [finding("data-damaged", "blocker", message, remedy, subjects=check.get("damage_subjects"))]
+
+
 def problem_findings(check: Facts) -> list[Finding]:
     """Return the findings for what influxdb_data_check found damaged, unserved or out of its reach."""
-    findings = []
-    if damage := check["damage"]:
-        message = f"A restart would expose damage: {first_few(damage)}"
-        # The reviewer of a plan must see every shard that it approves.
-        if len(damage) > SHOWN and (damaged_shards := check["baseline"]["damaged"]):
-            message += f". All damaged shards: {', '.join(damaged_shards)}"
-        remedy = (
-            "do not restart the server. Save the data by query while it is still served, or restore the file from a backup."
-            " To continue without the damaged data, add data-damaged to fleet_accept"
-        )
-        findings.append(finding("data-damaged", "blocker", message, remedy, subjects=check.get("damage_subjects")))
-
+    findings = damage_findings(check)
     if unserved := check["unserved"]:
         message = f"The running version does not serve all stored data correctly: {first_few(unserved)}"
         remedy = "check the server's log, and rebuild the index of these shards if the data is wanted (docs/influxdb_indexes.md)"

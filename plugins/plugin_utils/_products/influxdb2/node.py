@@ -25,6 +25,7 @@ class Node2(InfluxNode, total=False):
     has_config: bool
     use_hashed_tokens: bool | None  # None unless the configuration has that setting
     other_bolt: bool  # the server has another bolt file open than its configuration names
+    lost_bolt: bool  # that is because the configured one was deleted
     storage_error: str  # why it is unknown which files the server has open
     wrote: list[str] | None  # the version that last wrote the data and its place, if the server does not serve it
     pending: list[str]  # the settings that a restart would change
@@ -64,6 +65,7 @@ def node_record(node_info: Facts, backup_kind: str) -> Node2:
         "has_config": v2.get("has_config", True),
         "use_hashed_tokens": v2.get("use_hashed_tokens"),
         "other_bolt": v2.get("other_bolt", False),
+        "lost_bolt": v2.get("lost_bolt", False),
         "storage_error": v2.get("storage_error", ""),
         "pending": server.get("pending", []),
         "pending_subjects": server.get("pending_subjects", []),

@@ -80,6 +80,17 @@ def check_data(db: InfluxServer, trial_follows: bool = False) -> None:
     db.uses_snapshot = not obstacle
 
 
+def look_for_damage(db: InfluxServer, files_only: bool) -> Result:
+    """Return the result of the same check, or its error, for a run that needs no baseline and so takes only samples."""
+    return db.host.attempt(
+        "influxdb_data_check",
+        backup_dir=f"{db.fleet.state_dir}/backup",
+        **_read_options(db),
+        trial_follows=True,
+        files_only=files_only,
+    )
+
+
 def _has_trial_queries(db: InfluxServer) -> bool:
     """Return whether a trial would compare the operator's queries or continuous ones."""
     if not isinstance(db, InfluxDB):  # a cluster node has no trial

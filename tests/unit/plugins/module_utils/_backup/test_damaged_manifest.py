@@ -71,7 +71,7 @@ def test_a_damaged_manifest(site, kind):
         choose(site, "first")
 
     site.write(name="second")
-    listed = listing.inspect(site.options["directory"], "db1", site.options["state_dir"])
+    listed = listing.inspect(site.options["directory"], "db1", site.options["state_dir"], {})
     assert [backup["name"] for backup in listed["backups"]] == ["second"]
     assert choose(site, "second")["manifest"]["name"] == "second"
 

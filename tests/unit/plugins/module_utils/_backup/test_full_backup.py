@@ -301,7 +301,7 @@ def test_only_finished_backups_are_listed(site):
     site.write()
     site.write(name="a-later-one")
     site.top.ensure("backups/db1/unfinished", dir=True)
-    found = listing.inspect(site.options["directory"], "db1", site.options["state_dir"])
+    found = listing.inspect(site.options["directory"], "db1", site.options["state_dir"], {})
     assert [backup["name"] for backup in found["backups"]] == ["first", "a-later-one"]
 
 

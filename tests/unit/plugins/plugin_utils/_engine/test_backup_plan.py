@@ -4,6 +4,7 @@
 
 """Which nodes of an upgrade get a full backup."""
 
+import time
 from dataclasses import replace
 
 import pytest
@@ -21,8 +22,10 @@ NO_SPACE = finding("full-backup", "error", "No space", "free some")
 UNFINISHED = {"unfinished": {"id": f"couchdb-{OLD}-{NEW}", "source": OLD, "target": NEW}}
 
 
-def backup(name, version=OLD, members="abc", **proof):
-    return {"name": name, "version": version, "members": list(members), "began": 1.0, "proof": proof}
+def backup(name, version=OLD, members="abc", hours=1, damage=(), **proof):
+    ended = time.time() - hours * 3600
+    known = {"name": name, "version": version, "members": list(members), "began": ended - 3 * 3600, "ended": ended}
+    return {**known, "proof": proof, "damage": list(damage)}
 
 
 def host(version, cluster="abc"):
@@ -61,6 +64,7 @@ class Decided:
         self.reused = {name: reused["name"] for name, reused in backups.reused.items()}
         self.severities = {found.node: found.severity for found in self.plan.findings if found.id == "full-backup"}
         self.messages = [found.message for found in self.plan.findings if found.id == "full-backup"]
+        self.damage = {found.node: found.severity for found in self.plan.findings if found.id == "data-damaged"}
         self.remedies = {found.remedy for found in self.plan.findings if found.id == "format-one-way"}
 
 
@@ -139,3 +143,39 @@ def test_pending_hooks_waive_the_backup_only_after_a_swap():
 def test_an_earlier_backup_is_named_with_its_age_and_its_unchecked_members():
     (message,) = Decided(b=surveyed("ab", backups=[backup("old")])).messages
     assert message.endswith(" ago). A restore needs it on every member, which was not checked on a")
+
+
+def accepting(facts, *ids):
+    return {**facts, "fleet_wish": {**facts["fleet_wish"], "accept": list(ids)}}
+
+
+@pytest.mark.parametrize(("hours", "verdict"), [(23, "go"), (25, "refused")])
+def test_relying_on_an_old_backup_is_a_decision(hours, verdict):
+    member = surveyed("ab", backups=[backup("old", hours=hours)])
+    assert Decided(b=member).plan.verdict == verdict
+    accepted = Decided(b=accepting(member, "full-backup"))
+    assert (accepted.plan.verdict, accepted.reused) == ("go", {"b": "old"})
+
+
+@pytest.mark.parametrize(
+    "first",
+    [{**surveyed("ab"), "fleet_kept": UNFINISHED}, {**surveyed("ab"), "fleet_found_out": True}, host(NEW, "ab")],
+    ids=["unfinished", "drained", "changed"],
+)
+def test_an_upgrade_that_has_begun_goes_on_with_any_backup(first):
+    backups = [backup("old", hours=500, damage=["It is lost"])]
+    if "fleet_backup_survey" in first:
+        first = {**first, "fleet_backup_survey": {**first["fleet_backup_survey"], "backups": backups}}
+    run = Decided(a=first, b=surveyed("ab", backups=backups))
+    assert (run.plan.verdict, run.severities["b"], run.damage["b"]) == ("go", "warning", "warning")
+
+
+def test_a_damaged_backup_is_never_relied_on_in_silence():
+    whole, damaged = backup("whole"), backup("damaged", damage=["It is lost"])
+    run = Decided(b=surveyed(backups=[whole, backup("damaged")]), c=surveyed(backups=[whole, damaged]))
+    assert (run.reused, set(run.severities.values())) == ({"b": "whole", "c": "whole"}, {"blocker"})
+    assert "Newer, but not whole: damaged" in run.messages[0]
+
+    assert Decided(b=surveyed(backups=[damaged])).damage == {"b": "blocker"}
+    run = Decided(b=accepting(surveyed(backups=[whole, damaged]), "data-damaged"))
+    assert (run.plan.verdict, run.reused, run.damage) == ("go", {"b": "damaged"}, {"b": "blocker"})

@@ -4,6 +4,7 @@
 
 """The steps of a full backup, in an upgrade and in its own playbook."""
 
+from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
 
@@ -23,11 +24,15 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.
 
 CONTENTS = {"product": "couchdb", "version": "3.2.2", "data": {}, "configuration": [], "supporting": [], "server": {}}
 COPIED = {"path": "/mnt/a/r1", "bytes": 2000, "files": 1}
+SETTINGS = {"deadline": 0, "plan_only": False}
+DAMAGE = {"id": "data-damaged", "severity": "blocker", "message": "A shard is lost", "remedy": "restore it"}
 
 
 def prove(db, _copied):
     if db.variables.get("is_broken"):
         raise FleetError("It does not start")
+    if db.variables.get("is_damaged"):
+        return {"method": "read", "damage": [DAMAGE]}
     return {"method": "started", "detail": "2 databases"}
 
 
@@ -37,7 +42,7 @@ def product(monkeypatch):
     monkeypatch.setitem(BY_ROLE, "cloudant_db", replace(BY_ROLE["cloudant_db"], full_backup=support))
 
 
-def member(other="copied", results=None, **changes):
+def member(other="copied", results=None, other_blockers=(), **changes):
     variables = {
         "fleet_role": "cloudant_db",
         "fleet_backup_dir": "/mnt",
@@ -52,7 +57,8 @@ def member(other="copied", results=None, **changes):
         **changes,
     }
     results = results or {"node_backup": COPIED, "node_journal": {}}
-    fleet, modules = scripted(Fleet, results, others={"b": {"fleet_backup_progress": other}}, **variables)
+    others = {"b": {"fleet_backup_progress": other, "fleet_full_backup": {"blockers": list(other_blockers)}}}
+    fleet, modules = scripted(Fleet, results, others=others, **variables)
     fleet.old_package = {"name": "couchdb", "version": "3.2.2", "path": "/old.deb"}
     return fleet, modules
 
@@ -90,7 +96,7 @@ def test_a_node_that_will_not_change_is_left_without_a_backup(changes, calls):
     assert (states(modules), fleet.ready, fleet.outcome["phase"]) == (calls, False, "gate")
 
 
-def test_a_default_backup_that_fails_its_trial_is_removed_and_can_be_waived():
+def test_a_default_backup_whose_proof_has_an_error_is_removed_and_can_be_waived():
     survey = {"directory": "/state/full-backup", "is_default": True, "members": ["a"]}
     fleet, modules = member(is_broken=True, fleet_backup_survey=survey)
     with pytest.raises(FleetError, match="add full-backup to fleet_accept"):
@@ -163,3 +169,25 @@ def test_the_report_of_a_killed_run_has_the_backups_of_nodes_without_a_result():
         ("planned", True),
         ("planned", False),
     ]
+
+
+@pytest.mark.parametrize("finish", [backup.finish_backup, backup_role.finish])
+@pytest.mark.parametrize("is_accepted", [False, True])
+def test_the_backup_of_a_damaged_server_is_finished_and_fails_the_run(finish, is_accepted):
+    accept = ["data-damaged"] if is_accepted else []
+    fleet, modules = member(is_damaged=True, fleet_accept=accept, run={"fleet_settings": SETTINGS})
+    backup.write_backup(fleet)
+    with nullcontext() if is_accepted else pytest.raises(FleetError, match="data-damaged: A shard is lost"):
+        finish(fleet)
+    assert states(modules) == ["copied", "finished"]
+    recorded = {"id": "data-damaged", "message": "A shard is lost", "accepted": is_accepted}
+    assert modules.arguments("node_backup")[-1]["proof"]["damage"] == [recorded]
+    assert "add data-damaged to fleet_accept" in fleet.findings[-1]["remedy"]
+
+
+def test_a_member_does_not_change_if_the_backup_of_another_is_not_whole():
+    fleet, modules = member(other_blockers=[DAMAGE])
+    backup.write_backup(fleet)
+    backup.finish_backup(fleet)
+    assert (states(modules), fleet.ready, fleet.outcome["status"]) == (["copied", "finished"], False, "refused")
+    assert modules.arguments("node_backup")[-1]["proof"]["damage"] == []

@@ -37,6 +37,7 @@ class Cluster:
         self.restoring = dict.fromkeys(HOSTS, "")
         self.response = {"name": "a", "membership": {"cluster_nodes": HOSTS, "all_nodes": HOSTS}}
         self.running = {}
+        self.damaged = {}
         self.changes = []
         self.failure = None
         self.kill = None
@@ -57,6 +58,7 @@ class Cluster:
             "name": name,
             "backups": self.backups[host],
             "manifest": {**manifest, "product": "couchdb"},
+            "damaged": self.damaged.get(host, {}),
             "current": {**current, "has_rollback": host == "c"},
             "unfinished": unfinished,
             "aside": ["/data.dbfleet-newer-1"] if state == "started" else [],
@@ -135,6 +137,26 @@ def test_the_newest_backup_of_all_members_is_chosen(cluster):
     assert cluster.run() == ["done"] * 3
     assert set(cluster.restoring.values()) == {"r1"}
     assert "r2 (not finished on b)" in cluster.reason()
+
+
+def test_the_newest_backup_that_is_whole_on_all_members_is_chosen(cluster):
+    cluster.damaged = {"b": {"r2": ["Its shard map is lost"]}}
+    assert cluster.run(fleet_accept=[]) == ["restore-replaces"] * 3
+    (blocker,) = [found for found in cluster.facts["a"]["fleet_findings"] if "Passed over" in found["message"]]
+    assert "r2 (not whole on b: Its shard map is lost)" in blocker["message"]
+    assert "fleet_backup_name" in blocker["remedy"]
+    assert cluster.run() == ["done"] * 3
+    assert set(cluster.restoring.values()) == {"r1"}
+
+
+@pytest.mark.parametrize(("damaged", "name"), [(["r2"], "r2"), (["r1", "r2"], "")], ids=["named", "none-is-whole"])
+def test_a_damaged_backup_is_restored_only_by_a_decision(cluster, damaged, name):
+    cluster.damaged = {"b": {backup: ["Its shard map is lost"] for backup in damaged}}
+    assert cluster.run(fleet_backup_name=name) == [INCOMPLETE, "data-damaged", INCOMPLETE]
+    assert "Its shard map is lost" in cluster.facts["b"]["fleet_findings"][-1]["message"]
+    assert cluster.changes == []
+    assert cluster.run(fleet_backup_name=name, fleet_accept=["restore-replaces", "data-damaged"]) == ["done"] * 3
+    assert set(cluster.restoring.values()) == {"r2"}
 
 
 def test_a_named_backup_is_restored_only_once(cluster):

@@ -8,9 +8,11 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import errno
 import os
 import signal
 import struct
+import time
 
 import pytest
 
@@ -22,7 +24,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import fork, wait_until
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.backup import copying, files, series, tree
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import bolt
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.snapshot import mirror
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.snapshot import mirror, placement
 
 SHARD = "data/db/rp/1/"
 WAL = "wal/db/rp/1/_00001.wal"
@@ -203,11 +205,49 @@ def test_a_transaction_of_sqlite_is_awaited(server):
 
 
 @pytest.mark.parametrize("name", ["meta.db", "influxd.bolt"])
-def test_a_server_without_its_metadata_file_is_refused(server, name):
+def test_a_server_without_its_metadata_file_is_copied(server, name):
     server.change({"meta/meta.db": None})
     if name == "influxd.bolt":
         server.parts["bolt"] = os.path.join(server.parts.pop("meta"), name)
-    with pytest.raises(FleetError, match=name + " does not exist"):
+    assert server.copy() == content_of(server.live)
+
+
+def fill_disks(server, names):
+    """Leave 47 MiB free in some directories of the test."""
+    real = copying.free_space
+    tops = tuple(str(server.tmpdir / name) for name in names)
+
+    def free_space(path):
+        return dict(real(path), free=47 << 20) if path.startswith(tops) else real(path)
+
+    for module in (copying, files, disk_watch):
+        server.monkeypatch.setattr(module, "free_space", free_space)
+    beside_data = str(server.live / "data.dbfleet-snapshots")
+    server.monkeypatch.setattr(placement, "external_parent", lambda *_paths: beside_data)
+
+
+@pytest.mark.parametrize("full", [["live"], ["live", "state"]])
+def test_a_nearly_full_disk_is_backed_up(server, full):
+    fill_disks(server, full)
+    real = Writer.add_open_file
+
+    def slowly(*arguments):
+        time.sleep(0.01)
+        return real(*arguments)
+
+    server.monkeypatch.setattr(disk_watch, "WATCH_SECONDS", 0.001)
+    server.monkeypatch.setattr(Writer, "add_open_file", slowly)
+    assert server.copy() == content_of(server.live)
+    assert not (server.tmpdir / "backup" / copying.CLONE_IN_BACKUP).exists()
+
+
+def test_a_storage_that_would_lose_the_owners_gets_no_clone(server):
+    def refuse(*_arguments):
+        raise OSError(errno.EPERM, "squashed")
+
+    fill_disks(server, ["live", "state"])
+    server.monkeypatch.setattr(os, "lchown", refuse)
+    with pytest.raises(FleetError, match="keeps no owners"):
         server.copy()
 
 

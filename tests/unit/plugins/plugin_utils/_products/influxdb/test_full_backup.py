@@ -7,13 +7,19 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.full_backup import contents, prove
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb2.scope import InfluxDB2
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.full_backup import verification
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
 HTTP = {"host": "h", "address": "h:8086", "port": 8086, "https": True, "certificate": "/cert", "key": "/key"}
 ENGINE = {"http": HTTP, "data_dir": "/e/data", "wal_dir": "/e/wal"}
 NODE = {
     "settings": {**ENGINE, "meta_dir": "/m"},
-    "service": {"user": "influxdb", "pid": 7, "environment_files": ["/etc/default/influxdb", "/etc/environment"]},
+    "service": {
+        "user": "influxdb",
+        "pid": 7,
+        "active": True,
+        "environment_files": ["/etc/default/influxdb", "/etc/environment"],
+    },
     "package": {},
     "config_path": "/conf",
     "config_error": None,
@@ -25,14 +31,18 @@ NODE = {
 }
 SAME = {"before": {"values": 1}, "after": {"values": 1}, "differences": [], "skipped": [], "sentence": "all verified"}
 PASSED = {"problem": "", "version": "1.8.10", "comparison": SAME, "findings": []}
-COPIED = {"path": "/backup"}
+COPIED = {"path": "/backup", "proof": {}}
+INTACT = {"damage": [], "unseen": []}
+DAMAGED = {"damage": ["1.tsm is damaged"], "unseen": []}
+FAILED = {"failed": True, "msg": "It broke"}
 
 
-def server(node=None, trial=None, **variables):
+def server(node=None, trial=None, checks=None, **variables):
     if trial is None:
         trial = PASSED
     known = {"influxdb2_node": {**NODE, **(node or {})}, "fleet_old_package": {"path": "/old.deb"}}
-    db, _modules = scripted(InfluxDB2, {"influxdb_trial": [trial, {}]}, **known, **variables)
+    results = {"influxdb_trial": [trial, {}], "influxdb_data_check": INTACT if checks is None else checks}
+    db, _modules = scripted(InfluxDB2, results, **known, **variables)
     return db
 
 
@@ -69,9 +79,17 @@ def test_unknown_files_are_refused(node, error):
         contents(server(node))
 
 
+def whole(method, detail):
+    return {"method": method, "detail": detail, "damage": []}
+
+
+def outcome(proof):
+    return proof["method"], [found["id"] for found in proof["damage"]]
+
+
 def test_the_proof_says_what_was_done():
-    assert prove(server(), COPIED) == {"method": "started", "detail": "1.8.10 served a copy: all verified"}
-    assert prove(server(influxdb_trial="never"), COPIED) == {"method": "read", "detail": "influxdb_trial is never"}
+    assert prove(server(), COPIED) == whole("started", "1.8.10 served a copy: all verified")
+    assert prove(server(influxdb_trial="never"), COPIED) == whole("read", "influxdb_trial is never")
     partial = {**PASSED, "comparison": {**SAME, "skipped": ["shard 3"]}}
     assert "not compared: shard 3" in prove(server(trial=partial), COPIED)["detail"]
 
@@ -79,7 +97,7 @@ def test_the_proof_says_what_was_done():
 @pytest.mark.parametrize("reason", ["memory", "disk", "credentials"])
 def test_an_impossible_trial_is_an_error_only_if_it_is_required(reason):
     refused = {"failed": True, "msg": "Not now.", "reason": reason}
-    assert prove(server(trial=refused), COPIED) == {"method": "read", "detail": "Not now"}
+    assert prove(server(trial=refused), COPIED) == whole("read", "Not now")
     with pytest.raises(FleetError, match="Not now"):
         prove(server(trial=refused, influxdb_trial="always"), COPIED)
 
@@ -96,6 +114,31 @@ def test_an_impossible_trial_is_an_error_only_if_it_is_required(reason):
     ],
 )
 def test_a_failed_trial_never_counts_as_started(result, finding_id):
-    with pytest.raises(FleetError, match=f"add {finding_id} to"):
-        prove(server(trial=PASSED | result), COPIED)
-    assert prove(server(trial=PASSED | result, fleet_accept=[finding_id]), COPIED)["method"] == "read"
+    for accept in ([], [finding_id]):
+        assert outcome(prove(server(trial=PASSED | result, fleet_accept=accept), COPIED)) == ("read", [finding_id])
+
+
+def test_damage_is_recorded_even_if_it_is_accepted():
+    assert outcome(prove(server(checks=DAMAGED), COPIED)) == ("read", ["data-damaged"])
+    accepted = server(checks=DAMAGED, fleet_accept=["data-damaged"])
+    assert outcome(prove(accepted, COPIED)) == ("started", ["data-damaged"])
+
+
+def test_an_upgrade_does_not_repeat_its_check():
+    assert outcome(prove(server(checks=[], influxdb_data_checked=DAMAGED), COPIED)) == ("read", ["data-damaged"])
+
+
+def test_a_server_that_refuses_the_login_has_its_files_checked():
+    node = {"server": None, "api": {"reason": "credentials", "message": "No such user"}}
+    proof = prove(server(node, checks=lambda options: DAMAGED if options["files_only"] else FAILED), COPIED)
+    assert outcome(proof) == ("read", ["data-damaged"])
+    assert "Not checked: what the server has only in memory (No such user)" in verification(prove(server(node), COPIED))
+
+
+def test_a_check_that_fails_is_no_pass():
+    assert outcome(prove(server(checks=[FAILED, INTACT]), COPIED)) == ("started", [])
+    assert outcome(prove(server(checks=FAILED), COPIED)) == ("read", ["data-unchecked"])
+
+
+def test_a_shard_that_was_deleted_under_the_server_does_not_prevent_the_backup():
+    assert contents(server({"shards": {"elsewhere": ["/e/data/db/rp/1"]}}))["product"] == "influxdb"

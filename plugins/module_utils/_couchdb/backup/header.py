@@ -1,0 +1,112 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Reads the last header of a .couch file, at which CouchDB would open it.
+
+The file has blocks of 4096 bytes. One whose first byte is 1 begins with a header: its length, a checksum and an Erlang
+term (couch_file.erl). The term is the record db_header (couch_bt_engine_header.erl). The checksum is not verified.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import io
+import os
+import struct
+
+try:
+    from typing import Any, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+BLOCK_BYTES = 4096
+HEADER_MARK = b"\1"
+TERM_START = 1 + 4 + 16 + 1
+"""After the mark, the length, the checksum and the version of the term format."""
+UPDATE_SEQ = 2
+ID_TREE = 4
+UUID = 11
+"""Positions in the record. Later fields are not read, so the header's first block is enough."""
+
+# The tags of Erlang's external term format
+SMALL_INTEGER = 97
+INTEGER = 98
+SMALL_TUPLE = 104
+EMPTY_LIST = 106
+BINARY = 109
+SMALL_BIG = 110
+ATOM_LENGTHS = {100: ">H", 115: ">B", 118: ">H", 119: ">B"}
+
+Header = collections.namedtuple("Header", ["uuid", "updates", "documents"])
+"""uuid: new whenever the file is created, but not in a compaction. documents: including the deleted ones."""
+
+
+def read(path):
+    # type: (str) -> Optional[Header]
+    """Return the header, or None if the file has none."""
+    with io.open(path, "rb") as stream:
+        for block in range(os.path.getsize(path) // BLOCK_BYTES, -1, -1):
+            stream.seek(block * BLOCK_BYTES)
+            if stream.read(1) != HEADER_MARK:
+                continue
+            stream.seek(block * BLOCK_BYTES + TERM_START)
+            try:
+                return _header(io.BytesIO(stream.read(BLOCK_BYTES - TERM_START)))
+            except (ValueError, TypeError, LookupError, struct.error):  # it was being written
+                continue
+    return None
+
+
+def _header(stream):
+    # type: (Any) -> Header
+    if _number(stream, ">B") != SMALL_TUPLE:
+        raise ValueError("no record")
+    length = _number(stream, ">B")
+    fields = [_term(stream) for _position in range(min(length, UUID + 1))]
+    if fields[0] != b"db_header":
+        raise ValueError("another record")
+    documents = 0
+    if isinstance(fields[ID_TREE], list):  # an empty tree is the atom nil
+        reduction = fields[ID_TREE][1]
+        documents = reduction[0] + reduction[1]
+    uuid = fields[UUID] if length > UUID else b""
+    return Header(uuid, fields[UPDATE_SEQ], documents)
+
+
+def _number(stream, layout):
+    # type: (Any, str) -> int
+    return int(struct.unpack(layout, stream.read(struct.calcsize(layout)))[0])
+
+
+def _bytes(stream, length):
+    # type: (Any, int) -> bytes
+    content = bytes(stream.read(length))
+    if len(content) < length:
+        raise ValueError("truncated")
+    return content
+
+
+def _term(stream):
+    # type: (Any) -> Any
+    """Return the next term: a number, the bytes of an atom or a binary, or a list for a tuple."""
+    tag = _number(stream, ">B")
+    if tag == SMALL_INTEGER:
+        return _number(stream, ">B")
+    if tag == INTEGER:
+        return _number(stream, ">i")
+    if tag == SMALL_BIG:
+        length = _number(stream, ">B")
+        digits = bytearray(_bytes(stream, 1 + length))[1:]  # after the sign
+        return sum(digit << (8 * position) for position, digit in enumerate(digits))
+    if tag in ATOM_LENGTHS:
+        return _bytes(stream, _number(stream, ATOM_LENGTHS[tag]))
+    if tag == BINARY:
+        return _bytes(stream, _number(stream, ">I"))
+    if tag == SMALL_TUPLE:
+        return [_term(stream) for _position in range(_number(stream, ">B"))]
+    if tag == EMPTY_LIST:
+        return []
+    raise ValueError("the tag {0} is unknown".format(tag))

@@ -1,0 +1,184 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The backup of a server that has lost data or disk space. Only the servers' APIs and the shell judge."""
+
+from __future__ import annotations
+
+import json
+from contextlib import closing
+
+import engines
+import pytest
+from influxdb2_fleet import NODE, Fleet2, needs_real_servers, target
+from test_cloudant_db import Cluster, package
+from test_couchdb_lockout import needs
+from test_restore import ACCEPTED, RESTORE, back_up, causes, column, result
+from test_restore_hosts import give_disk
+
+from dbfleet_lab.clients import influxdb2_api
+from dbfleet_lab.datasets import influxdb2_fixture
+from dbfleet_lab.shell import wait_until
+
+pytestmark = pytest.mark.vendor
+
+DIRECTORY = "/var/backups"
+DATA = "/var/lib/influxdb"
+LINES = [f"m v=1 {number * 3600 * 10**9}" for number in range(500)]
+
+
+def fill(one):
+    with closing(one.client()) as client:
+        client.query("CREATE DATABASE d")
+        client.write("d", "autogen", LINES)
+
+
+def points(one):
+    with closing(one.client()) as client:
+        client.wait(60)
+        series = client.query("SELECT count(v) FROM m", db="d")
+    return series[0]["values"][0][1] if series else 0
+
+
+def influxdb(fleet, version="1.12.4"):
+    one = fleet("--version", version, "--data", "none", kind=Fleet2, fleet_backup_dir=DIRECTORY)
+    fill(one)
+    return one
+
+
+def manifest(one, name, node=NODE):
+    return json.loads(one.sh(node, f"cat {DIRECTORY}/{node}/{name}/manifest.json"))
+
+
+def back_up_damaged(one, cause, node=NODE):
+    """Require a failed run and a finished backup that both name the cause, and return the backup's name."""
+    run = one.run(playbook="backup")
+    report = result(run, "backup")
+    assert (run.code, report["nodes"][0]["status"]) == (2, "failed"), run.text
+    assert cause in report["nodes"][0]["reason"]
+    assert "data-damaged" in run.offered("fleet_accept")
+    assert cause in manifest(one, report["run"], node)["proof"]["damage"][0]["message"]
+    one.sh(node, f"cd {DIRECTORY}/{node}/{report['run']} && sha256sum --quiet -c SHA256SUMS")
+    return report["run"]
+
+
+def restore_default(one, expected):
+    run = one.run(**ACCEPTED)
+    assert (run.code, column(run, "backup")) == (0, [expected]), run.text
+
+
+@needs_real_servers
+def test_a_restore_passes_over_the_backup_without_metadata(fleet):
+    one = influxdb(fleet)
+    whole = back_up(one)
+    one.restart(f"rm {DATA}/meta/meta.db")
+    damaged = back_up_damaged(one, "meta.db was lost")
+
+    blocked = one.run(**RESTORE)
+    assert causes(blocked) == ["restore-replaces"]
+    assert any(damaged in found["message"] for found in column(blocked, "findings")[0])
+    assert causes(one.run(**ACCEPTED, fleet_backup_name=damaged)) == ["data-damaged"]
+    restore_default(one, whole)
+    assert points(one) == len(LINES)
+    back_up(one)
+
+
+@needs_real_servers
+def test_a_damaged_tsm_file_fails_the_backup_until_it_is_accepted(fleet):
+    one = influxdb(fleet)
+    one.sh(NODE, "influxd backup -portable /tmp/flushed")
+    file = one.sh(NODE, f"ls {DATA}/data/d/autogen/*/*.tsm | head -1")
+    one.sh(NODE, f"printf flipped | dd of={file} bs=1 seek=12 conv=notrunc")
+    back_up_damaged(one, file)
+    one.sh(NODE, "systemctl stop influxdb")
+    back_up_damaged(one, file)
+    one.restart(f": > {file}")
+    assert points(one) < len(LINES)
+    back_up_damaged(one, file)
+
+    accepted = one.run(playbook="backup", fleet_accept="data-damaged")
+    assert accepted.code == 0, accepted.text
+    assert manifest(one, result(accepted, "backup")["run"])["proof"]["damage"]
+
+
+@needs_real_servers
+def test_an_upgrade_stops_after_the_backup_of_a_server_that_has_set_a_file_aside(fleet):
+    one = influxdb(fleet, "1.8.10")
+    one.sh(NODE, "influxd backup -portable /tmp/flushed")
+    one.restart(f": > $(ls {DATA}/data/d/autogen/*/*.tsm | head -1)")
+    upgrade = {"playbook": "influxdb", **target("1.12.4", "influxdb_1.12.4_amd64.deb")}
+    refused = one.run(**upgrade)
+    assert (refused.is_stopped_by("data-damaged"), one.version(NODE)) == (True, "1.8.10"), refused.text
+    assert manifest(one, refused.report["run"]["id"])["proof"]["damage"]
+
+    run = one.run(**upgrade, fleet_accept="data-damaged")
+    assert (run.code, one.version(NODE)) == (0, "1.12.4"), run.text
+    assert ".tsm.bad" in run.message("data-damaged")
+
+
+@needs_real_servers
+def test_a_disk_with_the_data_and_the_state_directory_is_nearly_full(fleet):
+    one = influxdb(fleet)
+    one.sh(NODE, "systemctl stop influxdb")
+    give_disk(one, NODE, DATA, "1g")
+    one.sh(NODE, "mkdir -p -m 700 /var/lib/dbfleet; systemctl start influxdb")
+    give_disk(one, NODE, "/var/lib/dbfleet", "20m")
+    assert points(one) == len(LINES)
+    one.sh(NODE, f"fallocate -l $(($(df --output=avail -B1 {DATA} | tail -1) - (47 << 20))) {DATA}/ballast")
+
+    name = back_up(one)
+    proof = manifest(one, name)["proof"]
+    assert (proof["method"], "disk space" in proof["detail"], proof["damage"]) == ("read", True, [])
+    assert one.sh(NODE, f"ls -A {DIRECTORY}/{NODE}") == name
+
+    one.sh(NODE, f"systemctl stop influxdb; rm -r {DATA}/*")
+    assert one.run(**ACCEPTED, fleet_state_dir="/var/lib/roomy").code == 0
+    assert points(one) == len(LINES)
+
+
+@needs_real_servers
+def test_influxdb_2_has_lost_its_bolt_file_and_so_its_tokens(fleet):
+    one = fleet("--product", "influxdb2", "--version", "2.7.12", kind=Fleet2, fleet_backup_dir=DIRECTORY)
+    with closing(one.client()) as client:
+        org = influxdb2_api.call(client, "GET", "orgs", org=influxdb2_fixture.ORG)["orgs"][0]["id"]
+        influxdb2_api.create_policy(client, org, "d", "autogen")
+        client.write("d", "autogen", LINES)
+    whole = back_up(one)
+    one.sh(NODE, f"rm {DATA}/influxd.bolt")
+    back_up_damaged(one, "influxd.bolt does not exist")
+    one.restart("true")
+    back_up_damaged(one, "influxd.bolt was lost")
+    restore_default(one, whole)
+    assert points(one) == len(LINES)
+
+
+@needs("3.5.2")
+def test_couchdb_has_replaced_a_lost_shard_with_an_empty_one(fleet):
+    options = ("--product", "couchdb", "--version", "3.5.2", "--nodes", "1", "--balancers", "0")
+    one = fleet(*options, kind=Cluster, fleet_backup_dir=DIRECTORY, fleet_rollback_package=package("3.5.2"))
+    couch = one.couch("db1")
+    couch.put("stock")
+    couch.post("stock", "_bulk_docs", body={"docs": [{"_id": str(number)} for number in range(100)]})
+    whole = back_up(one)
+    shard = "$(ls /opt/couchdb/data/shards/*/stock.*.couch | head -1)"
+    one.sh("db1", f"systemctl stop couchdb; rm {shard}; systemctl start couchdb")
+    wait_until("it responds", lambda: one.sh("db1", "curl -s localhost:5984 || true"))
+    assert couch.get("stock")["doc_count"] < 100
+    back_up_damaged(one, "were created again", "db1")
+    restore_default(one, whole)
+    assert couch.get("stock")["doc_count"] == 100
+
+
+@engines.needs_engines
+def test_a_container_with_a_full_state_directory_and_then_without_its_users(fleet):
+    one = engines.influxdb(fleet, "1.8.10", "1.12.4", engines.compose, bind=True)
+    one.variables["fleet_backup_dir"] = DIRECTORY
+    one.sh(NODE, "mkdir -p -m 700 /var/lib/dbfleet; mount -t tmpfs -o size=20m,mode=700 disk /var/lib/dbfleet")
+    whole = back_up(one)
+    one.sh(NODE, "umount /var/lib/dbfleet")
+    one.sh(NODE, "docker stop influxdb; rm /srv/influxdb/data/meta/meta.db; docker start influxdb")
+    one.client().wait(60)
+    back_up_damaged(one, "meta.db was lost")
+    restore_default(one, whole)
+    one.require("1.8.10")
