@@ -17,6 +17,8 @@ class ActionModule(ProgressAction):
 
     def describe(self, progress: Result) -> str:
         """Return the job's cumulative document count, and its state unless it is running."""
+        if "requests" in progress:  # around a restore, which concerns many jobs
+            return f"{progress['requests']:,} requests sent"
         state = progress["state"] or "running"
         text = f"{progress['docs_read']:,} documents read"
         if state != "running":

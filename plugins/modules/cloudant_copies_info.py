@@ -32,6 +32,9 @@ options:
     type: bool
     default: false
     version_added: 0.5.0
+  database_dir:
+    description: Return only RV(sequences), from the files in this data directory of a backup. No request is sent.
+    type: path
 notes:
   - Makes three requests for each copy and about eight for the node, one after the other.
   - A request that times out is repeated for 90 seconds, as long as the node responds to C(/_up).
@@ -52,7 +55,7 @@ EXAMPLES = r"""
 RETURN = r"""
 copies:
   description: The recording.
-  returned: success
+  returned: unless O(database_dir) is given
   type: dict
   contains:
     host:
@@ -107,6 +110,10 @@ copies:
           description: The replicated source sequence for each pair with another replica.
           type: list
           elements: dict
+sequences:
+  description: The update sequence of each shard file, by shard name.
+  returned: if O(database_dir) is given
+  type: dict
 reason:
   description: V(name) for an unknown Erlang name, V(credentials), V(tls), V(unreachable) or V(server).
   returned: failure

@@ -39,11 +39,14 @@ options:
         documents whose ids are too long for the replicator, and resolves the conflict in C(_users/_design/_auth).
       - V(absent) removes the module's own job and any exemption that a killed call left, and compacts C(_replicator).
         Data and checkpoints stay.
+      - V(restarted), since 0.7.0, makes the jobs of O(target) that replicate with a restored O(source) start from the beginning,
+        whoever owns them, and waits until they have caught up. O(databases) are then shell patterns, and O(source) is not contacted.
     type: str
     choices:
       - present
       - completed
       - absent
+      - restarted
     default: present
   continuous:
     description: Whether the job keeps running until it is removed.
@@ -57,7 +60,7 @@ options:
     type: str
   limit:
     description: With O(state=completed), seconds without progress before the task fails; a quarter of that for a crashing job.
-      The job stays.
+      The job stays. With O(state=restarted), the longest wait.
     type: int
     default: 600
   parallel:
@@ -71,10 +74,26 @@ options:
     elements: str
     default: []
   former_sources:
-    description: With O(state=absent), earlier base URLs of O(source) whose jobs are removed too.
+    description: With O(state=absent), earlier base URLs of O(source) whose jobs are removed too. With O(state=restarted), its other
+      base URLs.
     type: list
     elements: str
     default: []
+  restart_id:
+    description: Required with O(state=restarted). It is written to each job as the header C(X-Dbfleet-Restore), which gives the job
+      new checkpoints. A job that has this value is not restarted again.
+    type: str
+    version_added: 0.7.0
+  job_ids:
+    description: With O(state=restarted), the first eight characters of the ids of further jobs, which reach O(source) at any address.
+    type: list
+    elements: str
+    default: []
+    version_added: 0.7.0
+  restore:
+    description: Internal. A request of the playbook C(restore) or C(backup) about the replications of O(target), in place of O(state).
+    type: dict
+    version_added: 0.7.0
 seealso:
   - module: dbfleet.upgrade.couchdb_compare
   - module: dbfleet.upgrade.couchdb_metadata
@@ -184,6 +203,23 @@ changes_pending:
   description: Documents changed in the source since the job's last sequence. Null if unknown, as for CouchDB 1 with pending changes.
   returned: success
   type: int
+jobs:
+  description: The C(name), C(source) and C(target) of each matching job, in place of the results above.
+  returned: with O(state=restarted)
+  type: list
+  elements: dict
+  version_added: 0.7.0
+other_servers:
+  description: The base URLs in the jobs that did not match.
+  returned: with O(state=restarted)
+  type: list
+  elements: str
+  version_added: 0.7.0
+restore:
+  description: Internal. The response to O(restore).
+  returned: with O(restore)
+  type: dict
+  version_added: 0.7.0
 reason:
   description: V(system) for a cluster-local database, V(properties) if only one side is partitioned, V(job) for a stalled job,
     or a value from the notes.
@@ -194,6 +230,7 @@ reason:
 from ..module_utils._couchdb.api.client import connect
 from ..module_utils._couchdb.api.pair import silent
 from ..module_utils._couchdb.migrate.replication import SPEC, replicate
+from ..module_utils._couchdb.peers import call as peers
 from ..module_utils._errors import run_module
 
 try:
@@ -206,6 +243,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def execute(params, check_mode, report=silent):
     # type: (Dict[str, Any], bool, Report) -> Dict[str, Any]
+    if peers.is_requested(params):
+        return peers.execute(connect(params["target"]), params, check_mode, report)
     return replicate(params, connect, check_mode, report=report)
 
 

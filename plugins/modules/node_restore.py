@@ -177,6 +177,10 @@ notes:
   returned: unless O(state=absent)
   type: list
   elements: str
+stopped_at:
+  description: The Unix time at which this restore stopped the server, or null.
+  returned: success
+  type: float
 downtime:
   description: Seconds from the stop to the first response, or V(null) if the server was already down.
   returned: unless O(state=absent)

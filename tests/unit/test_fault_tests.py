@@ -21,6 +21,7 @@ ROOT = Path(__file__).resolve().parents[2]
 FAULTS = ROOT / "tests" / "faults"
 
 CONSOLE_IS_THE_SUBJECT = {
+    "test_restored_peers.py::Sites",
     "test_interruptions.py::require_headline",
     "runs.py",
     "test_canceled_cluster.py::test_the_printed_command_returns_the_member_from_a_new_container",

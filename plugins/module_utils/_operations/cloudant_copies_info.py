@@ -10,7 +10,9 @@ __metaclass__ = type
 
 import time
 
+from .._backup.job import bounded
 from .._couchdb.api.client import connect_locally
+from .._couchdb.backup.shard_headers import sequences
 from .._couchdb.node.copies import ARGUMENTS, record
 from .._couchdb.node.stalled_logins import PatientClient
 from .._host.job import monotonic
@@ -20,10 +22,14 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
+SPEC = {"argument_spec": dict(ARGUMENTS, database_dir={"type": "path"})}  # type: Dict[str, Any]
+READ_SECONDS = 600
 
 
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    directory = params.get("database_dir")
+    if directory:
+        return bounded(lambda: {"changed": False, "sequences": sequences(directory)}, directory, READ_SECONDS)
     client = PatientClient(connect_locally(params), monotonic, time.sleep)
     return {"changed": False, "copies": record(client, params)}

@@ -251,6 +251,7 @@ def _describe(backup, record, host):
         aside=own.get("aside", []),
         notes=own.get("notes", []),
         downtime=own.get("downtime"),
+        stopped_at=own.get("stopped_at"),
         bytes=manifest["allocated_bytes"],
         seconds=0.0,
     )

@@ -17,6 +17,17 @@ class ServerPackage(TypedDict):
     version: str
 
 
+class Replications(TypedDict):
+    """See module_utils/_couchdb/peers/survey.py."""
+
+    jobs: list[dict[str, str]]
+    job_count: int
+    own_ids: list[str]
+    peer_ids: list[str]
+    databases: dict[str, list[str]]
+    unchecked: int
+
+
 class BackupServer(TypedDict, total=False):
     """What a restore needs when nothing can be detected. It is stored in the manifest, and has no secrets."""
 
@@ -29,6 +40,7 @@ class BackupServer(TypedDict, total=False):
     node: str  # the Erlang name of CouchDB
     etc_dir: str  # its configuration directory
     has_search: bool  # it uses Clouseau or Nouveau
+    replications: Replications  # of CouchDB, on the first member, since 0.7.0
 
     # Set by _node/full_backup.py, unless the product has:
     role: str

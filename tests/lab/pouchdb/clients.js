@@ -2,7 +2,8 @@
 // SPDX-License-Identifier: GPL-3.0-or-later
 
 // Applications that sync with CouchDB. The argument is a JSON list of {name, password, url, interval}.
-// The input lines "write" and "rest" start and end their writes. Each is answered with a line of their states.
+// The input lines "write" and "rest" start and end their writes. "restart" rests, and restarts their syncs.
+// Each is answered with a line of their states.
 const readline = require("readline");
 const PouchDB = require("pouchdb-core")
   .plugin(require("pouchdb-adapter-http"))
@@ -25,9 +26,12 @@ function start({ name, password, url, interval }) {
   }
 
   const remote = new PouchDB(url, { auth: { username: name, password }, fetch: watchedFetch });
-  // The default pause grows to ten minutes, and would skip most of a change.
-  const sync = local.sync(remote, { live: true, retry: true, back_off_function: () => 1000 });
-  sync.on("error", (error) => (state.ended = String(error.status || error)));
+  function startSync() {
+    // The default pause grows to ten minutes, and would skip most of a change.
+    const started = local.sync(remote, { live: true, retry: true, back_off_function: () => 1000 });
+    return started.on("error", (error) => (state.ended = String(error.status || error)));
+  }
+  let sync = startSync();
 
   setInterval(() => {
     if (isWriting) {
@@ -37,7 +41,11 @@ function start({ name, password, url, interval }) {
     }
   }, interval);
 
-  return async () => {
+  return async (line) => {
+    if (line === "restart") {
+      sync.cancel();
+      sync = startSync();
+    }
     const { rows } = await local.allDocs();
     return [name, { ...state, stored: rows.map((row) => row.id) }];
   };
@@ -51,6 +59,6 @@ const input = readline.createInterface({ input: process.stdin });
 input.on("close", () => process.exit());
 input.on("line", async (line) => {
   isWriting = line === "write";
-  const states = await Promise.all(reporters.map((report) => report()));
+  const states = await Promise.all(reporters.map((report) => report(line)));
   console.log(JSON.stringify(Object.fromEntries(states)));
 });

@@ -51,13 +51,17 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 SPEC = pair.spec(
     parallel=25,
-    state={"type": "str", "choices": ["present", "completed", "absent"], "default": "present"},
+    state={"type": "str", "choices": ["present", "completed", "absent", "restarted"], "default": "present"},
     continuous={"type": "bool", "default": False},
     since_seq={"type": "str"},
     limit={"type": "int", "default": 600},
     in_use={"type": "list", "elements": "str", "default": []},
     former_sources={"type": "list", "elements": "str", "default": []},
+    restart_id={"type": "str"},
+    job_ids={"type": "list", "elements": "str", "default": []},
+    restore={"type": "dict"},
 )
+SPEC["required_if"] = [("state", "restarted", ["restart_id"])]
 
 
 REMEDIES = (

@@ -10,7 +10,7 @@ In a remedy or a step, each line after the first is a command.
 from __future__ import annotations
 
 from ..._records import Finding
-from . import outlook
+from . import couchdb_peers, outlook
 from .scope import Restore
 
 
@@ -18,7 +18,7 @@ def expected(node: Restore) -> list[Finding]:
     """Return a blocker for each consequence. This changes nothing."""
     findings: list[Finding] = []
     findings += outlook.expected(node)
-
+    findings += couchdb_peers.expected(node)
     return findings
 
 
@@ -34,5 +34,5 @@ def follow_up(node: Restore) -> list[str]:
             "Search indexes outside the data directories still have the newer data:"
             " stop Clouseau or Nouveau, clear its index directory, and start it to rebuild them."
         )
-
+    steps += couchdb_peers.follow_up(node)
     return steps

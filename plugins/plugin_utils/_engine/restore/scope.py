@@ -14,6 +14,7 @@ from ....module_utils._product_names import product_of
 from ..._node.fleet import Fleet
 from ..._products.influxdb_enterprise.steps import cluster_restore
 from ..._records import Facts, Result
+from ..._records.full_backup import Replications
 from ..._report.formatting import names
 from ..._steps.scope import Fact
 
@@ -21,6 +22,7 @@ FOUND = "__restore_found"
 RESULT = "__restore_result"
 CAUSE = "__restore_cause"
 NEXT_STEPS = "__restore_next_steps"
+SEQUENCES = "__restore_sequences"
 
 
 class Restore(Fleet):
@@ -34,6 +36,11 @@ class Restore(Fleet):
     has_stale_lock = Fact(False, "__restore_has_stale_lock")
     requested_product = Fact("", "__restore_product")  # without one, the backups decide
     turns = Fact[list[str]]([], "__restore_turns")  # its cluster's first member, "" for a single node, or none
+
+    # Of CouchDB. The large ones are JSON, because Ansible renders every item of a fact.
+    sequences = Fact("", SEQUENCES)  # those of the backup's shards
+    replications = Fact[list[Replications]]([], "__restore_replications")  # of the replaced server, if it has responded
+    deletions = Fact("", "__restore_deletions")  # what that has deleted since the backup
 
     @property
     def server(self) -> Facts:

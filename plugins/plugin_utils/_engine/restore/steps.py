@@ -27,7 +27,7 @@ from .. import utility
 from ..results import marked_findings
 from ..steps.locks import lost_lock
 from ..steps.selection import require_own_lock
-from . import choice, consequences, undo, wording
+from . import choice, consequences, couchdb_peers, undo, wording
 from .scope import CAUSE, FOUND, NEXT_STEPS, RESULT, Restore
 
 
@@ -60,6 +60,7 @@ def choose(node: Restore) -> None:
         if name != node.found["name"]:
             node.inspect(name)
     node.check()
+    couchdb_peers.read_sequences(node)
     node.steps += ["checked"]
 
 
@@ -141,6 +142,7 @@ def prepare(node: Restore) -> None:
         _set_outcome(node, "planned", f"{subject} would {verb}")
     else:
         node.reach("prepared", again=choice.has_other_data(cluster))
+        couchdb_peers.list_deletions(node)
         node.turns = [node.members[0] if len(cluster) > 1 else ""]
 
 

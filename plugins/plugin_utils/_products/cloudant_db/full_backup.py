@@ -6,9 +6,12 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
+
 from ....module_utils._errors import FleetError, error_in, name_list
 from ....module_utils._text import plural
 from ..._records.full_backup import BackupContents, BackupProof, CopiedBackup
+from . import replications
 from .configuration import reachable_address, ready_probe
 from .detection import PORT, DbNode
 from .scope import CloudantDb
@@ -26,7 +29,7 @@ def contents(db: CloudantDb) -> BackupContents:
     version = db.node["running"]
     found = db.host.call("cloudant_config_info", etc_dir=db.etc_dir, version=version, locate=True)["locations"]
     address = {"host": reachable_address(found["bind_address"]), "port": found["port"] or PORT}
-    return {
+    described: BackupContents = {
         "product": "couchdb",
         "version": version,
         "data": found["data"],
@@ -42,6 +45,12 @@ def contents(db: CloudantDb) -> BackupContents:
             "has_search": any(feature in SEARCH_FEATURES for feature in server.get("features", ())),
         },
     }
+    # Once for the cluster, and not yet for the survey of the backup's size. The files matter more than the record.
+    if db.host.name == members[0] and db.fleet.backup_survey:
+        with suppress(FleetError):
+            connection = {"host": db.endpoint["host"], **db.api_options}
+            described["server"]["replications"] = replications.survey(db.api_client, connection)
+    return described
 
 
 def _members(node: DbNode) -> list[str]:

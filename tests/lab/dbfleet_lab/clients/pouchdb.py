@@ -19,7 +19,7 @@ from dbfleet_lab.shell import run
 SOURCES = LAB_DIR / "pouchdb"
 
 Command = Callable[[str], dict[str, Any]]
-"""Sends "write" or "rest", and returns by client: written, stored, refusals, and why its sync has ended."""
+"""Sends "write", "rest" or "restart", and returns by client: written, stored, refusals, and why its sync has ended."""
 
 
 def _install() -> Path:

@@ -13,6 +13,7 @@ from ...._node.fleet import Fleet
 from ...._node.gates import require_readable_peers
 from ...._node.inventory import members
 from ...._records import Facts
+from ...._steps.host import Host
 from ..detection import PORT
 
 CONNECT_SECONDS = 90
@@ -54,11 +55,19 @@ def wait_for(fleet: Fleet, server: Facts, expected: Sequence[str]) -> list[str]:
 
 
 def _query(fleet: Fleet, server: Facts, gather: list[str]) -> Facts:
+    return api_client(fleet).call("cloudant_node_info", gather=gather, **connection(fleet, server))
+
+
+def api_client(fleet: Fleet) -> Host:
+    return fleet.host.via(fleet.variables.get("cloudant_db_delegate", "localhost"))
+
+
+def connection(fleet: Fleet, server: Facts) -> Facts:
+    """Return the connection options of a module that api_client() runs."""
     variables = fleet.variables
     options = {option: variables[name] for option, name in _OPTIONS.items() if variables.get(name, "") != ""}
     port = variables.get("cloudant_db_port", PORT)
     published_ports = server["container"].get("ports", {})
     options["port"] = published_ports.get(str(port), port)
     options["host"] = variables.get("cloudant_db_host") or fleet.host.address
-    client = fleet.host.via(variables.get("cloudant_db_delegate", "localhost"))
-    return client.call("cloudant_node_info", gather=gather, **options)
+    return options

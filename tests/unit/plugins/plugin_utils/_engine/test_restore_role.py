@@ -24,6 +24,7 @@ STATES = ["", "prepared", "stopped", "replaced", "started"]
 BEFORE = (steps.list_backups, steps.choose, steps.approve, steps.prepare)
 CHANGE = (steps.stop, steps.replace, steps.start, steps.verify)
 INCOMPLETE = "cluster-incomplete"
+NO_REPLICATIONS = {"jobs": [], "job_count": 0, "own_ids": [], "peer_ids": [], "databases": {}, "unchecked": 0}
 
 
 class KilledError(Exception):
@@ -51,6 +52,7 @@ class Cluster:
         running = self.running.get(host, not unfinished)
         package = {"version": "3.2.2-1"}
         server = {"role": "cloudant_db", "members": HOSTS, "node": host, "container": {}, "package": package}
+        server["replications"] = NO_REPLICATIONS
         server["has_search"] = host == "c"
         current = {"running": running, "version": "3.3.1", "served_version": "", "paths": ["/data"]}
         manifest = {"version": "3.2.2", "began": 86400 + HOSTS.index(host), "configuration": [], "server": server}
@@ -61,6 +63,7 @@ class Cluster:
             "damaged": self.damaged.get(host, {}),
             "current": {**current, "has_rollback": host == "c"},
             "unfinished": unfinished,
+            "stopped_at": 9.0,
             "aside": ["/data.dbfleet-newer-1"] if state == "started" else [],
             "restored": state == "started" and self.restoring[host] == name,
         }
@@ -86,7 +89,7 @@ class Cluster:
             assert not {"", "prepared"} & set(self.states.values())
         if (host, state) == self.kill:
             raise KilledError
-        return {"changed": True}
+        return {"changed": True, "stopped_at": 9.0}
 
     def run(self, selected=None, inventory=None, check_mode=False, **settings):
         """Return each selected node's cause of failure, or else its status."""
@@ -108,6 +111,7 @@ class Cluster:
 
     def run_step(self, step, name, seen, check_mode):
         results = {"node_restore": self.node_restore, "node_lock": {}, "cloudant_node_info": self.response}
+        results["couchdb_replication"] = {"restore": {"changed": False, "survey": NO_REPLICATIONS}}
         variables = {**self.variables, **seen[name], "hostvars": seen}
         host = Host(variables, lambda value: value, Modules(results), check_mode)
         try:

@@ -1,0 +1,194 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Brings a restored server in step with its replication peers, as far as its own API can.
+
+1. If the restored documents are to stay, their deletions are overruled (deletions.py).
+2. If PouchDB replicates with it, the server gets a new uuid. That is a part of the id of PouchDB's checkpoints, so
+   each sync starts from the beginning at its next start, whatever it writes until then.
+3. The server's own jobs start from the beginning (jobs.py).
+4. The checkpoints of other CouchDB jobs are reset. Those that are running need at_peer.py too.
+
+No step depends on being faster than a replication, or leaves anything to undo. Each can be repeated.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import hashlib
+
+from ansible.module_utils.common.text.converters import to_bytes
+
+from ..._errors import FleetError
+from . import checkpoints, deletions, jobs, since, survey
+
+try:
+    from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
+
+    from ..api.client import Client  # noqa: F401
+
+    Json = Dict[str, Any]
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+RESTORED = "restored"
+MARK_LENGTH = 16
+EXAMPLES = 5
+
+
+def mark_of(restored_at):
+    # type: (float) -> str
+    """Return the identity of a restore. A second restore of the same backup has another."""
+    return hashlib.sha256(to_bytes("{0:.3f}".format(restored_at))).hexdigest()[:MARK_LENGTH]
+
+
+class Resync(object):
+    """request: keep, restored_at, known (a record of survey.py), sequences, and deleted (see deletions.listed).
+
+    pulse() is called between requests.
+    """
+
+    def __init__(self, client, request, pulse):
+        # type: (Client, Json, Callable[[], Any]) -> None
+        self._client = client
+        self._request = request
+        self._pulse = pulse
+        self._mark = mark_of(request["restored_at"])
+        self._keepers = {}  # type: Dict[str, deletions.Keeper]
+
+        all_databases = client.all_dbs()
+        self._databases = survey.replicable(all_databases)
+        own_jobs = jobs.read(client, all_databases)
+        self._jobs = [job for job in own_jobs if not job.is_internal]
+        self._checkpoints = {}  # type: Dict[str, List[checkpoints.Checkpoint]]
+        for database in self._databases:
+            pulse()
+            self._checkpoints[database] = checkpoints.read(client, database)
+        self._survey = survey.summary(own_jobs, self._checkpoints, self._databases, request["known"]["own_ids"])
+        # Jobs with the mark have begun after the restore, and internal ones are in step.
+        self._sound_ids = {job.id for job in own_jobs if job.is_internal or job.has_mark(self._mark)}
+
+    def predict(self):
+        # type: () -> Json
+        """Return whether any replication is still out of step."""
+        has_stale_checkpoints = any(self._stale(database) for database in self._databases)
+        is_due = self._jobs_to_restart() or has_stale_checkpoints or self._new_uuids()
+        return {"changed": bool(is_due), "survey": self._survey}
+
+    def run(self, new_pause):
+        # type: (Callable[[], Callable[[], bool]]) -> Json
+        """Do all that is due. new_pause() starts the limited wait for the jobs."""
+        is_due = self.predict()["changed"]
+        keeps_restored = self._request["keep"] == RESTORED
+        if keeps_restored:
+            self._keep_documents()
+        uuid_error = self._change_uuids()
+        due_jobs = self._jobs_to_restart()
+        for job in due_jobs:
+            self._pulse()
+            job.restart(self._client, self._mark)
+        self._reset_checkpoints()
+
+        pause = new_pause()
+
+        def revive_and_pause():
+            # type: () -> bool
+            # At once, because a mass deletion soon causes a compaction.
+            self._revive()
+            return pause()
+
+        job_problems = jobs.wait(self._client, self._jobs, keeps_restored, revive_and_pause)
+        self._revive()
+        kept = sum(len(keeper.kept) for keeper in self._keepers.values())
+        return {
+            "changed": is_due or kept > 0,
+            "survey": self._survey,
+            "is_repeat": not is_due,
+            "kept": kept,
+            "restarted": len(due_jobs),
+            "rejected": self._sample(lambda keeper: sorted(keeper.rejected)),
+            "lost": self._sample(lambda keeper: keeper.lost()),
+            "job_problems": job_problems,
+            "uuid_error": uuid_error,
+        }
+
+    def _replicated(self):
+        # type: () -> Dict[str, Set[str]]
+        """Return the kinds of replication by database, from now and from before the restore."""
+        kinds = {}
+        for database in self._databases:
+            records = (self._survey, self._request["known"])
+            found = {kind for record in records for kind in record["databases"].get(database, ())}
+            if found:
+                kinds[database] = found
+        return kinds
+
+    def _keep_documents(self):
+        # type: () -> None
+        replicas = since.replicas_by_database(self._request["sequences"])
+        for database in sorted(self._replicated()):
+            self._pulse()
+            keeper = deletions.Keeper(self._client, database, replicas.get(database, []), self._mark)
+            self._keepers[database] = keeper
+            keeper.revive()
+            keeper.forestall(self._request["deleted"].get(database, {}))
+
+    def _revive(self):
+        # type: () -> None
+        for keeper in self._keepers.values():
+            self._pulse()
+            keeper.revive()
+
+    def _sample(self, documents_of):
+        # type: (Callable[[deletions.Keeper], List[str]]) -> Json
+        """Return the number of some documents in all databases, and the first ones as DATABASE/ID."""
+        paths = []  # type: List[str]
+        for database in sorted(self._keepers):
+            paths += [u"{0}/{1}".format(database, name) for name in documents_of(self._keepers[database])]
+        return {"count": len(paths), "first": paths[:EXAMPLES]}
+
+    def _new_uuids(self):
+        # type: () -> Dict[str, str]
+        """Return the uuid that each member is yet to get. Members that shared one still do."""
+        if not any(checkpoints.POUCHDB in kinds for kinds in self._replicated().values()):
+            return {}
+        due = {}
+        for node in self._client.membership()["cluster_nodes"]:
+            uuid = self._client.config(node, "couchdb", "uuid") or ""
+            if not uuid.endswith(self._mark):
+                due[node] = uuid[:MARK_LENGTH] + self._mark
+        return due
+
+    def _change_uuids(self):
+        # type: () -> str
+        """Return the error if a member cannot save its configuration, or ""."""
+        for node, uuid in sorted(self._new_uuids().items()):
+            try:
+                self._client.set_config(node, "couchdb", "uuid", uuid)
+            except FleetError as error:
+                if error.facts["reason"] != "server":
+                    raise
+                return error.problem
+        return ""
+
+    def _jobs_to_restart(self):
+        # type: () -> List[jobs.Job]
+        return [job for job in self._jobs if not job.has_mark(self._mark)]
+
+    def _stale(self, database):
+        # type: (str) -> List[checkpoints.Checkpoint]
+        found = [one for one in self._checkpoints[database] if one.id not in self._sound_ids]
+        return [one for one in found if checkpoints.is_stale(one, self._request["restored_at"])]
+
+    def _reset_checkpoints(self):
+        # type: () -> None
+        """Reset the peers' checkpoints. Those of the replaced jobs are deleted, or they would pass for a peer's."""
+        own_ids = set(self._survey["own_ids"])
+        for database in self._databases:
+            stale = self._stale(database)
+            own = [one for one in stale if one.id[: jobs.SHORT_ID] in own_ids]
+            foreign = [one for one in stale if one.id[: jobs.SHORT_ID] not in own_ids]
+            checkpoints.replace(self._client, database, own, {"_deleted": True})
+            checkpoints.replace(self._client, database, foreign, checkpoints.RESET)
