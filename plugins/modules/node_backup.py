@@ -64,6 +64,11 @@ options:
     type: list
     elements: path
     default: []
+  installation:
+    description:
+      - InfluxDB's C(program), C(config), C(service) and C(environment_files), with which its settings are read.
+      - The small files that a server's settings name are added to O(supporting).
+    type: dict
   package:
     description: The package, archive or image of O(version), and then any files that belong to it.
     type: list
@@ -130,6 +135,11 @@ proof:
   description: How it was verified, and the findings of any C(damage). For InfluxDB, incomplete until it is finished.
   returned: once it is copied
   type: dict
+left_out:
+  description: The files that the server's settings name and the backup lacks, each with C(setting), C(path) and C(reason).
+  returned: once it is copied
+  type: list
+  elements: dict
 free_bytes:
   description: The space that is available in O(directory).
   returned: in check mode
@@ -167,10 +177,11 @@ from ..module_utils._backup import listing, location, writing
 from ..module_utils._backup.contents import Contents, Size, measure
 from ..module_utils._backup.job import Job, bounded, patience_for
 from ..module_utils._backup.meter import Meter
-from ..module_utils._couchdb.backup import live_copy, trial
+from ..module_utils._backup.named_files import with_named_files
+from ..module_utils._couchdb.backup import live_copy, locations, trial
 from ..module_utils._errors import run_module
 from ..module_utils._host.paths import os_path
-from ..module_utils._influxdb.backup import copying
+from ..module_utils._influxdb.backup import copying, named_files
 from ..module_utils._restore.losses import FIND_LOSSES
 from ..module_utils._runtime.current import runtime
 
@@ -190,6 +201,7 @@ ARGUMENTS = {
     "data": {"type": "dict"},
     "configuration": {"type": "list", "elements": "path", "default": []},
     "supporting": {"type": "list", "elements": "path", "default": []},
+    "installation": {"type": "dict"},
     "package": {"type": "list", "elements": "path", "default": []},
     "server": {"type": "dict", "default": {}},
     "proof": {"type": "dict", "default": {"method": "read"}},
@@ -209,6 +221,11 @@ COPY_DATA = {
     "couchdb": live_copy.copy_data,
 }  # type: Dict[str, Any]
 """Each product's function that copies its live data."""
+READ_SETTINGS = {
+    "influxdb": named_files.of_version_1,
+    "influxdb2": named_files.of_version_2,
+    "couchdb": locations.named_settings,
+}
 PROVE = {"couchdb": trial.prove}
 """The trials that follow the copy at once. InfluxDB's is a module of its own."""
 POLL_SECONDS = 8
@@ -233,6 +250,8 @@ def _check(options, image_bytes):
 def _copy(options, meter):
     # type: (Dict[str, Any], Meter) -> Dict[str, Any]
     product = options["product"]
+    if options["installation"] or "etc_dir" in options["server"]:
+        options = with_named_files(options, READ_SETTINGS[product])
     return writing.Backup(options).copy(COPY_DATA[product], meter, PROVE.get(product), FIND_LOSSES.get(product))
 
 

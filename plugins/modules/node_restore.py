@@ -189,6 +189,13 @@ bytes:
   description: The size of the backup.
   returned: unless O(state=absent)
   type: int
+files:
+  description:
+    - C(strays) has the first few of the C(stray_count) paths that others have added to the backup. They are not restored.
+    - C(expired) has the C(path) and C(time) of each certificate that the restored server would use although it has expired.
+    - C(missing) has the files that the settings name, and that neither the backup nor the node has.
+  returned: in check mode, unless the restore has begun
+  type: dict
 seconds:
   description: The duration of this work.
   returned: unless O(state=absent)

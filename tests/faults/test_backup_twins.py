@@ -19,7 +19,7 @@ from influxdb2_fleet import NODE, V1, needs_real_servers, start, target, verifie
 from test_cloudant_db import Cluster, package
 from test_couchdb_lockout import needs
 from test_couchdb_service import logs_in, sign_up
-from test_manual_rollbacks import blocks
+from test_restore_files import recipe
 
 from dbfleet_lab.clients import influxdb2_api
 from dbfleet_lab.clients.churn import CouchChurn, InfluxChurn
@@ -110,14 +110,16 @@ def test_influxdb(fleet, old, new):
 
 
 @needs_real_servers
-def test_a_restore_by_hand(fleet):
+@pytest.mark.parametrize(
+    "new", [target("1.12.4", "influxdb_1.12.4_amd64.deb"), target(NEW)], ids=["within_1", "conversion"]
+)
+def test_a_restore_by_hand(fleet, new):
     one = start(fleet, V1)
     churn = InfluxChurn(one.client())
     before = influx_metadata(one)
-    period = back_up_and_upgrade(one, churn, **target("1.12.4", "influxdb_1.12.4_amd64.deb"))
-    commands = "\n".join(blocks("backup.md", "Restoring by hand"))
+    period = back_up_and_upgrade(one, churn, **new)
 
-    one.sh(NODE, "set -e\n" + commands.replace("HOST/NAME", "*/*"))
+    one.sh(NODE, "set -e\n" + recipe("InfluxDB 1.x and 2.x"))
 
     one.client().wait(60)
     one.require(V1)

@@ -5,6 +5,7 @@
 """Full backups and restores of servers in containers. Only the servers' APIs, the engines and the shell judge."""
 
 import json
+import re
 from dataclasses import replace
 
 import engines
@@ -12,6 +13,7 @@ import pytest
 from engines import SECRET, compose, docker_run, podman_run, quadlet, unit
 from influxdb2_fleet import NODE
 from test_backup_twins import DIRECTORY, back_up_and_upgrade, influx_metadata, manifests
+from test_manual_rollbacks import blocks
 from test_restore import column
 
 from dbfleet_lab.clients.churn import CouchChurn, InfluxChurn
@@ -121,6 +123,33 @@ def test_nothing_is_left(fleet, version, define, mount):
     one.owner_acts()
     one.require(version)
     assert (influx_metadata(one), one.definitions()) == before
+
+
+def test_of_a_writable_mount_only_what_the_settings_name_returns(fleet):
+    one = fleet(*engines.HOSTS, kind=engines.InfluxHost)
+    one.new = engines.available("influxdb", NEW)
+    one.sh(NODE, "mkdir -p /srv/influxdb/site; cd /srv/influxdb/site; touch ca.pem other.db; install -d -o 1500 logs")
+    volumes = {"data": "/var/lib/influxdb", "/srv/influxdb/site": "/site"}
+    named = {"INFLUXDB_SUBSCRIBER_CA_CERTS": "/site/ca.pem", "INFLUXDB_HTTP_ACCESS_LOG_PATH": "/site/logs/access.log"}
+    one.deploy(NODE, engines.Server("influxdb", one.new, (8086,), volumes, named), compose)
+    query = "curl -sf --retry 30 --retry-delay 1 --retry-all-errors localhost:8086/query -d"
+    one.sh(NODE, f"{query} 'q=CREATE DATABASE earlier'")
+    back_up(one)
+
+    destroy(one, NODE)
+    restore(one)
+    assert "earlier" in one.sh(NODE, f"{query} 'q=SHOW DATABASES'")
+    assert one.sh(NODE, "cd /srv/influxdb/site; ls; find logs -type f -size +0").split() == [
+        "ca.pem",
+        "logs",
+        "logs/access.log",
+    ]
+
+    one.sh(NODE, f"{query} 'q=DROP DATABASE earlier'; docker stop influxdb")
+    [script] = blocks("restore_by_hand.md", "3. Put the files in place")
+    script = re.sub(r"(?m)^([ug]ids) = .*", r"\1 = {}", script)
+    one.sh(NODE, f"set -e; cd {DIRECTORY}/*/*/\n{script}\ndocker start influxdb")
+    assert "earlier" in one.sh(NODE, f"{query} 'q=SHOW DATABASES'")
 
 
 def test_a_crash_loop_and_a_killed_restore(fleet):

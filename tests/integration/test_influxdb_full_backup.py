@@ -24,8 +24,10 @@ from test_deleted_fields import FIRST, SECOND, answers, needs
 from trial import until
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.named_files import with_named_files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.writing import Backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.backup.copying import copy_data
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.backup.named_files import of_version_1
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.snapshot import mirror
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import backup_worker, control
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.server_factory import options_of
@@ -296,3 +298,40 @@ def test_a_mount_that_hangs_ends_the_trial(node, monkeypatch):
     monkeypatch.setattr(backup_worker, "STALL_SECONDS", 1)
     monkeypatch.setattr(backup_worker, "extract", lambda *_args, **_options: threading.Event().wait())
     assert "could not be read" in node.try_out(node.back_up())["problem"]
+
+
+@pytest.mark.parametrize("has_ca", [True, False])
+def test_the_files_that_the_settings_name(node, tmp_path, has_ca):
+    """Without its CA file, influxd cannot even print its settings."""
+    for name in ("types.db", "unused", "ca.pem" if has_ca else "other"):
+        (tmp_path / name).touch()
+    config = tmp_path / "influxdb.conf"
+    config.write_text(f"""
+[subscriber]
+ca-certs = "{tmp_path}/ca.pem"  # of the subscribers
+[[collectd]]
+enabled = true
+typesdb = '{tmp_path}/types.db'
+auth-file = "{tmp_path}/unused"
+[[opentsdb]]
+enabled = false
+tls-enabled = true
+certificate = "{tmp_path}/unused"
+[meta]
+dir = "{node.parts["meta"]}"
+[data]
+dir = "{node.parts["data"]}"
+wal-dir = "{node.parts["wal"]}"
+""")
+    installation = {"program": str(node.server.binary), "config": str(config), "service": "dbfleet-test"}
+    options = {
+        "data": node.parts,
+        "configuration": [],
+        "supporting": [],
+        "directory": "/backups",
+        "state_dir": "/state",
+    }
+    found = with_named_files({**options, "installation": {**installation, "environment_files": []}}, of_version_1)
+    ca = [f"{tmp_path}/ca.pem"]
+    assert sorted(found["supporting"]) == [*(ca if has_ca else []), f"{tmp_path}/types.db"]
+    assert [file["path"] for file in found["left_out"]] == ([] if has_ca else ca)

@@ -36,26 +36,23 @@ class Contents(object):
         self.data = {part: self.resolve(path) for part, path in options["data"].items() if path}
         self.configuration = outermost(self.resolve(path) for path in options["configuration"])
         self.supporting = outermost(self.resolve(path) for path in options["supporting"])
+        self.placeholders = sorted({self._locate(path) for path in options.get("placeholders", ())})
+        self.left_out = options.get("left_out", [])
         self.package = [os_path(path) for path in options["package"]]
 
     def resolve(self, path):
         # type: (str) -> str
         """Return the real path. Note the links on the way, and whether it exists."""
-        real = links.resolve(os_path(path))
-        self._note_links(os_path(path))
+        real = self._locate(path)
         if not os.path.exists(real):
             self.absent.append(real)
         return real
 
-    def _note_links(self, path):
-        # type: (str) -> None
-        parent = os.sep
-        for name in path.split(os.sep):
-            entry = os.path.normpath(os.path.join(parent, name))
-            if os.path.islink(entry) and entry not in self.links:
-                self.links[entry] = os.readlink(entry)
-                self._note_links(os.path.join(parent, self.links[entry]))
-            parent = os.path.realpath(entry)
+    def _locate(self, path):
+        # type: (str) -> str
+        real = links.resolve(os_path(path))
+        self.links.update(links_on(os_path(path)))
+        return real
 
     def tops(self):
         # type: () -> List[str]
@@ -74,6 +71,8 @@ class Contents(object):
         fields["data"] = {part: path_text(path) for part, path in self.data.items()}
         fields["configuration"] = self._existing(self.configuration)
         fields["supporting"] = self._existing(supporting)
+        fields["placeholders"] = self._existing(self.placeholders)
+        fields["left_out"] = self.left_out
         fields["absent"] = sorted({path_text(path) for path in self.absent})
         fields["links"] = {path_text(link): path_text(target) for link, target in self.links.items()}
         fields["package"] = [path_text(os.path.basename(path)) for path in self.package]
@@ -82,6 +81,33 @@ class Contents(object):
     def _existing(self, paths):
         # type: (List[str]) -> List[str]
         return [path_text(path) for path in paths if path not in self.absent]
+
+
+def links_on(path):
+    # type: (str) -> Dict[str, str]
+    """Return the target of each symbolic link on the way to a path, by the link's own real path."""
+    found = {}  # type: Dict[str, str]
+    paths = [path]
+    for pending in paths:  # the list grows
+        parent = os.sep
+        for name in pending.split(os.sep):
+            entry = os.path.normpath(os.path.join(parent, name))
+            if os.path.islink(entry) and entry not in found:
+                found[entry] = os.readlink(entry)
+                paths.append(os.path.join(parent, found[entry]))
+            parent = os.path.realpath(entry)
+    return found
+
+
+def followed(path, targets):
+    # type: (str, Dict[str, str]) -> str
+    """Return where a path led at the backup. targets: the manifest's links."""
+    real = os.sep
+    for name in path.split(os.sep):
+        real = os.path.normpath(os.path.join(real, name))
+        if real in targets:
+            real = followed(os.path.join(os.path.dirname(real), targets[real]), targets)
+    return real
 
 
 def outermost(paths):

@@ -19,6 +19,8 @@ The manifest has:
     data            the real path of each part of the data
     configuration   the real paths that a restore replaces
     supporting      those that it restores only if they are missing
+    placeholders    optional: directories and files that the server writes, without their content
+    left_out        optional: setting, path and reason of each file that the settings name, and that the backup lacks
     absent          the requested paths that did not exist
     links           the target of each symbolic link on the way to a requested path
     package         the names in package/, the package itself first

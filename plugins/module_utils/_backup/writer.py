@@ -23,7 +23,7 @@ from ansible.module_utils.common.text.converters import to_bytes
 
 from .._errors import FleetError
 from .._host import links
-from .._host.paths import list_dir, path_text, status
+from .._host.paths import list_dir, path_text, status, unless_removed
 from . import manifest, streams
 
 try:
@@ -151,6 +151,15 @@ class Writer(object):
         self._store(reader, manifest.FILES + path, length)
         return True
 
+    def add_placeholder(self, path):
+        # type: (str) -> None
+        """Add a directory or a file without its content."""
+        if os.path.isdir(path):
+            self.add_directory(path)
+        elif not self.has(path):
+            with unless_removed(), links.held(path) as origin, io.open(origin, "rb") as reader:
+                self.add_open_file(path, reader, length=0)
+
     def add_package(self, path):
         # type: (str) -> None
         """Add a file to package/."""
@@ -174,7 +183,7 @@ class Writer(object):
         self._sums.write(_sum_line(digest, name))
         self.totals["files"] += 1
         self.totals["bytes"] += size
-        self.totals["allocated_bytes"] += allocated("/proc/self/fd/{0}".format(reader.fileno()), info)
+        self.totals["allocated_bytes"] += min(size, allocated("/proc/self/fd/{0}".format(reader.fileno()), info))
 
     def _add_link(self, path, info):
         # type: (str, os.stat_result) -> None

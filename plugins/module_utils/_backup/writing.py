@@ -220,6 +220,7 @@ class Backup(object):
             "files": written["files"],
             "seconds": round(written["ended"] - written["began"], 3),
             "proof": written.get("proof", {}),
+            "left_out": written.get("left_out", []),
         }
 
 
@@ -234,6 +235,8 @@ def _copy_configuration(contents, writer):
             target = contents.resolve(path_text(link))
             writer.add_file(target)
             contents.supporting.append(target)
+    for path in contents.placeholders:
+        writer.add_placeholder(path)
 
 
 def unfinished(state_dir):

@@ -56,7 +56,7 @@ def unmet(needs):
         if error:
             problems.append(Remark("it cannot listen on {0}: {1}".format(host, error), ["listen|" + host]))
     key = needs["key"] or needs["certificate"]  # one file may hold both
-    problems.extend(_key_pair_problems(needs["certificate"], key))
+    problems.extend(key_pair_problems(needs["certificate"], key))
     return problems
 
 
@@ -148,7 +148,7 @@ def bind_error(host):
     return ""
 
 
-def _key_pair_problems(certificate, key):
+def key_pair_problems(certificate, key):
     # type: (str, str) -> Iterator[Remark]
     """Yield a message for a PEM file that lacks its certificate or key, and for a key that does not match."""
     if not (certificate and os.path.isfile(certificate) and os.path.isfile(key)):

@@ -17,7 +17,6 @@ import time
 from .._backup.job import Job, bounded, is_full, patience_for
 from .._backup.location import RESTORE_JOB
 from .._backup.meter import Meter
-from .._backup.verify import verify_listing
 from .._errors import FleetError, problem_of
 from .._host import run_state, undo_points
 from .._host.activity import io_mebibytes
@@ -29,6 +28,7 @@ from .._swap.lease import Lease
 from .._swap.places import LOST_AND_FOUND
 from . import history, undo_choice
 from .choice import KEYS, choose
+from .file_survey import survey_files
 from .outlook.outlook import Outlook
 from .preparation import Preparation
 from .products import PRODUCTS
@@ -77,15 +77,16 @@ class Call(object):
 
         def check():
             # type: () -> Dict[str, Any]
-            verify_listing(os_path(backup["path"]), backup["manifest"], Meter())
+            found = survey_files(os_path(backup["path"]), backup["manifest"])
             host.require_installable(os_path(backup["path"]))
-            return Preparation(backup, record, host).plan()
+            Preparation(backup, record, host).plan()
+            return found
 
         is_resumed = record.is_unfinished() and record.is_about(backup)
         if not is_resumed and UNDO in backup["manifest"]:
             Undo(backup, record, host, Meter()).check()
         elif not is_resumed:
-            bounded(check, backup["directory"], CHECK_SECONDS)
+            result["files"] = bounded(check, backup["directory"], CHECK_SECONDS)
         return dict(result, changed=True)
 
     def outlook(self, check_mode):

@@ -6,8 +6,8 @@
 
 The current files are first saved in STATE_DIR/configuration.dbfleet-newer-N, under their own paths. Package scripts both
 read and rewrite configuration, so it is placed before an installation and again after it. A supporting file that exists
-keeps its current content, unless it defines the service. Data within a configuration directory is left alone,
-and so are sockets and pipes.
+keeps its current content, unless it defines the service, and a link to such a file stays if it resolves. certificates.py
+has the exceptions for TLS. Data within a configuration directory is left alone, and so are sockets and pipes.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -16,19 +16,20 @@ __metaclass__ = type
 
 import os
 
-from .._backup.contents import outermost
+from .._backup.contents import followed, outermost
 from .._backup.manifest import FILES
 from .._host import files, links
-from .._host.paths import list_dir, os_path
+from .._host.paths import list_dir, os_path, path_text
 from .._host.store import make_dir
 from .._packages.package_manager import LEFT_BESIDE
 from .._runtime.layout import is_below
 from . import listing
+from .certificates import Certificates
 from .host import Host  # noqa: F401 (read by type comments)
 from .record import Record  # noqa: F401 (read by type comments)
 
 try:
-    from typing import List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -55,7 +56,7 @@ class Configuration(object):
         """Copy all that the restore or a package script may change, and record what happens to each path."""
         in_backup = self._replaced + self._supporting
         added = self._absent + self._host.added_files()
-        removed = [path for path in added if not _is_covered(path, in_backup)]
+        removed = [path for path in added if not listing.is_covered(path, in_backup)]
         present = [path for path in self._supporting if os.path.exists(path)]
         kept = [path for path in present if not self._host.defines_service(path)]
         taken = [path for path in in_backup if path not in kept]
@@ -67,7 +68,33 @@ class Configuration(object):
         for path in saved:
             self._mirror(path, "", self._saved)
         files.sync_tree(self._saved)
-        self._record.save(saved=saved, kept=kept, placed=taken + removed)
+
+        certificates = Certificates(self._record.workspace, self._record["manifest"])
+        for name in certificates.renewed():
+            self._record.note("The certificate {0} was changed after the backup, and stays".format(path_text(name)))
+        for name in certificates.replaced():
+            note = "The certificate {0} had expired or lacked its key, so both are the backup's again"
+            self._record.note(note.format(path_text(name)))
+        self._record.save(
+            saved=saved,
+            kept=kept,
+            placed=taken + removed + certificates.returning_files(),
+            kept_certificates=certificates.staying(),
+            kept_links=[link for link in self._supporting_links() if link not in certificates.returning_links()],
+        )
+
+    def _supporting_links(self):
+        # type: () -> List[str]
+        """Return the backup's links that lead neither to the data, nor to the configuration or the service's files."""
+        data = [os_path(path) for path in self._record["manifest"]["data"].values()]
+        definition = [path for path in self._supporting if self._host.defines_service(path)]
+        found = []
+        for link, _target in self._links:
+            destination = followed(link, dict(self._links))
+            is_on_the_way = any(is_below(path, destination) for path in data + self._replaced + definition)
+            if not is_on_the_way and not listing.is_covered(destination, data) and not self._host.defines_service(link):
+                found.append(link)
+        return found
 
     def place(self):
         # type: () -> None
@@ -77,8 +104,16 @@ class Configuration(object):
             self._mirror(path, self._saved, "")
         for path in self._record["placed"]:
             self._mirror(path, self._from_backup, "")
+        for path in self._kept_certificates():
+            self._mirror(path, self._saved, "")
+        kept_links = self._record.fields.get("kept_links", [])
         for link, target in self._links:
-            self._place_link(link, target)
+            if link not in kept_links or not _has_content(link):
+                self._place_link(link, target)
+
+    def _kept_certificates(self):
+        # type: () -> List[str]
+        return list(self._record.fields.get("kept_certificates", []))  # a record of 0.6.0 has none
 
     def put_back(self):
         # type: () -> None
@@ -125,23 +160,41 @@ class Configuration(object):
     def give_owners(self):
         # type: () -> None
         """Give the files, and the service's directories above them and the data, to the accounts of their names."""
+        placeholders = [os_path(path) for path in self._record["manifest"].get("placeholders", [])]
+        listing.make_placeholders(self._record.workspace, placeholders, self._host.owner_of)
+        certificates = self._kept_certificates()
         placed = self._record["placed"]
         tops = placed + [place.source for place in self._record.places()]
         for path, entry in listing.entries(self._record.workspace):
             owner = self._host.owner_of(entry)
-            is_services_parent = entry["uid"] != 0 and any(is_below(os.path.dirname(top), path) for top in tops)
+            is_parent = any(is_below(os.path.dirname(top), path) for top in tops)
             if not os.path.lexists(path):
                 continue
-            if is_services_parent:
+            if listing.is_covered(path, certificates):
+                if os.path.realpath(path) == path:  # a link may lead to other services' files
+                    _renumber(path, entry, owner)
+            elif is_parent and entry["uid"] != 0:
                 listing.give(links.resolve(path), owner, entry["mode"])
-            elif _is_covered(path, placed):
+            elif listing.is_covered(path, placed):
                 listing.give(path, owner, entry["mode"])
-            elif path in self._record["kept"]:
-                current = files.ownership(path)
-                if (current["uid"], current["gid"]) == (entry["uid"], entry["gid"]):
-                    listing.give(links.resolve(path), owner, current["mode"])
+            elif is_parent or path in self._record["kept"]:
+                _renumber(path, entry, owner)
 
 
-def _is_covered(path, tops):
-    # type: (str, List[str]) -> bool
-    return any(is_below(path, top) for top in tops)
+def _renumber(path, entry, owner):
+    # type: (str, Dict[str, Any], Tuple[int, int]) -> None
+    """Give a path to the present numbers of its entry's user and group, if it has the former ones."""
+    former = (entry["uid"], entry["gid"])
+    if owner == former or not os.path.exists(path):
+        return
+    current = files.ownership(path)
+    if (current["uid"], current["gid"]) == former:
+        listing.give(links.resolve(path), owner, current["mode"])
+
+
+def _has_content(path):
+    # type: (str) -> bool
+    """Return whether a path leads to a file, or to a directory that is not empty."""
+    if os.path.isdir(path):
+        return bool(list_dir(path))
+    return os.path.exists(path)

@@ -18,6 +18,7 @@ import contextlib
 import os
 
 from .._backup import manifest as manifests
+from .._backup.contents import followed
 from .._backup.verify import require_checksum
 from .._container import images, losses, pinning, recreation
 from .._container.backup import DESCRIPTION
@@ -165,18 +166,8 @@ class ContainerHost(Host):
 
     def untouched_files(self):
         # type: () -> List[str]
-        definition = [self._real_path(path) for path in self._model_in(self._workspace)["files"]]
+        definition = [followed(path, self.manifest["links"]) for path in self._model_in(self._workspace)["files"]]
         return self.start_bar.files() + definition + [view.DIRECTORY]
-
-    def _real_path(self, path):
-        # type: (str) -> str
-        """Return where a path led at the backup."""
-        real = os.sep
-        for name in path.split(os.sep):
-            real = os.path.normpath(os.path.join(real, name))
-            if real in self.manifest["links"]:
-                real = self._real_path(os.path.join(os.path.dirname(real), self.manifest["links"][real]))
-        return real
 
     def added_files(self):
         # type: () -> List[str]
@@ -266,6 +257,7 @@ class ContainerHost(Host):
             raise shared_state(self.state_dir, self._bound)
         recreation.require_replaceable(self.container, model, self._data)
         restored = self._data + self.manifest["configuration"] + self.manifest["supporting"]
+        restored += self.manifest.get("placeholders", [])
         recreation.require_sources(model, restored + list(self.manifest["links"]))
 
     def _require_definition(self, directory):
@@ -297,7 +289,7 @@ class ContainerHost(Host):
         """Create the definition's missing files and the links to them, and return their paths."""
         created = []
         for path in self._missing_files(self._workspace):
-            real = self._real_path(path)
+            real = followed(path, self.manifest["links"])
             if not os.path.lexists(real):
                 listing.make_directories(self._workspace, [os.path.dirname(real)])
                 files.mirror_entry(os.path.join(self._workspace, manifests.FILES + real), real)

@@ -44,7 +44,7 @@ def swap_options(manifest, state_dir):
     """Return the options of node_swap from which node_from() builds the access to a backup's server."""
     if not manifest["package"]:
         raise FleetError(
-            "The backup has no package", remedy="restore it by hand, as docs/backup.md says", reason="package"
+            "The backup has no package", remedy="restore it by hand, as docs/restore_by_hand.md says", reason="package"
         )
     package = {"path": manifest["package"][0]}
     options = {"package": package, "rollback_package": None, "rollback_ready": None, "state_dir": state_dir}

@@ -17,7 +17,7 @@ from .._host.paths import os_path, status
 from .._runtime.layout import is_below
 
 try:
-    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
 
     from .._swap.places import Place  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
@@ -70,6 +70,29 @@ def make_directories(directory, paths):
             files.restore_owner(dict(entry, path=path, below=False))
     for path in missing:
         links.make_dirs(path, 0o755)
+
+
+def make_placeholders(directory, paths, owner_of):
+    # type: (str, List[str], Callable[[Dict[str, Any]], Tuple[int, int]]) -> None
+    """Create the missing ones of these directories and empty files, and of their parents. Each appears with its owner."""
+    missing = [path for path in paths if not os.path.lexists(path)]
+    if not missing:
+        return
+    for path, entry in entries(directory):
+        if os.path.lexists(path) or not any(is_below(wanted, path) for wanted in missing):
+            continue
+        partial = path + files.NEW
+        if entry["type"] == "directory":
+            links.make_dirs(partial, 0o700)
+        else:
+            links.create(partial).close()
+        give(partial, owner_of(entry), entry["mode"])
+        links.rename(partial, path)
+
+
+def is_covered(path, tops):
+    # type: (str, List[str]) -> bool
+    return any(is_below(path, top) for top in tops)
 
 
 def give(path, owner, mode):

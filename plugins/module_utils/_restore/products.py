@@ -34,6 +34,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 V2_CONFIG = "/etc/influxdb/config.toml"
 V2_ENVIRONMENT = "/etc/default/influxdb2"
 DEBCONF_QUESTION = "couchdb/mode"
+SEARCH_UNITS = ("couchdb-nouveau.service", "clouseau.service")
 INI_PATTERNS = ("default.d/*.ini", "default.d/.*.ini", "local.d/*.ini", "local.d/.*.ini")
 
 
@@ -94,6 +95,23 @@ class CouchDB(Product):
     """In any mode but none, the Debian package's scripts insist on answers, and create databases."""
 
     def configure_service(self, note):
+        # type: (Callable[[str], None]) -> None
+        self._remove_dangling_ini_links(note)
+        if self.manifest["server"].get("has_search"):
+            self._restart_search(note)
+
+    def _restart_search(self, note):
+        # type: (Callable[[str], None]) -> None
+        """Restart the search services that run here. Their open indexes may have moved aside with the data."""
+        for unit in SEARCH_UNITS:
+            if self.node.run_command(["systemctl", "is-active", "--quiet", unit]).rc:
+                continue
+            if self.node.run_command(["systemctl", "restart", unit]).rc:
+                note("{0} could not be restarted: see systemctl status {0}".format(unit))
+            else:
+                note("{0} was restarted".format(unit))
+
+    def _remove_dangling_ini_links(self, note):
         # type: (Callable[[str], None]) -> None
         """Remove the links to nothing that CouchDB takes for ini files, such as an editor's lock in the backup."""
         ini_paths = []  # type: List[str]

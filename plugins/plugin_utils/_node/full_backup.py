@@ -24,7 +24,7 @@ from ...module_utils._backup.location import IN_STATE_DIR, PACKAGE_BESIDE_BACKUP
 from ...module_utils._errors import FleetError, error_in
 from ...module_utils._product_names import concerns
 from .._records import Facts, Finding
-from .._records.full_backup import BackupContents, BackupServer, BackupSurvey, RecordedDamage
+from .._records.full_backup import BackupContents, BackupProof, BackupServer, BackupSurvey, LeftOut, RecordedDamage
 from .._steps.modules import NODE_BACKUP
 from . import live_process, packages
 from .checks import blocking_findings, finding
@@ -218,11 +218,21 @@ def _copy_and_prove(fleet: Fleet, product: Product[Any]) -> None:
         "began": began,
         "bytes": copied["bytes"],
         "files": copied["files"],
-        "proof": proof,
+        "proof": _with_left_out(proof, copied.get("left_out", [])),
+        "left_out": copied.get("left_out", []),
         "blockers": blocking_findings(proof.get("damage", []), fleet.accept),
         "members": contents["server"]["members"],
     }
     fleet.backup_progress = COPIED
+
+
+def _with_left_out(proof: BackupProof, left_out: Sequence[LeftOut]) -> BackupProof:
+    """Add what the backup lacks to its proof. A trial on this host does not show that another can start it."""
+    sentences = [proof.get("detail", "")]
+    for file in left_out:
+        subject = f"{file['path']} ({file['setting']})" if file["path"] else f"any file named in {file['setting']}"
+        sentences.append(f"NOT in the backup, though a start may need it: {subject}, because {file['reason']}")
+    return {**proof, "detail": ". ".join(filter(None, sentences))} if left_out else proof
 
 
 def finish(fleet: Fleet, is_late: bool = False) -> None:

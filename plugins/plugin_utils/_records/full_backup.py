@@ -51,7 +51,19 @@ class BackupServer(TypedDict, total=False):
     container: Container
 
 
-class BackupContents(TypedDict):
+class _OptionalContents(TypedDict, total=False):
+    installation: Facts  # how to read InfluxDB's settings
+
+
+class LeftOut(TypedDict):
+    """A file that a setting names, and that the backup lacks. The path is empty if the settings are unknown."""
+
+    setting: str
+    path: str
+    reason: str
+
+
+class BackupContents(_OptionalContents):
     """What a product wants backed up, as options of node_backup."""
 
     product: str
@@ -71,6 +83,7 @@ class CopiedBackup(ModuleResult, total=False):
     files: int
     seconds: float
     proof: BackupProof
+    left_out: list[LeftOut]
     free_bytes: int
     shares_disk: bool
     backups: list[FinishedBackup]
@@ -108,6 +121,7 @@ class FinishedBackup(TypedDict, total=False):
     blockers: list[Finding]  # the damage of a new one that is not accepted
     damage: list[str]  # why an earlier one is not whole
     members: list[str]
+    left_out: list[LeftOut]
     reused: bool  # an earlier run wrote it
 
 

@@ -16,9 +16,13 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.named_files import with_named_files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.writing import Backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.backup import live_copy, trial, trial_server
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.backup.locations import Installation
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.backup.locations import (
+    Installation,
+    named_settings,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import job, procfs
 from dbfleet_lab.couch_binaries import NEW
@@ -123,12 +127,39 @@ def test_a_copy_under_load_has_every_earlier_write(start_couchdb, tmp_path, tmp_
 
 
 def test_the_locations_come_from_the_running_server(new):
-    new.put("/_node/_local/_config/ssl/key_file", "/etc/ssl/couch.key")
     found = locations(new)
     assert found["data"] == {"database": str(new.directory / "data")}
     assert found["configuration"][0] == str(new.directory)
     assert found["configuration"][1].endswith("/etc/default.ini")
-    assert found["supporting"] == ["/etc/ssl/couch.key"]
+    assert found["supporting"] == []
+
+
+def test_the_files_that_the_settings_name(new, tmp_path):
+    for name in ("ca.pem", "client.pem", "logs/couch.log"):
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).touch()
+    settings = {
+        "ssl/cacert_file": f"{tmp_path}/ca.pem",
+        "ssl/key_file": f"{tmp_path}/gone.key",
+        "replicator/unknown_options": f'[{{certfile, "{tmp_path}/client.pem"}}]',
+        "log/file": f"{tmp_path}/logs/couch.log",
+        "vhosts/example.com": str(tmp_path),
+    }
+    for place, value in settings.items():
+        new.put(f"/_node/_local/_config/{place}", value)
+    options = {**locations(new), "directory": "/backups", "state_dir": "/state", "version": new.version}
+    found = with_named_files({**options, "server": {"etc_dir": str(new.directory)}}, named_settings)
+    outside = [path for path in found["supporting"] if not path.endswith((".ini", "vm.args"))]
+    assert sorted(outside) == [f"{tmp_path}/ca.pem", f"{tmp_path}/client.pem"]
+    assert f"{tmp_path}/logs/couch.log" in found["placeholders"]
+    assert [(file["setting"], file["reason"]) for file in found["left_out"]] == [
+        ("[ssl] key_file", "it does not exist")
+    ]
+
+
+def test_the_empty_directory_of_a_search_service_is_saved(new, tmp_path):
+    (new.directory / "data/nouveau").mkdir()
+    assert Path(back_up(new, tmp_path, prove=None)["data"]["database"], "nouveau").is_dir()
 
 
 @pytest.mark.parametrize(("setting", "part"), [(".", ".shards"), ("missing", "missing"), ("data/views", None)])

@@ -44,6 +44,7 @@ DATABASE = re.compile(r"(.*\.couch)(\.compact(\.data|\.meta)?)?$")
 OMITTED = re.compile(r"^\.delete$|\.compact\.view$|\.dbfleet-")
 """No name of a database has a dot."""
 LUCENE_COMMIT = "segments_"
+SHARD_DIRECTORIES = ("shards", ".shards")
 
 
 def copy_data(data, writer, _state_dir, sleep=time.sleep):
@@ -169,6 +170,10 @@ def _write(held, top, writer):
     # type: (HeldFiles, str, Any) -> None
     """Copy and release the held files below top."""
     writer.add_directory(top)
+    for directory, _names in _walk(top, held.on_file):
+        # Even an empty one, such as Nouveau's, whose service may be unable to create it.
+        if os.path.relpath(directory, top).split(os.sep)[0] not in SHARD_DIRECTORIES:
+            _add_directory(writer, directory, top)
     for path in sorted(path for path in held.files if path.startswith(top + os.sep)):
         _add_directory(writer, os.path.dirname(path), top)
         with held.open(path) as reader:

@@ -11,6 +11,7 @@ __metaclass__ = type
 import os
 import re
 
+from ..._backup.named_files import Setting
 from ..._errors import FleetError
 from ..._host import procfs
 from ..._runtime.current import runtime
@@ -19,13 +20,17 @@ from ..api.api import api_version
 from ..config import erlang, ini, live_file
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-TLS_OPTION = re.compile(r'\{\s*\w*file\s*,\s*"([^"]+)"')
-"""A certificate or a key in the file of -ssl_dist_optfile."""
-TLS_SECTIONS = ("ssl", "replicator", "nouveau")
+TERM_FILES = ("-ssl_dist_optfile", "-config")
+"""The flags whose files have Erlang terms."""
+QUOTED_PATH = re.compile(r'(?:\{\s*(\w*file)\s*,\s*"|"(?=/))([^"]+)"')
+"""In an Erlang term, with the name of its option if that is one for a file."""
+ERLANG_COMMENT = re.compile(r"(?m)(^|\s)%.*")
+PACKAGED = re.compile(r"(bin|erts-[^/]+|lib|releases|share)(/|$)")
+"""The package's own directories in the server's root."""
 
 
 class Installation(object):
@@ -63,7 +68,6 @@ class Installation(object):
                 taken.append(path)
             elif os.path.isfile(path):  # the image or its entry point supplies it
                 supporting.append(path)
-        supporting += [path for path in self._tls_files() if not _is_inside(path, taken)]
         log_file = self.settings.get(("log", "file"))
         return {
             "data": data,
@@ -109,24 +113,54 @@ class Installation(object):
         paths += sorted(mount["target"] for mount in self._layout.mounts if is_below(mount["target"], etc))
         paths += erlang.ini_sources(self.arguments)
         paths += [self._layout.server_path(path) for path in self.ini_files]
-        paths.append(self.environ.get("COUCHDB_ARGS_FILE") or os.path.join(etc, "vm.args"))
+        paths.append(self._args_file())
         if "-setcookie" not in self.arguments:
             home = procfs.flag_value(self.arguments, "home")
             paths += [os.path.join(home, name) for name in (".erlang.cookie", ".config/erlang/.erlang.cookie")]
         host_paths = [self._on_host(path) for path in paths]
         return [path for path in host_paths if os.path.exists(path)]
 
-    def _tls_files(self):
-        # type: () -> List[str]
-        paths = []
-        for (section, key), value in self.settings.items():
-            if section in TLS_SECTIONS and key.endswith("_file") and value:
-                paths.append(value)
-        options_file = procfs.flag_value(self.arguments, "ssl_dist_optfile")
-        if options_file:
-            paths.append(options_file)
-            paths += TLS_OPTION.findall(live_file.read(self._on_host(options_file)))
-        return [self._on_host(path) for path in paths]
+    def named(self):
+        # type: () -> List[Setting]
+        """Return the settings and Erlang's arguments, with the paths within them and within the files that they include."""
+        values = [("[{0}] {1}".format(*place), value) for place, value in sorted(self.settings.items()) if value]
+        values += zip(self.arguments, self.arguments[1:])
+        values += self._included_arguments()
+        for name, value in values:  # the list grows
+            if name in TERM_FILES:
+                text = ERLANG_COMMENT.sub("", procfs.read_text(self._on_host(value)))
+            else:
+                text = value
+            for option, path in QUOTED_PATH.findall(text):
+                # The name file says less than that of its setting, which may be a log.
+                values.append((option if option not in ("", "file") else name + " file", path))
+        return [Setting(name, value.strip('"'), self.root) for name, value in values if not self._is_packaged(value)]
+
+    def _included_arguments(self):
+        # type: () -> List[Tuple[str, str]]
+        """Return each -args_file in vm.args and below. The process shows only their content."""
+        paths = [self._args_file()]
+        for path in paths:  # the list grows
+            words = erlang.next_arguments(procfs.read_text(self._on_host(path)), {})
+            for flag, value in zip(words, words[1:]):
+                if flag == "-args_file" and value not in paths:
+                    paths.append(value)
+        return [("-args_file", path) for path in paths[1:]]
+
+    def _args_file(self):
+        # type: () -> str
+        return self.environ.get("COUCHDB_ARGS_FILE") or os.path.join(self._layout.server_path(self._etc), "vm.args")
+
+    def _is_packaged(self, value):
+        # type: (str) -> bool
+        path = os.path.normpath(os.path.join(self.root, value))
+        return bool(PACKAGED.match(os.path.relpath(path, self.root)))
+
+
+def named_settings(options):
+    # type: (Dict[str, Any]) -> List[Setting]
+    """Return the settings for the options of node_backup."""
+    return Installation(options["server"]["etc_dir"], options["version"]).named()
 
 
 def _server_pid(etc):

@@ -10,7 +10,7 @@ In a remedy or a step, each line after the first is a command.
 from __future__ import annotations
 
 from ..._records import Finding
-from . import couchdb_peers, outlook
+from . import couchdb_peers, files, outlook
 from .scope import Restore
 
 
@@ -19,6 +19,7 @@ def expected(node: Restore) -> list[Finding]:
     findings: list[Finding] = []
     findings += outlook.expected(node)
     findings += couchdb_peers.expected(node)
+    findings += files.expected(node.found)
     return findings
 
 
@@ -29,10 +30,11 @@ def follow_up(node: Restore) -> list[str]:
     """
     steps: list[str] = []
     steps += outlook.follow_up(node)
+    steps += files.follow_up(node.found)
     if node.server.get("has_search"):
         steps.append(
-            "Search indexes outside the data directories still have the newer data:"
-            " stop Clouseau or Nouveau, clear its index directory, and start it to rebuild them."
+            "Restart Clouseau or Nouveau, unless this run says that it did. Search indexes outside the data"
+            " directories still have the newer data: stop the service, clear its index directory, and start it."
         )
     steps += couchdb_peers.follow_up(node)
     return steps

@@ -92,7 +92,8 @@ class Restore(Fleet):
         if self.is_online:
             self.found = {**self.found, "restored": not cluster_restore.is_needed(self, self.found)}
         else:
-            self.host.dry_run.call("node_restore", state="prepared", **self._options(self.found["name"]))
+            checked = self.host.dry_run.call("node_restore", state="prepared", **self._options(self.found["name"]))
+            self.found = {**self.found, "files": checked.get("files", {})}
 
     def reach(self, state: str, again: bool = False) -> Result:
         """Bring the node to a state of node_restore."""

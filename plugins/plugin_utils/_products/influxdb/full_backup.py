@@ -61,6 +61,7 @@ def contents(db: InfluxDB) -> BackupContents:
         "data": data,
         "configuration": configuration,
         "supporting": [path for path in paths if path not in configuration],
+        "installation": {**db.service_names, "environment_files": environment_files},
         "server": {
             "service": db.service,
             "ready": arguments.ready(node, node["version"], db.ready_timeout),

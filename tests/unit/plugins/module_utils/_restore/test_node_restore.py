@@ -349,7 +349,8 @@ def test_couchdb_is_restored_without_the_links_that_would_prevent_its_start(tmpd
     for name in (".#local.ini", "local.d/.#a.ini"):
         os.symlink("ann@db1.4711", str(tmpdir / name))
     notes = []
-    CouchDB({"data": {}, "configuration": [str(tmpdir)]}, Anything(), "").configure_service(notes.append)
+    manifest = {"data": {}, "configuration": [str(tmpdir)], "server": {}}
+    CouchDB(manifest, Anything(), "").configure_service(notes.append)
     assert (os.listdir(str(tmpdir / "local.d")), tmpdir.join(".#local.ini").islink()) == (["a.ini"], True)
     assert "local.d/.#a.ini" in notes[0]
 

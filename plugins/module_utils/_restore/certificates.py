@@ -1,0 +1,236 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Decides which certificates and keys a restore leaves as they are. Read-only.
+
+They are renewed on their own schedule, and other services may share them. So those that exist stay, even in a directory
+that is replaced. The backup's certificate and key return together, with the links to them, if the present ones are no
+pair, or if only they have expired.
+
+The files are recognized by their PEM content, so no setting is needed. An encrypted key is not matched to a certificate.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import base64
+import calendar
+import collections
+import os
+import re
+import ssl
+import time
+
+from .._backup.contents import links_on
+from .._backup.manifest import FILES
+from .._host.paths import os_path
+from .._host.procfs import read_text
+from .._host.start_needs import key_pair_problems
+from .._host.undo_points import UNDO
+from .._runtime.layout import is_below
+from .._runtime.view import is_small_file
+from . import listing
+
+try:
+    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+CERTIFICATE = re.compile(r"(?m)^-----BEGIN CERTIFICATE-----([^-]+)-----END")
+KEY = re.compile(r"(?m)^-----END [A-Z ]*PRIVATE KEY-----")
+VALIDITY = re.compile(b"\x30[\x1e\x20\x22][\x17\x18][\r\x0f][0-9]+Z[\x17\x18][\r\x0f]([0-9]{12}|[0-9]{14})Z")
+"""Two times in DER, of which the second is notAfter (RFC 5280, 4.1.2.5)."""
+
+Pair = collections.namedtuple("Pair", ["certificate", "key"])
+
+
+class Certificates(object):
+    """directory: the backup, or a copy of its list and configuration. A path is a real one at the time of the backup."""
+
+    def __init__(self, directory, manifest):
+        # type: (str, Dict[str, Any]) -> None
+        self._copies = os.path.join(directory, FILES)
+        self._replaced = [os_path(path) for path in manifest["configuration"]]
+        self._supporting = [os_path(path) for path in manifest["supporting"]]
+        self._links = {os_path(link): os_path(target) for link, target in manifest["links"].items()}
+        self._directories = set()  # type: Set[str]
+        self._texts = {}  # type: Dict[str, str]
+        entries = _walk(self._copies) if UNDO in manifest else listing.entries(directory)  # an undo has no list
+        self._read(entries, [os_path(path) for path in manifest["data"].values()])
+        self._pem_files = sorted(path for path, text in self._texts.items() if _is_pem(text))
+        self._other_files = sorted(set(self._texts) - set(self._pem_files))
+
+        pairs = self._pairs()
+        sound = [pair for pair in pairs if self._is_sound(pair)]
+        sound_files = {path for pair in sound for path in pair}
+        self._broken = [pair for pair in pairs if not sound_files.intersection(pair)]
+        self._sound = sound
+
+    def _read(self, entries, data):
+        # type: (Iterator[Tuple[str, Dict[str, Any]]], List[str]) -> None
+        for path, entry in entries:
+            if not listing.is_covered(path, self._replaced + self._supporting) or listing.is_covered(path, data):
+                continue
+            if entry["type"] == "directory":
+                self._directories.add(path)
+            elif entry["type"] == "link":
+                self._links[path] = os_path(entry["target"])
+            else:
+                self._texts[path] = _text_of(self._copies + path)
+
+    def _names(self, path):
+        # type: (str) -> List[str]
+        """Return the paths that led to a file, beginning with the one through the most links."""
+        found = [(path, ())]  # type: List[Tuple[str, Tuple[str, ...]]]
+        for name, followed in found:  # the list grows
+            for link, target in sorted(self._links.items()):
+                destination = os.path.normpath(os.path.join(os.path.dirname(link), target))
+                if is_below(name, destination) and link not in followed and not is_below(link, destination):
+                    found.append((link + name[len(destination) :], followed + (link,)))
+        return [name for name, _followed in reversed(found)]
+
+    def _is_in_use(self, path):
+        # type: (str) -> bool
+        """Return whether the settings may name a file. A directory can also hold copies and predecessors."""
+        if path in self._supporting:
+            return True
+        for name in self._names(path):
+            mention = re.compile(r"(?<![\w.-]){0}(?![\w.-])".format(re.escape(os.path.basename(name))))
+            if any(mention.search(self._texts[other]) for other in self._other_files):
+                return True
+        return False
+
+    def _pairs(self):
+        # type: () -> List[Pair]
+        in_use = [path for path in self._pem_files if self._is_in_use(path)]
+        certificates = [path for path in in_use if CERTIFICATE.search(self._texts[path])]
+        pairs = []
+        for key in in_use:
+            if KEY.search(self._texts[key]):
+                pairs += [Pair(path, key) for path in certificates if _match(self._copies + path, self._copies + key)]
+        return pairs
+
+    def _present(self, path):
+        # type: (str) -> str
+        """Return the file that the server would get for one of the backup, if only what is missing returned."""
+        for name in self._names(path):
+            if os.path.isfile(name):
+                return name
+        return self._copies + path
+
+    def _is_sound(self, pair):
+        # type: (Pair) -> bool
+        certificate = self._present(pair.certificate)
+        if list(key_pair_problems(certificate, self._present(pair.key))):
+            return False
+        return not _has_expired(certificate) or _has_expired(self._copies + pair.certificate)
+
+    def returning_files(self):
+        # type: () -> List[str]
+        """Return the backup's files that replace the present ones."""
+        return sorted({path for pair in self._broken for path in pair})
+
+    def returning_links(self):
+        # type: () -> List[str]
+        """Return the backup's links to those files."""
+        names = [name for path in self.returning_files() for name in self._names(path)]
+        return [link for link in sorted(self._links) if _leads_to(link, names)]
+
+    def staying(self):
+        # type: () -> List[str]
+        """Return the present files, links and directories that stay within the replaced directories."""
+        paths = set()  # type: Set[str]
+        for path in set(self._pem_files) - set(self.returning_files()):
+            for name in self._names(path):
+                if _is_pem(_text_of(name)):
+                    paths.update(links_on(name), [os.path.realpath(name)])
+        tops = {self._outermost_new(path) for path in paths if listing.is_covered(path, self._replaced)}
+        return sorted(top for top in tops if not _leads_to(top, self._other_files))
+
+    def _outermost_new(self, path):
+        # type: (str) -> str
+        """Return a path, or its outermost parent that is no directory in the backup."""
+        while os.path.dirname(path) not in self._directories and path not in self._replaced:
+            path = os.path.dirname(path)
+        return path
+
+    def renewed(self):
+        # type: () -> List[str]
+        """Return the names of the certificates that stay although they differ from the backup's."""
+        paths = {pair.certificate for pair in self._sound}
+        return sorted(self._names(path)[0] for path in paths if _text_of(self._present(path)) != self._texts[path])
+
+    def replaced(self):
+        # type: () -> List[str]
+        """Return the names of the certificates that return with their keys, in place of unusable ones."""
+        return sorted({self._names(pair.certificate)[0] for pair in self._broken})
+
+    def expired(self):
+        # type: () -> Dict[str, Optional[int]]
+        """Return the Unix time at which each certificate of the restored server has expired, by its name."""
+        files = {pair.certificate: self._present(pair.certificate) for pair in self._sound}
+        files.update((pair.certificate, self._copies + pair.certificate) for pair in self._broken)
+        return {self._names(path)[0]: _expiry(file) for path, file in files.items() if _has_expired(file)}
+
+
+def _walk(copies):
+    # type: (str) -> Iterator[Tuple[str, Dict[str, Any]]]
+    """Yield what listing.entries() would for the copies in a directory."""
+    for parent, directories, names in os.walk(copies):
+        for name in directories + names:
+            copy = os.path.join(parent, name)
+            if os.path.islink(copy):
+                entry = {"type": "link", "target": os.readlink(copy)}
+            else:
+                entry = {"type": "directory" if os.path.isdir(copy) else "file"}
+            yield copy[len(copies) :], entry
+
+
+def _leads_to(top, paths):
+    # type: (str, List[str]) -> bool
+    return any(is_below(path, top) for path in paths)
+
+
+def _text_of(path):
+    # type: (str) -> str
+    return read_text(path) if is_small_file(path) else ""
+
+
+def _is_pem(text):
+    # type: (str) -> bool
+    return bool(CERTIFICATE.search(text) or KEY.search(text))
+
+
+def _match(certificate, key):
+    # type: (str, str) -> bool
+    try:
+        ssl.create_default_context(ssl.Purpose.CLIENT_AUTH).load_cert_chain(certificate, key, password="")
+    except (EnvironmentError, AttributeError):  # Python has this function from 2.7.9
+        return False
+    return True
+
+
+def _expiry(path):
+    # type: (str) -> Optional[int]
+    """Return the Unix time at which a file's first certificate expires, if it has one."""
+    block = CERTIFICATE.search(_text_of(path))
+    if not block:
+        return None
+    try:
+        validity = VALIDITY.search(base64.b64decode(block.group(1)))
+        if not validity:
+            return None
+        digits = validity.group(1).decode("ascii")
+        if len(digits) == len("YYMMDDhhmmss"):
+            digits = ("20" if digits < "50" else "19") + digits
+        return calendar.timegm(time.strptime(digits, "%Y%m%d%H%M%S"))
+    except (TypeError, ValueError):  # Python 2.7 raises the first for bad Base64
+        return None
+
+
+def _has_expired(path):
+    # type: (str) -> bool
+    expiry = _expiry(path)
+    return expiry is not None and expiry < time.time()

@@ -1,0 +1,39 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What the operator should know about a backup's files before it is restored on this node. Read-only."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from .._backup.meter import Meter
+from .._backup.verify import verify_listing
+from .._host.paths import os_path, path_text
+from .certificates import Certificates
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+MAX_STRAYS = 3
+"""A NAS may add one to every directory."""
+
+
+def survey_files(backup, manifest):
+    # type: (str, Dict[str, Any]) -> Dict[str, Any]
+    """Return the result files of node_restore. Raises FleetError if a file of the backup is missing."""
+    strays = verify_listing(backup, manifest, Meter())
+    expired = Certificates(backup, manifest).expired()
+    left_out = [file for file in manifest.get("left_out", []) if file["path"]]
+    missing = [file for file in left_out if not os.path.exists(os_path(file["path"]))]
+    return {
+        "strays": strays[:MAX_STRAYS],
+        "stray_count": len(strays),
+        "expired": [{"path": path_text(path), "time": moment} for path, moment in sorted(expired.items())],
+        "missing": missing,
+    }

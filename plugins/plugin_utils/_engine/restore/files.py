@@ -1,0 +1,45 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a restore says about the files that a backup lacks, that others have added to it, or that have expired."""
+
+from __future__ import annotations
+
+import posixpath
+
+from ....module_utils._text import plural
+from ..._node.checks import finding
+from ..._records import Facts, Finding
+from ..._report.formatting import timestamp
+
+
+def expected(found: Facts) -> list[Finding]:
+    """Return the findings for a result of node_restore."""
+    files = found.get("files", {})
+    findings = []
+    if files.get("strays"):
+        findings.append(_strays(found["path"], files))
+    for file in files.get("missing", ()):
+        message = f"{file['setting']} names {file['path']}, which is neither in the backup nor on this host"
+        remedy = "put it there first, or the server may not start"
+        findings.append(finding("restore-replaces", "blocker", message, remedy, subjects=[file["path"]]))
+    for certificate in files.get("expired", ()):
+        message = f"The restored server's certificate {certificate['path']} expired at {timestamp(certificate['time'])}"
+        remedy = "put a valid certificate and its key in place first. The restore keeps them"
+        findings.append(finding("restore-replaces", "blocker", message, remedy, subjects=[certificate["path"]]))
+    return findings
+
+
+def _strays(backup: str, files: Facts) -> Finding:
+    paths = ", ".join(posixpath.normpath(f"{backup}/{path}") for path in files["strays"])
+    if further := files["stray_count"] - len(files["strays"]):
+        paths += f" and {plural(further, 'other')}"
+    message = f"Files that are not part of the backup are not restored: {paths}"
+    return finding("restore-replaces", "warning", message, "nothing, if a NAS or its clients have added them")
+
+
+def follow_up(found: Facts) -> list[str]:
+    """Return the next steps for a result of node_restore."""
+    expired = found.get("files", {}).get("expired", ())
+    return [f"Renew the expired certificate {certificate['path']}, and restart the server." for certificate in expired]
