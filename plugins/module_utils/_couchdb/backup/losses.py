@@ -53,8 +53,9 @@ def find(stored, earlier):
         return [damage.loss(message.format(os.path.join(directory, SHARD_MAP)), remedy + damage.RESTORE)]
 
     shards = [path for path in paths if SHARD.match(path) and not is_newer(path, stored.manifest)]
-    # A restore cannot wait for the header of every shard.
-    to_read = list(shards) if stored.is_new else []
+    to_read = []  # type: List[str]
+    if stored.is_new:  # a restore cannot wait for the header of every shard
+        to_read += shards
     if SHARD_MAP in paths:
         to_read.append(SHARD_MAP)
     headers = {path: _header_in(stored, path) for path in to_read}

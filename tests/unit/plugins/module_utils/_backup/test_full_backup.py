@@ -352,3 +352,11 @@ def test_another_owner_on_nfs_is_corrected_on_the_server(site, monkeypatch):
     mount(site, monkeypatch, "nfs4 rw")
     with pytest.raises(FleetError, match="anonuid=65534"):
         location._require_private(site.path, uid=4321, mode=0o700, forbidden=0o077)
+
+
+def test_only_the_package_of_a_killed_run_is_removed_from_beside_the_backups(site):
+    staged = site.top.ensure("backups", "db1", location.PACKAGE_BESIDE_BACKUPS, "server.deb")
+    site.write(package=[str(staged)])
+    assert staged.exists()
+    site.write(name="second")
+    assert not staged.dirpath().exists()
