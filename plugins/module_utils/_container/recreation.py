@@ -250,7 +250,9 @@ def _require_networks(definition, model):
         return
     if published.network_owner(engine, described) is described:
         problem = "The container used the network of another one, which no longer exists"
-        remedy = "create it from {0}, and restore its data by hand, as docs/backup.md says".format(image_of(described))
+        remedy = "create it from {0}, and restore its data by hand, as docs/restore_by_hand.md says".format(
+            image_of(described)
+        )
         raise FleetError(problem, remedy=remedy, reason="container-definition")
 
 

@@ -10,6 +10,7 @@ The steps from begin_turn to end_turn run once for each server of a host.
 from __future__ import annotations
 
 from ...module_utils._errors import FleetError
+from .._ansible.invocation import given_options
 from .._node import full_backup
 from .._node.checks import some
 from .._node.fleet import Fleet
@@ -20,13 +21,14 @@ from .._products.registry import BY_ROLE
 from .._records import Facts, Result
 from .._report import interruptions
 from .._report.formatting import names, size
-from .._report.full_backup import restore_command, verification
+from .._report.full_backup import restore_settings, verification
 from .._steps.errors import reason
 from .._steps.modules import NODE_LOCK
 from .._steps.scope import Role
 from .._versions import same
 from . import utility
 from .backup_plan import shortages
+from .playbook_command import PlaybookCommand
 from .results import finished_backup, marked_findings
 from .steps import container, inspection, selection
 from .steps.locks import lost_lock
@@ -166,17 +168,16 @@ def report(fleet: Fleet) -> None:
             details = {"product": result["product"], "full_backup": result["full_backup"], "notes": notes}
             details["findings"] = result.get("findings", [])
             entries.append(utility.entry(name, result["outcome"], details))
-    utility.conclude(fleet, "backed up", entries, _how_to_restore(entries))
+    utility.conclude(fleet, "backed up", entries, _how_to_restore(fleet, entries))
 
 
-def _how_to_restore(entries: list[Result]) -> list[str]:
+def _how_to_restore(fleet: Fleet, entries: list[Result]) -> list[str]:
     """Return the step with the restore's command. The first good backup is the example."""
     for entry in entries:
         if entry["status"] == "done":
             backup = entry["full_backup"]
-            return [
-                f"To return {names(backup['members'])} to this backup, if that is ever needed:\n{restore_command(backup)}"
-            ]
+            purpose = f"To return {names(backup['members'])} to this backup, if that is ever needed"
+            return [PlaybookCommand(given_options(), fleet.variables).restore_step(purpose, restore_settings(backup))]
     return []
 
 

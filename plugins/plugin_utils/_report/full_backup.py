@@ -31,14 +31,19 @@ def verification(proof: Facts | None) -> str:
     return text + "."
 
 
-def restore_command(backup: FullBackupReport) -> str:
+def restore_settings(backup: FullBackupReport) -> dict[str, str]:
+    """Return the variables with which the playbook restore chooses a backup."""
     host_directory = PurePosixPath(backup["path"] or "").parent
-    variables = {
+    return {
         "fleet_hosts": ",".join(backup["members"]),
         "fleet_backup_dir": str(host_directory.parent),
-        "fleet_backup_name": backup["name"],
+        "fleet_backup_name": backup["name"] or "",
     }
-    return f"ansible-playbook dbfleet.upgrade.restore -e {shlex.quote(json.dumps(variables))} -i INVENTORY"
+
+
+def restore_command(backup: FullBackupReport) -> str:
+    variables = json.dumps(restore_settings(backup))
+    return f"ansible-playbook dbfleet.upgrade.restore -e {shlex.quote(variables)} -i INVENTORY"
 
 
 def last_resort(nodes: Sequence[NodeReport]) -> list[str]:

@@ -9,17 +9,18 @@ node_restore presents the server before a restore as a backup with the name "und
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Sequence
 
 from ....module_utils._errors import FleetError
 from ....module_utils._host.undo_points import NO_DATA, UNDO
 from ....module_utils._product_names import LABELS, product_of
+from ..._ansible.invocation import given_options
 from ..._node.checks import finding
 from ..._node.fleet import Fleet
 from ..._node.product import role_record
 from ..._records import Facts, Finding
 from ..._report.formatting import clause, names, seconds, timestamp
+from ..playbook_command import PlaybookCommand
 from .choice import Cluster
 from .scope import Restore
 from .wording import moved_aside, version_change
@@ -107,7 +108,7 @@ def next_steps(node: Restore) -> list[str]:
         purpose = f"To return to the data from before the earlier restore of {offer['backup']}"
         if offer["name"] == UNDO:
             purpose = "If this was the wrong backup, undo the restore"
-        steps.append(f"{purpose}:\n{_command(node, offer)}")
+        steps.append(_step(node, purpose, offer))
     return steps
 
 
@@ -122,12 +123,13 @@ def rollback_findings(fleet: Fleet) -> list[Finding]:
     if not offers or offers[0]["name"] != UNDO or fleet.recovery.get("last") or fleet.recovery.get("unfinished"):
         return []
     message = f"The last change is the restore of the backup {offers[0]['backup']}, which a rollback does not undo"
-    return [finding("restore-replaces", "warning", message, f"to undo it, run: {_command(fleet, offers[0])}")]
+    return [finding("restore-replaces", "warning", message, _step(fleet, "to undo it, run this", offers[0]))]
 
 
-def _command(fleet: Fleet, offer: Facts) -> str:
-    words = ["ansible-playbook", "dbfleet.upgrade.restore"]
-    for source in fleet.variables.get("ansible_inventory_sources") or ["INVENTORY"]:
-        words += ["-i", str(source)]
-    words += ["-e", f"fleet_hosts={','.join(offer['members'])}", "-e", f"fleet_product={product_of(offer['product'])}"]
-    return shlex.join([*words, "-e", f"fleet_backup_name={offer['name']}"])
+def _step(fleet: Fleet, purpose: str, offer: Facts) -> str:
+    choice = {
+        "fleet_hosts": ",".join(offer["members"]),
+        "fleet_product": product_of(offer["product"]),
+        "fleet_backup_name": offer["name"],
+    }
+    return PlaybookCommand(given_options(), fleet.variables).restore_step(purpose, choice)

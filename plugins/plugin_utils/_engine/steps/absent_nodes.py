@@ -17,7 +17,7 @@ from ..._records.plan import PlanRecord
 from ..._report import earlier, out_of_service
 from ..._report.records import OutOfService
 from .. import absence
-from ..recover_command import RecoverCommand
+from ..playbook_command import PlaybookCommand
 from .handback import node_record
 
 
@@ -29,7 +29,7 @@ def for_report(fleet: Fleet, plan: PlanRecord, under_way: Collection[str] = ()) 
 
     hostvars = fleet.host.hostvars
     direction = fleet.direction
-    command = RecoverCommand(given_options(), fleet.variables)
+    command = PlaybookCommand(given_options(), fleet.variables)
     known_hosts = set(out_of_service.hosts(known))
     settled = set()
     absent = []
@@ -67,7 +67,7 @@ def _turns(plan: PlanRecord) -> dict[str, list[str]]:
 
 
 def _entries(
-    fleet: Fleet, command: RecoverCommand, absent: Sequence[str], turns: Mapping[str, list[str]]
+    fleet: Fleet, command: PlaybookCommand, absent: Sequence[str], turns: Mapping[str, list[str]]
 ) -> list[OutOfService]:
     """Return one entry for all nodes whose hooks need the same settings."""
     hooks = fleet.run.start.get("hooks", {})
@@ -108,4 +108,4 @@ def for_status(fleet: Fleet, hosts: Sequence[str]) -> list[OutOfService]:
         may_be_drained = facts["fleet_found_hooks"] and "before_node" in own_hooks
         if facts["fleet_found_out"] or may_be_drained or _lacks_hooks(facts, own_hooks):
             absent.append(name)
-    return _entries(fleet, RecoverCommand(given_options(), fleet.variables), absent, turns={})
+    return _entries(fleet, PlaybookCommand(given_options(), fleet.variables), absent, turns={})

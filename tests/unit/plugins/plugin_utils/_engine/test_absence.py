@@ -8,7 +8,7 @@ import shlex
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import absence
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.recover_command import RecoverCommand
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.playbook_command import PlaybookCommand
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.results import report_nodes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.rollout import State
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import absent_nodes, report
@@ -139,7 +139,7 @@ def test_the_command_repeats_what_a_recovery_needs_and_no_secret(tmp_path, monke
         '{"fleet_package": "//s3cr3t", "fleet_state_dir": "/a b"}',
     ]
     options = {"inventory": [f"{tmp_path}/hosts"], "vault_password_files": ["key"], "extra_vars": ["@all.yml", *inline]}
-    command = RecoverCommand(options, {"fleet_break_lock": True, "fleet_pause_after": 2})
+    command = PlaybookCommand(options, {"fleet_break_lock": True, "fleet_pause_after": 2})
     hooks = command.hook_settings({"always": f"{tmp_path}/x", "before_node": "/from/the/inventory"})
     entry = command.entry(["a"], ["a"], hooks)
     assert shlex.split(entry["command"])[2:] == shlex.split(
@@ -152,7 +152,7 @@ def test_the_command_repeats_what_a_recovery_needs_and_no_secret(tmp_path, monke
 
 def test_the_command_keeps_templates_whole_and_repeats_the_limits():
     inline = "fleet_container=db-{{ name | default('a b') }} fleet_bandwidth=10 fleet_verify_level=metadata"
-    entry = RecoverCommand({"extra_vars": [inline]}, {}).entry(["a"], ["a"], ())
+    entry = PlaybookCommand({"extra_vars": [inline]}, {}).entry(["a"], ["a"], ())
     assert shlex.split(entry["command"])[3::2] == [
         """{"fleet_container": "db-{{ name | default('a b') }}"}""",
         "fleet_bandwidth=10",
@@ -178,3 +178,14 @@ def test_a_node_that_is_lost_in_its_last_hooks_has_not_succeeded(facts, state, s
 def test_a_run_without_the_pending_hooks_asks_for_them(tmp_path):
     [entry] = named(tmp_path, ["a"], a=MEMBER | {"fleet_found_hooks": True})
     assert any("fleet_hook_" in text for text in entry["omitted"])
+
+
+def test_the_command_of_a_restore_has_the_runs_access_but_accepts_nothing():
+    inline = "fleet_accept=restore-replaces fleet_state_dir=/state fleet_backup_dir=/old influxdb_token=secret"
+    options = {"inventory": ["hosts.yml"], "ask_vault_pass": True, "extra_vars": [inline, "@vault.yml"]}
+    step = PlaybookCommand(options, {}).restore_step("To restore", {"fleet_backup_dir": "/mnt/full backups"})
+    assert step.splitlines() == [
+        "To restore (add -e influxdb_token as in this run):",
+        "ansible-playbook dbfleet.upgrade.restore -i hosts.yml --ask-vault-pass -e @vault.yml -e fleet_state_dir=/state"
+        """ -e '{"fleet_backup_dir": "/mnt/full backups"}'""",
+    ]

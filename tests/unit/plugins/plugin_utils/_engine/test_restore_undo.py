@@ -51,6 +51,11 @@ class Cluster(role.Cluster):
         return self.facts[name]["fleet_findings"]
 
 
+@pytest.fixture(autouse=True)
+def command_line(monkeypatch):
+    monkeypatch.setattr(undo, "given_options", lambda: {"inventory": ["/my fleet.yml"]})
+
+
 @pytest.fixture
 def cluster():
     return Cluster()
@@ -98,7 +103,7 @@ def test_members_never_return_to_different_moments(cluster, point, remedy):
 
 def test_a_restore_names_the_commands_that_all_members_can_follow(cluster):
     cluster.offers["a"].append(EARLIER)
-    cluster.run(ansible_inventory_sources=["/my fleet.yml"])
+    cluster.run()
     commands = [step.split("\n")[1] for step in cluster.facts["a"][NEXT_STEPS] if "fleet_backup_name" in step]
     assert commands == [COMMAND]
 
@@ -127,7 +132,7 @@ def test_a_rollback_names_the_command_if_the_last_change_is_a_restore(offers, re
     fleet, _modules = scripted(Fleet, direction="rollback")
     fleet.role = "cloudant_db"
     fleet.recovery = recovery
-    fleet.host.set(cloudant_db_node={"state": {"undo": offers}}, ansible_inventory_sources=["/my fleet.yml"])
+    fleet.host.set(cloudant_db_node={"state": {"undo": offers}})
     findings = undo.rollback_findings(fleet)
     assert [(found["severity"], found["remedy"].endswith(COMMAND)) for found in findings] == [
         ("warning", True)

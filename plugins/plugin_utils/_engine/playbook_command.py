@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Builds the command that returns nodes to service, from the command line of this run.
+"""Builds the commands of the playbooks recover and restore, from the command line of this run.
 
 It repeats the inventory, the options for logging in, the files of variables, and the hooks. A variable that was given
 inline may be a secret. Unless its name shows that it is none, it is only listed for the operator to add.
@@ -14,7 +14,7 @@ import json
 import os
 import re
 import shlex
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
@@ -23,6 +23,7 @@ from ansible.parsing.splitter import parse_kv
 
 from .._inputs.values import as_list
 from .._records import Facts
+from .._report.formatting import names
 from .._report.records import OutOfService
 
 _OPTIONS = {
@@ -57,7 +58,7 @@ _NEUTRAL = {
 """If a file sets one of these, the recovery would be refused, leave out nodes, or break the lock of a live run."""
 
 
-class RecoverCommand:
+class PlaybookCommand:
     """options are those of ansible-playbook, and variables those of any host of the run."""
 
     def __init__(self, options: Mapping[str, Any], variables: Facts) -> None:
@@ -85,15 +86,27 @@ class RecoverCommand:
 
     def entry(self, nodes: Sequence[str], hosts: Sequence[str], hook_settings: Sequence[str]) -> OutOfService:
         """Return the report's entry for nodes. hosts also has those that can only recover together with them."""
-        words = ["ansible-playbook", "dbfleet.upgrade.recover", *self._access()]
-        for setting in (*self._files, *self._settings(), *hook_settings, _setting("fleet_hosts", ",".join(hosts))):
-            words += ["-e", setting]
+        settings = [*self._settings(), *hook_settings, _setting("fleet_hosts", ",".join(hosts))]
         return {
             "nodes": list(nodes),
-            "command": shlex.join(words),
+            "command": self._command("recover", settings),
             "omitted": list(self._omitted()),
             "inventory": self.inventory,
         }
+
+    def restore_step(self, purpose: str, choice: Mapping[str, str]) -> str:
+        """Return a next step with the command of a restore. It accepts nothing, so that its blocker is read."""
+        replaced = ["fleet_accept", *choice]
+        settings = [*self._settings(without=replaced), *(_setting(name, value) for name, value in choice.items())]
+        if omitted := list(self._omitted()):
+            purpose += f" (add {names(omitted, len(omitted))} as in this run)"
+        return f"{purpose}:\n{self._command('restore', settings)}"
+
+    def _command(self, playbook: str, settings: Sequence[str]) -> str:
+        words = ["ansible-playbook", f"dbfleet.upgrade.{playbook}", *self._access()]
+        for setting in (*self._files, *settings):
+            words += ["-e", setting]
+        return shlex.join(words)
 
     def _access(self) -> Iterator[str]:
         for key, option in _LISTS.items():
@@ -109,8 +122,10 @@ class RecoverCommand:
             if self._options.get(key):
                 yield option
 
-    def _settings(self) -> Iterator[str]:
+    def _settings(self, without: Collection[str] = ()) -> Iterator[str]:
         for name, value in self._inline.items():
+            if name in without:
+                continue
             if name == "fleet_accept":
                 yield _setting(name, ",".join(map(str, as_list(value))))
             elif _REPEATED.fullmatch(name) and value is not None:
