@@ -395,8 +395,9 @@ restart-unchecked:
 restore-replaces:
   severity: [blocker, warning]
   meaning: The playbook `restore` replaces the version, the configuration and the data. Everything written since the backup began leaves the server.
+    Further findings with this id say what follows, such as deletions by retention or by CouchDB's peers.
     In a rollback, the warning says that the last change is a restore, which only `restore` undoes.
-  action: Check the backup's name and time, and accept the finding.
+  action: Check the backup's name and time, follow each remedy that you need, and accept the finding.
 rollback-none:
   severity: blocker
   meaning: The package of the running version is not cached and cannot be rebuilt from the installed files.

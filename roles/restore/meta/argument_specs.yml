@@ -3,7 +3,8 @@ argument_specs:
   main:
     short_description: Restore servers from a full backup
     description:
-      - Returns each node to its newest backup in C(fleet_backup_dir), or to C(fleet_backup_name). A cluster is restored as a whole.
+      - Returns each node to its newest whole backup in C(fleet_backup_dir), or to C(fleet_backup_name). A cluster is restored as a whole.
+      - The name V(undo) puts back what the last restore has replaced.
       - Reads the variables of P(dbfleet.upgrade.fleet#role), and writes C(restore.json) to C(fleet_report_dir).
     author: dbfleet contributors
     options: {}
