@@ -21,7 +21,8 @@ from .._report.wrapping import with_commands, wrapped
 
 SUCCEEDED = ("done", "nothing", "planned")
 _REFUSED = "The {0} was refused, so nothing was changed."
-_SECTIONS = ("warning", "accepted", "blocker", "error")
+_ACCEPTED = "accepted"
+_SECTIONS = ("warning", _ACCEPTED, "blocker", "error")
 """What stops the run comes last, where the reader of a terminal starts."""
 
 
@@ -92,7 +93,7 @@ def _finding_sections(findings: Sequence[Finding], is_folded: bool) -> list[str]
 
 
 def _section_of(finding: Finding) -> str:
-    return "accepted" if finding.accepted else finding.severity
+    return _ACCEPTED if finding.accepted else finding.severity
 
 
 def _explanations(nodes: Sequence[Result]) -> list[str]:

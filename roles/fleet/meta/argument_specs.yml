@@ -174,7 +174,7 @@ argument_specs:
         default: ""
       fleet_backup_name:
         description:
-          - The backup that the playbook C(restore) returns to, which is the id of the run that wrote it. By default, the newest.
+          - The backup that the playbook C(restore) returns to, which is the id of the run that wrote it. By default, the newest whole one.
           - V(undo) puts back what the last restore has moved aside, and V(undo-2) what the one before it has.
         type: str
         default: ""
