@@ -21,8 +21,7 @@ from .._report.wrapping import with_commands, wrapped
 
 SUCCEEDED = ("done", "nothing", "planned")
 _REFUSED = "The {0} was refused, so nothing was changed."
-_ACCEPTED = "accepted"
-_SECTIONS = ("warning", _ACCEPTED, "blocker", "error")
+_SECTIONS = ["warning", "accepted", "blocker", "error"]
 """What stops the run comes last, where the reader of a terminal starts."""
 
 
@@ -93,7 +92,7 @@ def _finding_sections(findings: Sequence[Finding], is_folded: bool) -> list[str]
 
 
 def _section_of(finding: Finding) -> str:
-    return _ACCEPTED if finding.accepted else finding.severity
+    return "accepted" if finding.accepted else finding.severity
 
 
 def _explanations(nodes: Sequence[Result]) -> list[str]:
