@@ -44,6 +44,7 @@ def back_up(one):
     assert run.code == 0, run.text
     assert not run.exposed(SECRET)
     assert {manifest["proof"]["method"] for manifest in manifests(one)} == {"started"}
+    assert not any(manifest["left_out"] for manifest in manifests(one))
 
 
 def restore(one, refusal=""):
