@@ -130,6 +130,42 @@ def test_influxdb_is_killed_after_each_step(fleet):
     assert one.sh(NODE, one.processes) == process
 
 
+@needs_real_servers
+def test_a_conversion_since_the_restore_is_undone_too_and_can_be_repeated(fleet):
+    one = start(fleet, V1)
+    back_up_and_upgrade(one, **target(LATEST_V1, "influxdb_1.12.4_amd64.deb"))
+    write_newer_data(one)
+    before = influx_metadata(one), configuration(one, SERVICE_FILES)
+    restore_and_write(one, V1)
+    verified(one.run(**target(NEW), fleet_backup_dir=""))
+
+    succeed(one, **UNDO)
+
+    one.require(LATEST_V1)
+    assert (influx_metadata(one), configuration(one, SERVICE_FILES)) == before
+    verified(one.run(**target(NEW), fleet_backup_dir=""))
+    one.require(NEW)
+
+
+@pytest.mark.parametrize(
+    ("image", "file"),
+    [("oldhost", "influxdb_1.4.3_amd64.deb"), ("rhel8", "influxdb-1.4.3.x86_64.rpm")],
+    ids=["oldhost", "rhel8"],
+)
+def test_an_init_script_and_an_rpm(fleet, image, file):
+    one = fleet("--image", image, "--data", "none", fleet_backup_dir=DIRECTORY)
+    one.sh(NODE, f"curl -sf localhost:8086/query -d 'q=CREATE DATABASE d' && {WRITE}")
+    back_up_and_upgrade(one, **target("1.4.3", file))
+    one.sh(NODE, WRITE)
+    version = one.version(NODE)
+    succeed(one, **ACCEPTED)
+    assert one.version(NODE) != version
+
+    succeed(one, **UNDO)
+
+    assert (one.version(NODE), points(one)) == (version, 2)
+
+
 def test_an_archive_that_was_down_and_two_restores(fleet):
     one = fleet("--data", "none", fleet_backup_dir=DIRECTORY)
     one.sh(NODE, f"mkdir {DIRECTORY} && curl -sf localhost:8086/query -d 'q=CREATE DATABASE d' && {WRITE}")

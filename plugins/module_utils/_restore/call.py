@@ -175,6 +175,8 @@ class Call(object):
         """Prepare the restore. One that has begun with keep_expired ends with it, also in a call without."""
         has_begun_keeping = record.is_unfinished() and record.fields.get("keeps_expired")
         keeps_expired = bool(self.options.get("keep_expired") or has_begun_keeping)
+        if UNDO in restore.manifest:  # the server gets its own durations back
+            keeps_expired = False
         restore.prepare(self.options["again"])
         if keeps_expired != record.fields.get("keeps_expired", False):
             record.save(keeps_expired=keeps_expired)

@@ -36,6 +36,7 @@ from .._host.paths import os_path
 from .._host.store import make_dir, read_json, write_json
 from .._host.undo_points import UNDO
 from .._packages.lock import PackageLock
+from .._packages.staging import require_disk_space
 from .._runtime import current, view
 from .._runtime.engine import image_of, pid_of, variables
 from .._runtime.layout import is_below
@@ -314,6 +315,7 @@ class ContainerHost(Host):
         archive = os.path.join(workspace, image["Id"].rpartition(":")[2] + images.ARCHIVE)
         try:
             if not os.path.exists(archive):
+                require_disk_space(workspace, 2 * image["Size"])  # the server needs some too
                 images.write_archive(self.engine, image, archive)
         except (FleetError, EnvironmentError) as error:
             note("the replaced image could not be saved, so a prune ends the undo: " + problem_of(error))

@@ -90,6 +90,10 @@ class Product(object):
         # type: (Callable[[str], None]) -> None
         """Adapt the service to the restored version and data."""
 
+    def restart_companions(self, note):
+        # type: (Callable[[str], None]) -> None
+        """Restart the other services that have files of the replaced data open."""
+
 
 class CouchDB(Product):
     """In any mode but none, the Debian package's scripts insist on answers, and create databases."""
@@ -97,12 +101,13 @@ class CouchDB(Product):
     def configure_service(self, note):
         # type: (Callable[[str], None]) -> None
         self._remove_dangling_ini_links(note)
-        if self.manifest["server"].get("has_search"):
-            self._restart_search(note)
+        self.restart_companions(note)
 
-    def _restart_search(self, note):
+    def restart_companions(self, note):
         # type: (Callable[[str], None]) -> None
         """Restart the search services that run here. Their open indexes may have moved aside with the data."""
+        if not self.manifest["server"].get("has_search"):
+            return
         for unit in SEARCH_UNITS:
             if self.node.run_command(["systemctl", "is-active", "--quiet", unit]).rc:
                 continue

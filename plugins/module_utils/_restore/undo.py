@@ -28,7 +28,7 @@ from .._host.undo_points import UNDO, Points
 from .._product_names import product_of
 from .._runtime.layout import is_below
 from .._swap.places import LOST_AND_FOUND, RESTORE_SUFFIX, Place, require_mounted
-from . import history
+from . import history, listing
 from .moved_files import MovedFiles, keep_point
 from .preparation import shortage_of
 from .record import PREPARED
@@ -87,9 +87,9 @@ class Undo(Restore):
         """Return the places of the restore, and those that an upgrade has added since."""
         require_mounted(self._point["mounts"])
         places = [self._own_place(Place(**fields)) for fields in self._point["places"]]
-        superseded = self.host.product.superseded_data()
-        added = [path for path in superseded if not any(is_below(path, place.live) for place in places)]
-        untouched = [links.resolve(self.record.state_dir)] + [place.live for place in places]
+        known = [place.live for place in places]
+        added = [path for path in self.host.product.superseded_data() if not listing.is_covered(path, known)]
+        untouched = [links.resolve(self.record.state_dir)] + known
         places += Survey({}, untouched, lambda _source: False).places(added)
 
         needs = []
@@ -201,6 +201,7 @@ class Undo(Restore):
         """Give the server what it had. Unlike a backup's files, its own need no adaptation."""
         for directory in self._point["former"]["owners"]:
             files.restore_owner(directory)
+        self.host.product.restart_companions(self.record.note)
         self.host.restore_service(self._point["former"])
 
     def _missing_file(self):

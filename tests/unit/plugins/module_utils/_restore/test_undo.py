@@ -188,6 +188,13 @@ def test_check_mode_writes_nothing(tmpdir):
     assert contents(tmpdir) == before
 
 
+def test_the_search_services_are_restarted_and_no_retention_is_changed(tmpdir, monkeypatch):
+    server = restored(tmpdir)
+    monkeypatch.setattr(Product, "restart_companions", lambda _self, note: note("restarted"))
+    assert server.undo(keep_expired=True)["notes"] == ["restarted"]
+    assert not json.loads(server.state.join("restore.json").read()).get("keeps_expired")
+
+
 def test_a_key_that_was_renewed_since_the_restore_stays(tmpdir):
     server = restored(tmpdir)
     server.defines_service = lambda _path: False
