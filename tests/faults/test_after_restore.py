@@ -185,6 +185,7 @@ def play(server):
     forecast = blockers(blocked)["retention"]
     assert re.search(r"\b7 d\b[^.]+\b60 d\b", forecast)
     assert forecast.count(time.strftime("from %Y-%m-%d 00:00:00 UTC", time.gmtime(first))) == 2
+    assert re.search(r"\b1\.0 s\b", forecast)
     assert server.removed in blockers(blocked)["credentials"]
 
     kept = one.run(**ACCEPTED, fleet_restore_keep="restored")

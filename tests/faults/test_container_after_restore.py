@@ -53,7 +53,11 @@ def test_influxdb(fleet):
 )
 def test_influxdb2(fleet, define, volume, control):
     one = engines.influxdb(fleet, "2.7.12", "2.7.12", define)
-    play(Server2(one, config_in_volume(one, volume), control))
+    server = Server2(one, config_in_volume(one, volume), control)
+    paths = 'bolt-path = "/var/lib/influxdb2/influxd.bolt"\nengine-path = "/var/lib/influxdb2/engine"'
+    one.sh(NODE, f"echo '{paths}' > {server.config}")  # it replaces the image's file
+    server.restart()
+    play(server)
 
 
 def test_couchdb(fleet):

@@ -65,7 +65,7 @@ def statement(policy, duration):
     # type: (Mapping[str, Any], int) -> str
     """Return the InfluxQL that gives a policy of 1.x a duration."""
     length = "INF" if duration == INFINITE else "{0}s".format(duration)
-    return "ALTER RETENTION POLICY {0} ON {1} DURATION {2}".format(
+    return u"ALTER RETENTION POLICY {0} ON {1} DURATION {2}".format(
         quote(policy["policy"]), quote(policy["database"]), length
     )
 

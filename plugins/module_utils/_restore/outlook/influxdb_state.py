@@ -228,7 +228,9 @@ def _logins_of_2x(stored):
     for key, token in stored.each(store.TOKENS):
         if token.get("status") == "inactive" or token.get("userID") not in users:
             continue
-        rights = [ADMINISTRATOR] if store.allows(token, "read", "authorizations") else []
+        rights = []
+        if store.allows(token, "read", "authorizations"):
+            rights.append(ADMINISTRATOR)
         name = store.name_of("token", key, {"name": token.get("description")})
         logins[digest(store.token_hash(token))] = {"name": name, "secret": "", "rights": rights}
 

@@ -213,6 +213,8 @@ def attempt(restored, credentials, send):
     response = send("GET", path, headers=headers)
     if response.status == 403 and product == "couchdb":
         return LOCKED
+    if response.status == 401 and product == "influxdb2":
+        _require_set_up(send)
     if response.status in (401, 403):
         return REJECTED
     if response.status != 200:
@@ -223,3 +225,11 @@ def attempt(restored, credentials, send):
     if product == "influxdb2" and login and ADMINISTRATOR not in login["rights"]:  # any token may list organizations
         return REJECTED
     return ACCEPTED
+
+
+def _require_set_up(send):
+    # type: (Callable[..., Any]) -> None
+    """Raise FleetError if 2.x runs on other files than the restored ones. No token would help then."""
+    response = send("GET", "/api/v2/setup")
+    if response.status == 200 and json.loads(response.text).get("allowed"):
+        raise FleetError("The server is empty, and lets anyone set it up. Check its bolt-path and engine-path")

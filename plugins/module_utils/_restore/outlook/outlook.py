@@ -143,7 +143,7 @@ class Outlook(object):
         return {
             "threats": retention.threats(restored, former, time.time()),
             "check_interval": restored["check_interval"],
-            "was_disabled": bool(former and former["check_interval"] is None),
+            "was_disabled": retention.is_disabled(former),
         }
 
     # Before the start

@@ -30,6 +30,12 @@ def is_longer(duration, other):
     return duration == INFINITE or duration > other
 
 
+def is_disabled(state):
+    # type: (Optional[Dict[str, Any]]) -> bool
+    """Return whether a state, which may be unknown, has no retention checks."""
+    return bool(state and state["check_interval"] is None)
+
+
 def _expired(shards, duration, moment):
     # type: (List[Dict[str, Any]], int, float) -> List[Dict[str, Any]]
     if duration == INFINITE:
@@ -71,7 +77,7 @@ def _former_duration(policy, restored, former):
 
 def threats(restored, former, now):
     # type: (Dict[str, Any], Optional[Dict[str, Any]], float) -> List[Dict[str, Any]]
-    """Describe each policy that deletes restored shards soon, or that was longer before the restore.
+    """Describe each policy that deletes restored shards soon, or sooner than before the restore.
 
     expired: the span that the first check deletes. expiring: the span that follows. keeping: a duration that keeps both.
     """
@@ -81,10 +87,12 @@ def threats(restored, former, now):
     found = []
     for policy in restored["policies"]:
         duration = policy["duration"]
+        if duration == INFINITE:
+            continue
         shards = policy["shards"]
         former_duration = _former_duration(policy, restored, former)
         was_longer = is_longer(former_duration, duration)
-        endangered = shards if was_longer else _expired(shards, duration, now + SOON)
+        endangered = shards if was_longer or is_disabled(former) else _expired(shards, duration, now + SOON)
         if not endangered and not was_longer:
             continue
         expired = _expired(endangered, duration, now + interval)

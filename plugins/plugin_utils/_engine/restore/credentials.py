@@ -110,7 +110,7 @@ def next_steps(node: Restore, review: Facts) -> Iterator[str]:
             f" restart the server, and use the password that was valid at {_backup_time(node)}."
         )
     elif "login_problem" in review:
-        yield f"Check the inventory's {_variables(node)}, which could not be tried: {review['login_problem']}."
+        yield f"The inventory's {_variables(node)} could not be tried. {review['login_problem']}."
 
     if repairs := [f"{text}: {names(logins[kind], MOST_NAMES)}." for kind, text in REPAIRS.items() if logins[kind]]:
         yield " ".join(["The credentials are those of the backup's time.", *repairs])

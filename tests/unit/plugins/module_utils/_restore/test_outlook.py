@@ -17,12 +17,14 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.raw_request import Response
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook import (
     couchdb_state,
+    durations,
     influxdb_state,
     logins,
     retention,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook.outlook import Outlook
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook.server_files import BackupFiles
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._restore import test_undo
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._restore.test_node_restore import (  # noqa: F401 (a fixture)
     Server,
     quick,
@@ -95,6 +97,7 @@ def test_no_threat(restored, former):
         ([1, 6.5], state(7), None, (7.5, 6.5), 0),
         ([1, 8], state(30), (9, 8), (2, 1), 30),
         ([1], state(0), None, (2, 1), 0),
+        ([1], state(7, interval=None), None, (2, 1), 0),
         ([40], state(30), (41, 40), None, 0),
         ([], state(30), None, None, 30),
     ],
@@ -139,6 +142,11 @@ def test_only_live_shards_with_files_count(tmpdir):
     texts["/db/meta/meta.db"] = metastore
     [policy] = influxdb_state.read(backup_of(tmpdir, texts))["policies"]
     assert (policy["name"], policy["duration"], policy["shards"]) == ("db/rp", 3600, [{"id": 1, "start": 0, "end": 1}])
+
+
+def test_a_name_stays_a_name_in_the_statement():
+    policy = {"database": u'"\xfc"; x'.encode("utf-8"), "policy": "rp"}
+    assert durations.statement(policy, 0) == u'ALTER RETENTION POLICY "rp" ON "\\"\xfc\\"; x" DURATION INF'
 
 
 # Settings
@@ -283,6 +291,12 @@ def test_one_attempt(product, response, verdict):
     assert logins.attempt(with_users(product, a="1"), {}, None) == ""
 
 
+def test_an_empty_server_is_no_matter_of_the_token():
+    responses = [Response(200, '{"allowed": true}'), Response(401, "")]
+    with pytest.raises(FleetError, match="empty"):
+        logins.attempt(state(product="influxdb2"), {"token": "t"}, lambda *_args, **_more: responses.pop())
+
+
 # In a restore
 
 
@@ -314,3 +328,15 @@ def test_a_server_whose_data_cannot_be_kept_is_not_started(server, monkeypatch):
     assert server.starts == 0
     server.restore(name="influx")
     assert server.starts == 1
+
+
+def test_an_undo_changes_no_duration(tmpdir, monkeypatch):
+    server = test_undo.Server(tmpdir)
+    server.write({"etc/local.ini": b"old"})
+    server.back_up("influx", product="influxdb")
+    server.boot = lambda: setattr(server, "is_running", True)
+    calls = []
+    monkeypatch.setattr(Outlook, "_lengthen_offline", calls.append)
+    server.restore("replaced", name="influx", keep_expired=True)
+    server.restore(name="undo")
+    assert calls == []
