@@ -208,6 +208,11 @@ def play(server):
     assert "retention" in blockers(expired)
     server.await_checks()
     assert server.counts() == [0, 0]
+
+    one.sh(NODE, server.control.format("stop"))
+    assert one.run(**ACCEPTED, fleet_restore_keep="restored").code == 0
+    server.await_checks()
+    assert server.counts() == [100, 100]
     assert not [run for run in (blocked, kept, expired) if run.exposed(secret)]
 
 
@@ -297,6 +302,9 @@ def test_couchdb(fleet):
     assert phrase("will not be accepted") in blockers(run)["credentials"]
     assert not run.exposed(NEW_PASSWORD)
     assert one.sh("db1", session) == "401"
+
+    wait_until("the admin is locked out", lambda: one.sh("db1", session) == "403")
+    assert step_with(one.run(**RESTORE, cloudant_db_admin_password=NEW_PASSWORD), phrase("has locked out"))
 
     file = re.search(r"under \[admins\] in (\S+),", step_with(run, phrase("does not accept"))).group(1)
     one.sh("db1", f"sed -i 's/^{admin} *=.*/{admin} = {NEW_PASSWORD}/' {file}; systemctl restart couchdb")

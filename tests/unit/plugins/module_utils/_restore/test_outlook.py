@@ -335,6 +335,7 @@ def test_an_undo_changes_no_duration(tmpdir, monkeypatch):
     server.write({"etc/local.ini": b"old"})
     server.back_up("influx", product="influxdb")
     server.boot = lambda: setattr(server, "is_running", True)
+    server.require_former = lambda *_arguments: None
     calls = []
     monkeypatch.setattr(Outlook, "_lengthen_offline", calls.append)
     server.restore("replaced", name="influx", keep_expired=True)
