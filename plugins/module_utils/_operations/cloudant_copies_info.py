@@ -12,7 +12,7 @@ import time
 
 from .._backup.job import bounded
 from .._couchdb.api.client import connect_locally
-from .._couchdb.backup.shard_headers import sequences
+from .._couchdb.backup.sequences import sequences
 from .._couchdb.node.copies import ARGUMENTS, record
 from .._couchdb.node.stalled_logins import PatientClient
 from .._host.job import monotonic

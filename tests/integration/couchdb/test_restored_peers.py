@@ -13,7 +13,7 @@ from urllib.parse import quote
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.transport import Transport
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.backup.shard_headers import sequences
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.backup.sequences import sequences
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.peers import since
 from ansible_collections.dbfleet.upgrade.plugins.modules import couchdb_replication
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.in_process import execute

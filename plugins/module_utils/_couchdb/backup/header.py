@@ -47,13 +47,17 @@ Header = collections.namedtuple("Header", ["uuid", "updates", "documents"])
 def read(path):
     # type: (str) -> Optional[Header]
     """Return the header, or None if the file has none."""
+    size = os.path.getsize(path)
     with io.open(path, "rb") as stream:
-        for block in range(os.path.getsize(path) // BLOCK_BYTES, -1, -1):
+        for block in range(size // BLOCK_BYTES, -1, -1):
             stream.seek(block * BLOCK_BYTES)
             if stream.read(1) != HEADER_MARK:
                 continue
-            stream.seek(block * BLOCK_BYTES + TERM_START)
             try:
+                length = _number(stream, ">I")
+                if stream.tell() + length > size:
+                    continue
+                stream.seek(block * BLOCK_BYTES + TERM_START)
                 return _header(io.BytesIO(stream.read(BLOCK_BYTES - TERM_START)))
             except (ValueError, TypeError, LookupError, struct.error):  # it was being written
                 continue

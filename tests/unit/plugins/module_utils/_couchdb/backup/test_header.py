@@ -6,9 +6,13 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import struct
+
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.backup import header
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.backup.sequences import sequences
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
 UUID = b"0123456789abcdef" * 2
 OLD_ATOM, NEW_ATOM = b"d\0", b"w"
@@ -23,7 +27,8 @@ def block(atom, updates):
     local_tree = b"h\3a\1ja\1"
     fields = [atom + b"\x09db_header", b"a\x08", updates, b"a\0", id_tree, nil, local_tree, nil, nil, nil]
     fields += [b"b\0\0\3\xe8", b"m\0\0\0\x20" + UUID]
-    return b"\1" + b"\0" * 20 + b"\x83h\x0f" + b"".join(fields)
+    content = b"\0" * 16 + b"\x83h\x0f" + b"".join(fields) + b"later fields"
+    return b"\1" + struct.pack(">I", len(content)) + content
 
 
 def read(tmpdir, *blocks):
@@ -43,3 +48,12 @@ def test_the_last_complete_header_counts(tmpdir, atom):
 @pytest.mark.parametrize("content", [b"", b"\0" * 9000, b"\1" * 9000], ids=["empty", "zeros", "garbage"])
 def test_a_file_without_a_header(tmpdir, content):
     assert read(tmpdir, content) is None
+
+
+def test_the_sequences_are_those_of_the_shards_with_a_header(tmpdir):
+    shard = "shards/00000000-ffffffff/shop/orders.1700000000"
+    tmpdir.join(shard + ".couch").write_binary(block(NEW_ATOM, b"b\0\1\0\0"), ensure=True)
+    tmpdir.join("shards/00000000-ffffffff/empty.1700000000.couch").write_binary(b"")
+    assert sequences(str(tmpdir)) == {shard: 65536}
+    with pytest.raises(FleetError, match="no directory"):
+        sequences(str(tmpdir.join("gone")))
