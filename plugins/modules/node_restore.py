@@ -194,6 +194,7 @@ files:
     - C(strays) has the first few of the C(stray_count) paths that others have added to the backup. They are not restored.
     - C(expired) has the C(path) and C(time) of each certificate that the restored server would use although it has expired.
     - C(missing) has the files that the settings name, and that neither the backup nor the node has.
+    - C(missing_groups) has the C(user) and C(group) of each membership of the service whose group the node lacks.
   returned: in check mode, unless the restore has begun
   type: dict
 seconds:

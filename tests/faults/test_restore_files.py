@@ -252,6 +252,23 @@ def test_an_expired_certificate_is_named_and_its_remedy_works(fleet):
     site.require_restored("issue2")
 
 
+@needs("3.5.2")
+def test_a_key_that_is_read_through_a_group_works_on_an_empty_machine(fleet):
+    key = f"$(realpath {LIVE}/key.pem)"
+    site = Site(fleet, COUCHDB, f"groupadd keys; usermod -aG keys couchdb; chown root:keys {key}; chmod 640 {key}")
+    for by_hand in (False, True):
+        site.empty()
+        site.sh("gid=$(getent group keys | cut -d: -f3); groupdel keys; groupadd -g $gid stranger$gid")
+        if by_hand:
+            site.restore_by_hand()
+        else:
+            run = site.one.run(**ACCEPTED)
+            assert ["keys"] in [finding["subjects"] for finding in column(run, "findings")[0]], run.text
+        site.require_restored("issue1")
+        assert site.listing() == site.files
+        site.sh("userdel other; groupdel other || true")
+
+
 @pytest.mark.parametrize("product", PRODUCTS)
 def test_the_recipes_work_as_printed(fleet, product):
     site = Site(fleet, product)

@@ -21,6 +21,7 @@ The manifest has:
     supporting      those that it restores only if they are missing
     placeholders    optional: directories and files that the server writes, without their content
     left_out        optional: setting, path and reason of each file that the settings name, and that the backup lacks
+    groups          optional: user and group of each membership through which the service reads its files
     absent          the requested paths that did not exist
     links           the target of each symbolic link on the way to a requested path
     package         the names in package/, the package itself first

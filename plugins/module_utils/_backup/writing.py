@@ -23,7 +23,7 @@ from .._host.paths import free_space, os_path, path_text
 from .._host.store import read_json, write_json
 from .._runtime.layout import is_below
 from .._text import byte_size
-from . import damage, location, manifest, streams
+from . import damage, groups, location, manifest, streams
 from .contents import Contents, Size, measure, outermost  # noqa: F401 (Size is read by type comments)
 from .job import is_full
 from .meter import Meter
@@ -175,6 +175,8 @@ class Backup(object):
                 writer.add_package(path)
         written.update(contents.described())
         written.update(writer.totals)
+        if not written["server"].get("container"):  # its accounts come with its image
+            written["groups"] = groups.memberships(manifest.entries(self.path), contents.data.values())
         written["entries_sha256"] = files.digest_of(os.path.join(self.path, manifest.ENTRIES))
         return written
 

@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import os
 
+from .._backup import groups
 from .._backup.meter import Meter
 from .._backup.verify import verify_listing
 from .._host.paths import os_path, path_text
@@ -36,4 +37,5 @@ def survey_files(backup, manifest):
         "stray_count": len(strays),
         "expired": [{"path": path_text(path), "time": moment} for path, moment in sorted(expired.items())],
         "missing": missing,
+        "missing_groups": groups.missing(manifest.get("groups", [])),
     }

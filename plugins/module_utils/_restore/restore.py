@@ -23,6 +23,7 @@ __metaclass__ = type
 import os
 import traceback
 
+from .._backup import groups
 from .._backup.job import is_full
 from .._errors import FleetError
 from .._host import duplicates, files
@@ -320,6 +321,8 @@ class Restore(object):
         # type: (Configuration) -> None
         configuration.place()
         self.host.install(self.record.workspace, self.record["former"])
+        # Now the package has created the user, and the files do not have their owners yet.
+        groups.restore(self.manifest.get("groups", []), self.host.node.run_command, self.record.note)
 
     def _configure(self, configuration):
         # type: (Configuration) -> None

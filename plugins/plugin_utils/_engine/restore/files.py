@@ -24,6 +24,13 @@ def expected(found: Facts) -> list[Finding]:
         message = f"{file['setting']} names {file['path']}, which is neither in the backup nor on this host"
         remedy = "put it there first, or the server may not start"
         findings.append(finding("restore-replaces", "blocker", message, remedy, subjects=[file["path"]]))
+    for membership in files.get("missing_groups", ()):
+        message = f"{membership['user']} reads files through the group {membership['group']}, which this host lacks"
+        remedy = (
+            "if a package provides that group, install it first."
+            " Otherwise the restore creates the group, but does not give it directories that exist already"
+        )
+        findings.append(finding("restore-replaces", "blocker", message, remedy, subjects=[membership["group"]]))
     for certificate in files.get("expired", ()):
         message = f"The restored server's certificate {certificate['path']} expired at {timestamp(certificate['time'])}"
         remedy = "put a valid certificate and its key in place first. The restore keeps them"

@@ -32,6 +32,11 @@ def test_a_missing_file_and_an_expired_certificate_are_said_beforehand():
     assert "/cert.pem" in files.follow_up(result)[0]
 
 
+def test_a_group_that_the_host_lacks_is_said_beforehand():
+    [finding] = files.expected(found(missing_groups=[{"user": "influxdb", "group": "ssl-cert"}]))
+    assert "influxdb reads files through the group ssl-cert" in finding["message"]
+
+
 def test_the_proof_names_what_the_backup_lacks():
     text = verification(_with_left_out({"method": "started", "detail": "1.8.10 served a copy"}, [TYPES]))
     assert "served a copy. NOT in the backup, though a start may need it: /srv/types.db (typesdb)" in text
