@@ -261,7 +261,9 @@ def _abandon(node: Restore) -> None:
         node.notes += [f"The restore could not be canceled, so the server may be stopped: {problem_of(error)}"]
     else:
         node.notes += [
-            "The undo was canceled, and the node keeps its data" if node.is_undo else "The node keeps its data"
+            "The undo was then canceled, and the restored data is in place"
+            if node.is_undo
+            else "The node keeps its data"
         ]
 
 
