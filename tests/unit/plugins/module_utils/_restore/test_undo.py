@@ -389,6 +389,25 @@ def test_an_unfinished_restore_and_the_next_one_are_undone_together(tmpdir, stat
     server.assert_as_before()
 
 
+def test_two_restores_that_have_moved_different_data_are_undone_one_by_one(tmpdir, monkeypatch):
+    server = Server(tmpdir)
+    server.checks_files = False
+    backup_class = restores.writing.Backup
+
+    def without_sqlite(options):
+        del options["data"]["sqlite"]
+        return backup_class(options)
+
+    monkeypatch.setattr(restores.writing, "Backup", without_sqlite)
+    server.back_up("second")
+    server.restore(name="second")
+    server.restore(name="first")
+    assert server.refusal("undo-2").remedy.endswith("fleet_backup_name=undo")
+    server.undo()
+    server.undo(name="undo-2")
+    server.assert_as_before()
+
+
 def test_a_failed_restore_does_not_end_the_undo_of_the_one_before(tmpdir):
     server = restored(tmpdir)
     server.fails = "install"
