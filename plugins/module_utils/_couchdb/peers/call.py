@@ -13,13 +13,13 @@ import time
 from ..._errors import FleetError
 from ..._host.job import monotonic
 from ..._http import connection
+from ..api import pair
 from . import at_peer, deletions, jobs, since, survey
 from .resync import Resync
 
 try:
     from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
 
-    from ..api import pair  # noqa: F401
     from ..api.client import Client  # noqa: F401
 
     Json = Dict[str, Any]
@@ -35,10 +35,12 @@ def is_requested(params):
 def execute(client, params, check_mode, report):
     # type: (Client, Json, bool, pair.Report) -> Json
     """Return the module's result. client is connected to the target. Each wait or search lasts at most limit seconds."""
+    quiet_until = monotonic() + pair.PROGRESS_INTERVAL
 
     def pulse():
         # type: () -> None
-        report({"requests": client.requests})
+        if monotonic() >= quiet_until:
+            report({"requests": client.requests})
 
     def new_deadline():
         # type: () -> Callable[[], bool]
