@@ -61,7 +61,8 @@ class Sites:
             urls = []
             for couch in (self.server, self.peer):
                 couch.put(database)
-                urls.append(f"http://{':'.join(ADMIN)}@{couch.address}:{PORT}/{database}")
+                host = "127.0.0.1" if couch is runner else couch.address  # a container cannot reach its published port
+                urls.append(f"http://{':'.join(ADMIN)}@{host}:{PORT}/{database}")
             for direction, (source, target) in (("out", urls), ("in", urls[::-1])):
                 job = {"source": source, "target": target, "continuous": True, "checkpoint_interval": 1000}
                 runner.put("_replicator", f"{database}-{direction}", body={**job, "connection_timeout": 10000})
