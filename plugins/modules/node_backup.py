@@ -127,6 +127,10 @@ files:
   description: The number of its files.
   returned: once it is copied
   type: int
+began:
+  description: When the copy began, as Unix time on the node.
+  returned: once it is copied
+  type: float
 seconds:
   description: The time for copying and reading back.
   returned: once it is copied

@@ -170,6 +170,19 @@ def test_couchdb_has_replaced_a_lost_shard_with_an_empty_one(fleet):
     assert couch.get("stock")["doc_count"] == 100
 
 
+@needs("3.5.2")
+def test_couchdb_has_lost_an_open_shard_on_a_node_without_room_for_a_trial(fleet):
+    options = ("--product", "couchdb", "--version", "3.5.2", "--nodes", "1", "--balancers", "0")
+    one = fleet(*options, kind=Cluster, fleet_backup_dir=DIRECTORY, fleet_rollback_package=package("3.5.2"))
+    one.couch("db1").put("stock")
+    one.sh("db1", "mkdir -p -m 700 /var/lib/dbfleet")
+    give_disk(one, "db1", "/var/lib/dbfleet", "200m")
+    proof = manifest(one, back_up(one), "db1")["proof"]
+    assert (proof["method"], proof["damage"], proof.get("unchecked")) == ("read", [], None)
+    one.sh("db1", "rm $(ls /opt/couchdb/data/shards/*/stock.*.couch | head -1)")
+    back_up_damaged(one, "These shards have no file", "db1")
+
+
 @engines.needs_engines
 def test_a_container_with_a_full_state_directory_and_then_without_its_users(fleet):
     one = engines.influxdb(fleet, "1.8.10", "1.12.4", engines.compose, bind=True)

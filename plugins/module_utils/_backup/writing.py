@@ -220,6 +220,7 @@ class Backup(object):
             "data": {part: top + path for part, path in written["data"].items()},
             "bytes": written["allocated_bytes"],
             "files": written["files"],
+            "began": written["began"],
             "seconds": round(written["ended"] - written["began"], 3),
             "proof": written.get("proof", {}),
             "left_out": written.get("left_out", []),

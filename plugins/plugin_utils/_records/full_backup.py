@@ -81,6 +81,7 @@ class CopiedBackup(ModuleResult, total=False):
     data: dict[str, str]  # paths in the backup, by part
     bytes: int
     files: int
+    began: float
     seconds: float
     proof: BackupProof
     left_out: list[LeftOut]

@@ -9,7 +9,8 @@
     a file    was created again since an earlier backup, which has its documents
 
 A member of a cluster gets its documents back from its peers, so its new file counts only while it has fewer.
-A shard file that is still missing is found by the trial. Not seen is a file that was created again before any backup.
+A shard file that is still missing is found by the trial, or without one in the server's shard map.
+Not seen is a file that was created again before any backup.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -34,11 +35,11 @@ OTHER_OWN_FILES = ("_nodes.couch", "_users.couch", "_replicator.couch")
 SHARD = re.compile(r"shards/[0-9a-f]{8}-[0-9a-f]{8}/(?P<database>[^.]+)\.(?P<created>\d+)\.couch\Z")
 
 
-def is_newer(path, written):
-    # type: (str, Dict[str, Any]) -> bool
+def is_newer(path, began):
+    # type: (str, float) -> bool
     """Return whether a shard's database was created after a backup began, which may have caught it halfway."""
     match = SHARD.match(path)
-    return bool(match and int(match.group("created")) > written["began"])
+    return bool(match and int(match.group("created")) > began)
 
 
 def find(stored, earlier):
@@ -52,7 +53,7 @@ def find(stored, earlier):
         remedy = "if the server still lists its databases, replicate them elsewhere before it stops. Otherwise "
         return [damage.loss(message.format(os.path.join(directory, SHARD_MAP)), remedy + damage.RESTORE)]
 
-    shards = [path for path in paths if SHARD.match(path) and not is_newer(path, stored.manifest)]
+    shards = [path for path in paths if SHARD.match(path) and not is_newer(path, stored.manifest["began"])]
     to_read = []  # type: List[str]
     if stored.is_new:  # a restore cannot wait for the header of every shard
         to_read += shards
@@ -87,7 +88,7 @@ def _unmapped(shards, shard_map, directory):
     if not shard_map or shard_map.updates >= len(databases):
         return []
     names = sorted({name for name, _created in databases}, key=lambda name: (name.startswith("_"), name))
-    message = "{0} was lost or replaced: it knows fewer databases than have shard files, which are those of {1}"
+    message = "{0} was lost or replaced: it lacks some or all of the databases that have shard files: {1}"
     remedy = damage.RESTORE + ". If the databases that /_all_dbs lacks are not wanted, move their shard files away"
     return [damage.loss(message.format(os.path.join(directory, SHARD_MAP), name_list(names, SHOWN)), remedy)]
 

@@ -80,7 +80,7 @@ def judge(shards, written):
         problem = "{0} cannot open these shards of the backup: {1}".format(server, name_list(shards["unreadable"]))
         return _failed(problem, "repeat the backup if the live server can open them. Otherwise " + damage.RESTORE)
     live_dir = written["data"]["database"]
-    missing = [name for name in shards["missing"] if not losses.is_newer(name + ".couch", written)]
+    missing = [name for name in shards["missing"] if not losses.is_newer(name + ".couch", written["began"])]
     omitted = [name for name in missing if os.path.exists(os_path(os.path.join(live_dir, name + ".couch")))]
     if omitted:
         return _failed("The backup lacks these shards: {0}".format(name_list(omitted)), "repeat the backup")

@@ -8,6 +8,9 @@ from __future__ import annotations
 
 from contextlib import suppress
 
+from ....module_utils._backup import damage
+from ....module_utils._couchdb.backup.losses import is_newer
+from ....module_utils._couchdb.node.copies import shards_of_node
 from ....module_utils._errors import FleetError, error_in, name_list
 from ....module_utils._text import plural
 from ..._records.full_backup import BackupContents, BackupProof, CopiedBackup
@@ -72,6 +75,24 @@ def _members(node: DbNode) -> list[str]:
     return hosts
 
 
-def prove(_db: CloudantDb, copied: CopiedBackup) -> BackupProof:
-    """Return the result of the trial, which node_backup has run after the copy."""
-    return copied["proof"]
+def prove(db: CloudantDb, copied: CopiedBackup) -> BackupProof:
+    """Return the result of the trial, which node_backup has run after the copy. Without one, compare the shard map."""
+    proof = copied["proof"]
+    if proof["method"] == "started" or proof.get("damage"):
+        return proof
+    try:
+        missing = _missing_shards(db, copied)
+    except FleetError as error:
+        return {**proof, "unchecked": f"whether every shard has a file. {error.problem}"}
+    if not missing:
+        return proof
+    remedy = "repeat the backup if a shard was split or moved meanwhile. Otherwise " + damage.RESTORE
+    return {**proof, "damage": [damage.loss(f"These shards have no file: {name_list(missing)}", remedy)]}
+
+
+def _missing_shards(db: CloudantDb, copied: CopiedBackup) -> list[str]:
+    """Return the shards that the server's map gives this node, and that the backup lacks."""
+    recording = db.host.call("cloudant_copies_info", sample=True, **db.local_options)["copies"]
+    mapped = shards_of_node(recording["maps"], recording["name"], only_unreplicated=False)
+    saved = db.host.call("cloudant_copies_info", database_dir=copied["data"]["database"])["sequences"]
+    return [shard for shard in mapped if shard not in saved and not is_newer(f"{shard}.couch", copied["began"])]

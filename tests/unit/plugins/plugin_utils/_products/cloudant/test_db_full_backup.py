@@ -61,3 +61,25 @@ def test_refusals(change, message):
 @pytest.mark.parametrize(("feature", "has_search"), [("search", True), ("nouveau", True), ("reshard", False)])
 def test_a_search_service_is_recorded(feature, has_search):
     assert contents(server={**NODE["server"], "features": [feature]})["server"]["has_search"] == has_search
+
+
+@pytest.mark.parametrize(
+    ("saved", "damage"), [(["shards/0/a.100"], []), ([], ["These shards have no file: shards/0/a.100"])]
+)
+def test_without_a_trial_the_shard_map_shows_a_missing_file(saved, damage):
+    maps = {
+        "a": {"0": ("shards/0/a.100", ["couchdb@b"]), "1": ("shards/1/a.100", ["couchdb@a"])},
+        "later": {"0": ("shards/00000000-ffffffff/later.201", ["couchdb@b"])},
+    }
+    responses = [{"copies": {"name": "couchdb@b", "maps": maps}}, {"sequences": dict.fromkeys(saved, 1)}]
+    assert [found["message"] for found in proof_without_trial(responses).get("damage", ())] == damage
+
+
+def test_a_shard_map_that_cannot_be_read_is_named_as_unchecked():
+    assert "It hangs" in proof_without_trial({"failed": True, "msg": "It hangs"})["unchecked"]
+
+
+def proof_without_trial(responses):
+    results = {"cloudant_copies_info": responses}
+    db, _modules = scripted(CloudantDb, results, cloudant_db_local_address={}, cloudant_db_node=NODE)
+    return full_backup.prove(db, {"proof": {"method": "read"}, "began": 200.0, "data": {"database": "/copy"}})
