@@ -116,6 +116,7 @@ def unmount(site):
         (lose_metadata, "does not know these shards"),
         (empty_tsm, "-000000001.tsm"),
         (lose_shard, "lost their directory"),
+        (lose_shard, "T00:00:00Z to "),
     ],
 )
 def test_a_loss_that_the_first_backup_shows(site, harm, cause):

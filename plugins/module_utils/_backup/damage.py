@@ -31,7 +31,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 RESTORE = "put intact files back, or run dbfleet.upgrade.restore, which chooses the newest whole backup"
-MOUNT_OR_RESTORE = "if the data disk is not mounted, stop the server, mount it, and start it. Otherwise " + RESTORE
+MOUNT_OR_RESTORE = RESTORE + ". If the data disk is only not mounted, stop the server, mount it, and start it"
 READ_SECONDS = 30
 """For the files of the backups of 0.6.0, within the bound of a listing."""
 

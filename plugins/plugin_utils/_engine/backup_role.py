@@ -20,7 +20,7 @@ from .._node.sources import packages_of
 from .._products.registry import BY_ROLE
 from .._records import Facts, Result
 from .._report import interruptions
-from .._report.formatting import names, size
+from .._report.formatting import names, size, timestamp
 from .._report.full_backup import restore_settings, verification
 from .._steps.errors import reason
 from .._steps.modules import NODE_LOCK
@@ -153,10 +153,28 @@ def end_turn(fleet: Fleet) -> None:
         "outcome": fleet.outcome,
         "full_backup": finished_backup(fleet.variables) or None,
         "findings": [found for found in marked_findings(fleet.variables) if found["severity"] == "blocker"],
+        "next_steps": _after_damage(fleet),
         "unwritten": fleet.backup_survey if is_planned else None,  # a dry run leaves its space free
     }
     Servers(fleet.host).results += [result]
     fleet.backup_progress = ""  # which the next turn would take for that of its own product
+
+
+def _after_damage(fleet: Fleet) -> list[str]:
+    """Return the step that restores the newest whole backup, if the new one is damaged."""
+    if not finished_backup(fleet.variables) or not full_backup.unaccepted_damage(fleet.variables):
+        return []
+    survey = fleet.backup_survey
+    whole = [backup for backup in survey["backups"] if not backup["damage"]]
+    if not whole:
+        return []
+    choice = {
+        "fleet_hosts": ",".join(survey["members"]),
+        "fleet_product": fleet.product,
+        "fleet_backup_dir": survey["directory"],
+    }
+    purpose = f"To return to the newest whole backup, of {timestamp(whole[-1]['began'])}"
+    return [PlaybookCommand(given_options(), fleet.variables).restore_step(purpose, choice)]
 
 
 def report(fleet: Fleet) -> None:
@@ -167,6 +185,7 @@ def report(fleet: Fleet) -> None:
         for result in facts.get(selection.RESULTS) or [_without_turn(facts)]:
             details = {"product": result["product"], "full_backup": result["full_backup"], "notes": notes}
             details["findings"] = result.get("findings", [])
+            details["next_steps"] = result.get("next_steps", [])
             entries.append(utility.entry(name, result["outcome"], details))
     utility.conclude(fleet, "backed up", entries, _how_to_restore(fleet, entries))
 

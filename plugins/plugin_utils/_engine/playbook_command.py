@@ -98,6 +98,8 @@ class PlaybookCommand:
         """Return a next step with the command of a restore. It accepts nothing, so that its blocker is read."""
         replaced = ["fleet_accept", *choice]
         settings = [*self._settings(without=replaced), *(_setting(name, value) for name, value in choice.items())]
+        if "fleet_accept" not in self._inline and self._variables.get("fleet_accept"):  # a file sets it
+            settings.append(_setting("fleet_accept", ""))
         if omitted := list(self._omitted()):
             purpose += f" (add {names(omitted, len(omitted))} as in this run)"
         return f"{purpose}:\n{self._command('restore', settings)}"

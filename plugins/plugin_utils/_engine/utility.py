@@ -29,6 +29,7 @@ from .steps.review import given_entries
 from .utility_summary import SUCCEEDED
 
 _RUN_AGAIN = "Fix what is named above, and run the same playbook again."
+_ACCEPT = "Fix or accept what is named above, and run the same playbook again."
 _NO_OUTCOME: Outcome = {"status": "failed", "reason": "The node has not reported a result."}
 
 
@@ -98,7 +99,7 @@ def conclude(fleet: Fleet, done: str, nodes: Sequence[Result], last_steps: Seque
     verdict = utility_summary.verdict(nodes, fleet.direction, done, is_dry_run(fleet))
     closing = list(last_steps)
     if not is_ok:
-        closing.append(_RUN_AGAIN)
+        closing.append(_ACCEPT if utility_summary.has_blockers(nodes) else _RUN_AGAIN)
     elif any(node["status"] == "planned" for node in nodes):
         closing.append("Run the same playbook without --check and without fleet_plan_only.")
     # The summary comes first, because the report's directory may not be writable.

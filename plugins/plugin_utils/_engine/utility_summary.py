@@ -62,6 +62,10 @@ def summary(
     return "\n".join(lines)
 
 
+def has_blockers(nodes: Sequence[Result]) -> bool:
+    return any(_section_of(finding) == "blocker" for finding in _findings(nodes))
+
+
 def _labelled(nodes: Sequence[Result]) -> list[tuple[str, Result]]:
     """Return each server with its host's name, and with its product if the host has several."""
     server_counts = Counter(node["name"] for node in nodes)

@@ -260,7 +260,7 @@ def _was_shown(fleet: Fleet, found: Finding) -> bool:
 def _with_acceptance(fleet: Fleet, found: Finding) -> Finding:
     if found["id"] in fleet.withheld:  # a saved plan cannot show what only a backup finds
         return found
-    return {**found, "remedy": f"{found['remedy']}. To go on with this backup, add {found['id']} to fleet_accept"}
+    return {**found, "remedy": f"{found['remedy']}. To accept this loss, add {found['id']} to fleet_accept"}
 
 
 def unaccepted_damage(facts: Facts) -> list[Finding]:

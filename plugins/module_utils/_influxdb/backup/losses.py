@@ -19,11 +19,13 @@ __metaclass__ = type
 
 import os
 
+from ansible.module_utils.common.text.converters import to_native
+
 from ..._backup import damage
 from ..._errors import FleetError, name_list
 from ..._host.paths import os_path
 from ..api.metadata import INTERNAL
-from ..api.timestamps import BILLION
+from ..api.timestamps import BILLION, format_time
 from ..formats import column, meta_file, shard, tsm_file, wal
 from ..storage import field_index
 from ..v2 import store
@@ -60,6 +62,13 @@ class _Files(object):
         # type: () -> Dict[str, Any]
         """Return the parsed metastore. Raises FleetError."""
         return self._parse(damage.copy_of(self.stored, self.metadata_path))
+
+    def bucket_names(self):
+        # type: () -> Dict[str, str]
+        if "bolt" not in self.live:
+            return {}
+        buckets = store.Store(damage.copy_of(self.stored, self.metadata_path), only=[store.BUCKETS])
+        return {key: to_native(bucket["name"]) for key, bucket in buckets.each(store.BUCKETS)}
 
     def still_listed(self, paths):
         # type: (List[str]) -> List[str]
@@ -205,7 +214,24 @@ def _lost_shards(files, metadata, earlier):
     if not paths:
         return []
     message = "These shards in {0} have lost their directory or all their values: {1}"
-    return [damage.loss(message.format(files.live["data"], name_list(paths, SHOWN)), damage.MOUNT_OR_RESTORE)]
+    described = name_list(_described(paths, files, metadata), SHOWN)
+    return [damage.loss(message.format(files.live["data"], described), damage.MOUNT_OR_RESTORE)]
+
+
+def _described(paths, files, metadata):
+    # type: (List[str], _Files, Dict[str, Any]) -> List[str]
+    """Return each shard with its time range, and in 2.x with its bucket, whose directory is named after its id."""
+    bucket_names = files.bucket_names()
+    descriptions = {}
+    for database in metadata["databases"]:
+        for policy in database["retention_policies"]:
+            for group in policy["shard_groups"]:
+                text = "{0} to {1}".format(format_time(group["start_ns"]), format_time(group["end_ns"]))
+                if database["name"] in bucket_names:
+                    text = 'bucket "{0}", {1}'.format(bucket_names[database["name"]], text)
+                for number in group["shards"]:
+                    descriptions[os.path.join(database["name"], policy["name"], str(number))] = text
+    return ["{0} ({1})".format(path, descriptions[path]) for path in paths]
 
 
 def _written_shards_without_directory(files, metadata):

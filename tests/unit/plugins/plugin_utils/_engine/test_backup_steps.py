@@ -15,6 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import backup_role
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.results import finished_backup, progress_nodes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import backup
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps.selection import Servers
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import FullBackup
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry import BY_ROLE
@@ -183,6 +184,19 @@ def test_the_backup_of_a_damaged_server_is_finished_and_fails_the_run(finish, is
     recorded = {"id": "data-damaged", "message": "A shard is lost", "accepted": is_accepted}
     assert modules.arguments("node_backup")[-1]["proof"]["damage"] == [recorded]
     assert "add data-damaged to fleet_accept" in fleet.findings[-1]["remedy"]
+
+
+@pytest.mark.parametrize("earlier_damage", [[], ["It is empty"]])
+def test_a_damaged_backup_leads_to_the_newest_whole_one(earlier_damage):
+    fleet, _modules = member(is_damaged=True, fleet_accept=["other"], __fleet_turn="couchdb")
+    fleet.backup_survey = {**fleet.backup_survey, "backups": [{"began": 0, "damage": earlier_damage}]}
+    backup.write_backup(fleet)
+    with pytest.raises(FleetError):
+        backup.finish_backup(fleet)
+    backup_role.end_turn(fleet)
+    steps = Servers(fleet.host).results[0]["next_steps"]
+    command = "-e fleet_hosts=a,b -e fleet_product=couchdb -e fleet_backup_dir=/mnt -e fleet_accept="
+    assert [step.endswith(command) for step in steps] == ([] if earlier_damage else [True])
 
 
 def test_a_member_does_not_change_if_the_backup_of_another_is_not_whole():

@@ -105,7 +105,7 @@ def test_a_restore_names_the_commands_that_all_members_can_follow(cluster):
     cluster.offers["a"].append(EARLIER)
     cluster.run()
     commands = [step.split("\n")[1] for step in cluster.facts["a"][NEXT_STEPS] if "fleet_backup_name" in step]
-    assert commands == [COMMAND]
+    assert commands == [f"{COMMAND} -e fleet_accept="]  # the inventory's would skip the blocker
 
 
 @pytest.mark.parametrize(
