@@ -77,7 +77,9 @@ def _former_duration(policy, restored, former):
 
 def threats(restored, former, now):
     # type: (Dict[str, Any], Optional[Dict[str, Any]], float) -> List[Dict[str, Any]]
-    """Describe each policy that deletes restored shards soon, or sooner than before the restore.
+    """Describe each policy that deletes restored shards at once, or sooner than before the restore.
+
+    Without a former duration, a day counts as at once.
 
     expired: the span that the first check deletes. expiring: the span that follows. keeping: a duration that keeps both.
     """
@@ -92,7 +94,12 @@ def threats(restored, former, now):
         shards = policy["shards"]
         former_duration = _former_duration(policy, restored, former)
         was_longer = is_longer(former_duration, duration)
-        endangered = shards if was_longer or is_disabled(former) else _expired(shards, duration, now + SOON)
+        if was_longer or is_disabled(former):
+            endangered = shards
+        elif former_duration is None:
+            endangered = _expired(shards, duration, now + SOON)
+        else:  # what expires after the first check does so with or without the restore
+            endangered = _expired(shards, duration, now + interval)
         if not endangered and not was_longer:
             continue
         expired = _expired(endangered, duration, now + interval)

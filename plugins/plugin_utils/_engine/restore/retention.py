@@ -34,7 +34,11 @@ def warnings(node: Restore, prediction: Facts) -> Iterator[tuple[str, str, str]]
     else:
         has_losses = any(_has_losses(threat) for threat in threats)
         message = "Retention will delete restored data" if has_losses else "The restore shortens the retention"
-        remedy = f"to keep it, add {KEEP}, which lengthens those durations before the server starts"
+        remedy = (
+            f"nothing, if that data may expire. To keep it, add {KEEP}, which lengthens the durations before the start"
+        )
+        if any(threat["keeping"] == INFINITE for threat in threats):
+            remedy += ", to infinite where nothing less will do"
     sentences = [message]
     if prediction["was_disabled"]:
         sentences.append("Retention is disabled now, but not in the backup")
@@ -63,12 +67,14 @@ def _has_losses(threat: Facts) -> bool:
 
 
 def _losses(threat: Facts, next_check: str) -> str:
-    losses = []
-    if expired := threat["expired"]:
-        losses.append(f"{_points(expired)} {next_check}")
-    if expiring := threat["expiring"]:
-        losses.append(f"{_points(expiring)} beginning at {timestamp(expiring['first_end'] + threat['duration'])}")
-    return ", and ".join(losses)
+    expired = threat["expired"]
+    expiring = threat["expiring"]
+    if not expiring:
+        return f"{_points(expired)} {next_check}"
+    beginning = timestamp(expiring["first_end"] + threat["duration"])
+    if not expired:
+        return f"its oldest points at {beginning}"
+    return f"{_points(expired)} {next_check}. Later points begin to expire at {beginning}"
 
 
 def next_steps(node: Restore, review: Facts) -> Iterator[str]:

@@ -81,6 +81,7 @@ def differences(restored, former, **credentials):
         (state(0, [900]), state(7)),
         (state(7, [900], interval=None), state(0)),
         (state(7, [0, 5]), state(7)),
+        (state(7, [1, 6.5]), state(7)),
         (state(30, [10]), state(7)),
         (state(7), None),
     ],
@@ -94,7 +95,7 @@ def test_no_threat(restored, former):
     [
         ([1, 8, 9], None, (10, 8), None, 0),
         ([1, 8], state(7), (9, 8), None, 0),
-        ([1, 6.5], state(7), None, (7.5, 6.5), 0),
+        ([1, 6.5], None, None, (7.5, 6.5), 0),
         ([1, 8], state(30), (9, 8), (2, 1), 30),
         ([1], state(0), None, (2, 1), 0),
         ([1], state(7, interval=None), None, (2, 1), 0),
