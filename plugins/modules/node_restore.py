@@ -158,6 +158,10 @@ restored:
     For an undo, whether it has been done.
   returned: unless O(state=absent)
   type: bool
+restarted:
+  description: Whether this backup was restored within a day, and another process serves its data by now.
+  returned: with O(state=inspected), for a backup that is not RV(restored)
+  type: bool
 aside:
   description: The directories with the former data and configuration.
   returned: unless O(state=absent)

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import os
+import re
 import subprocess
 from dataclasses import dataclass
 
@@ -16,7 +17,7 @@ from runs import Run, phrase
 from test_cloudant_db import Cluster, Start
 from test_couchdb_lockout import needs
 from test_couchdb_service import FIRST, LAST, sign_up
-from test_restore import ACCEPTED, DIRECTORY, RESTORE, back_up, column
+from test_restore import ACCEPTED, DIRECTORY, RESTORE, back_up, causes, column
 
 from dbfleet_lab.clients import pouchdb
 from dbfleet_lab.clients.couchdb_api import PORT, Couch
@@ -197,6 +198,26 @@ def test_both_choices_with_jobs_on_either_side_and_pouchdb(fleet: Start, version
         wait_for_pouchdb(in_app)
 
 
+def test_a_choice_needs_the_backups_password_or_a_new_one(fleet: Start) -> None:
+    one = servers(fleet, FIRST)
+    sites = Sites(one, servers(fleet, FIRST))
+    sites.write(sites.server, "old", 10)
+    sites.settle()
+    back_up(one)
+    sites.write(sites.peer, "newer", 50)
+    sites.settle()
+    one.sh("db1", "systemctl stop couchdb && rm -rf /var/lib/couchdb/*")
+
+    later_login = {"cloudant_db_admin_user": "later", "cloudant_db_admin_password": "later-pw"}
+    assert causes(one.run(**ACCEPTED, **later_login, fleet_restore_keep="newer")) == ["credentials"]
+    assert one.sh("db1", "ls /var/lib/couchdb") == ""
+    (file,) = re.findall(r"under \[admins\] in (\S+),", steps(one.run(**ACCEPTED, **later_login)))
+    one.sh("db1", f"sed -i '/^\\[admins\\]/a later = later-pw' {file} && systemctl restart couchdb")
+    wait_until("it responds", lambda: one.sh("db1", "curl -s localhost:5984 || true"))
+    sites.follow(one.run(**RESTORE, **later_login, fleet_restore_keep="newer"))
+    sites.require_in_step("new")
+
+
 def test_a_clusters_choice_is_made_after_the_restore(fleet: Start) -> None:
     choose_afterwards(servers(fleet, FIRST, nodes=3), servers(fleet, FIRST))
 
@@ -221,7 +242,8 @@ def choose_afterwards(one: Cluster, other: Cluster) -> None:
     assert "cloudant_db_admin_password" in column(refused, "reason")[0]
     run = one.run(**selected, fleet_restore_keep="restored")
     sites.follow(run)
-    assert phrase("Once these have caught up") in steps(run)
+    (repeat,) = [step for step in column(run, "next_steps")[0] if step.startswith("REQUIRED")]
+    assert "fleet_accept" not in repeat
     assert one.run(**selected, fleet_restore_keep="restored").code == 0
     sites.require_in_step("new")
     assert set(column(one.run(**selected, fleet_restore_keep="restored"), "status")) == {"nothing"}

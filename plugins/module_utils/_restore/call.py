@@ -33,7 +33,8 @@ from .outlook.outlook import Outlook
 from .preparation import Preparation
 from .products import PRODUCTS
 from .record import PREPARED, REPLACED, STARTED, Record
-from .restore import Restore, is_restored
+from .restore import Restore
+from .serving import is_restored, was_restored_recently
 from .undo import Undo, is_undone
 
 try:
@@ -69,7 +70,10 @@ class Call(object):
         host = self._make_host(backup["manifest"], self.state_dir)
         result = _describe(backup, record, host)
         if state == "inspected":
-            return dict(result, undo_obstacle=_undo_obstacle(backup["manifest"], record, host, result))
+            result["undo_obstacle"] = _undo_obstacle(backup["manifest"], record, host, result)
+            if not result["restored"] and UNDO not in backup["manifest"]:
+                result["restarted"] = was_restored_recently(backup, record, host)
+            return result
         if self._is_done(backup, record, host):
             return result
         if not self._swap_lock.is_free() and self._swap_lock.holder().get("id") != HOLDER:

@@ -28,15 +28,16 @@ from .._backup.job import is_full
 from .._errors import FleetError
 from .._host import duplicates, files
 from .._host.error_output import with_logged_error
-from .._host.paths import list_dir, os_path, path_text
+from .._host.paths import os_path, path_text
 from .._host.store import make_dir
-from .._swap.places import LOST_AND_FOUND, free_suffix, require_mounted, with_further
+from .._swap.places import free_suffix, require_mounted, with_further
 from . import history, listing
 from .configuration import Configuration
 from .moved_files import keep_point
 from .outlook.outlook import Outlook
 from .preparation import Preparation
 from .record import PREPARED, REPLACED, STARTED, STOPPED
+from .serving import landmarks, was_emptied
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -55,39 +56,6 @@ CLEARED = "cleared"
 FILLED = "filled"
 STARTING = "starting"
 RETURNED = "returned"
-
-
-def is_restored(backup, record, host):
-    # type: (Dict[str, Any], Record, Host) -> bool
-    """Return whether the server that a restore of this backup has started still serves, with its version and data."""
-    if not record.is_about(backup) or not record.has(STARTED) or record.is_unfinished():
-        return False
-    manifest = backup["manifest"]
-    paths = list(manifest["data"].values()) + manifest["configuration"]
-    if not all(os.path.exists(os_path(path)) for path in paths if path not in manifest["absent"]):
-        return False
-    if _was_emptied(record):
-        return False
-    current = host.current()
-    return current["serves"] and [current["version"]] + host.process() == record["process"]
-
-
-def _landmarks(record):
-    # type: (Record) -> List[List[str]]
-    """Return the top entries of each part and place of the data, without hidden ones, which a wildcard spares."""
-    tops = {os_path(path) for path in record["manifest"]["data"].values()}
-    tops.update(place.live for place in record.places())
-    groups = [[top] for top in tops if os.path.isfile(top)]
-    for top in filter(os.path.isdir, tops):
-        names = [name for name in list_dir(top) if name != LOST_AND_FOUND and not name.startswith(".")]
-        if names:
-            groups.append([os.path.join(top, name) for name in names])
-    return groups
-
-
-def _was_emptied(record):
-    # type: (Record) -> bool
-    return any(not any(map(os.path.lexists, group)) for group in record["landmarks"])
 
 
 class Restore(object):
@@ -219,7 +187,7 @@ class Restore(object):
             return False
         if not record.has(STARTING):
             return bool(self._missing_file())
-        return _was_emptied(record)
+        return was_emptied(record)
 
     def _missing_file(self):
         # type: () -> str
@@ -278,12 +246,12 @@ class Restore(object):
 
         if not record.has(STARTING):
             self._discard_spare_data()
-            record.add(STARTING, landmarks=_landmarks(record), restored_state=self._outlook.current_state())
+            record.add(STARTING, landmarks=landmarks(record), restored_state=self._outlook.current_state())
         self._outlook.keep_expired()
         responded_at = self._start_replaced()
         downtime = round(responded_at - record["stopped_at"], 2) if record["former"]["serves"] else None
         process = [self.host.current()["version"]] + self.host.process()
-        record.add(STARTED, downtime=downtime, process=process, landmarks=_landmarks(record))
+        record.add(STARTED, downtime=downtime, process=process, landmarks=landmarks(record))
 
     def _discard_spare_data(self):
         # type: () -> None

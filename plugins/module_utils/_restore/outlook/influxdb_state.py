@@ -14,7 +14,7 @@ import re
 from ansible.module_utils.common.text.converters import to_bytes
 
 from ..._host import procfs
-from ..._host.paths import os_path
+from ..._host.paths import os_path, path_text
 from ..._influxdb.api.metadata import INTERNAL
 from ..._influxdb.api.timestamps import BILLION
 from ..._influxdb.conversion.last_writer import TRAILING_COMMENT
@@ -116,7 +116,8 @@ def _metadata_of_1x(files, path):
 
 def _add_settings_of_1x(state, files):
     # type: (Dict[str, Any], ServerFiles) -> None
-    configured = _Settings1x(files.text(_config_of_1x(files)), files.variables)
+    config = _config_of_1x(files)
+    configured = _Settings1x(files.text(config), files.variables)
     shared_secret = configured.get("http", "shared-secret")
     if shared_secret and state["logins"]:
         name = "[http] shared-secret"
@@ -124,7 +125,9 @@ def _add_settings_of_1x(state, files):
     interval = None
     if configured.get("retention", "enabled", "true").lower() in TRUE:
         interval = _interval(configured.get("retention", "check-interval"))
-    state["recovery"] = {"needs_variables": files.is_container or any(map(files.variables.get, ACCESS_VARIABLES))}
+    has_variables = any(map(files.variables.get, ACCESS_VARIABLES))
+    needs_variables = files.is_container or has_variables or config == os.devnull
+    state["recovery"] = {"needs_variables": needs_variables, "file": path_text(config)}
     requires_login = configured.get("http", "auth-enabled").lower() in TRUE
     state.update(
         product="influxdb", check_interval=interval, checks_logins=requires_login, requires_login=requires_login

@@ -133,6 +133,7 @@ class Outlook(object):
         former = self.former_state()
         prediction = self._retention(restored, _known(former))
         prediction["logins"] = logins.differences(restored, _known(former), credentials)
+        prediction["checks_logins"] = restored["checks_logins"]
         prediction["will_be_rejected"] = logins.will_be_rejected(restored, credentials)
         if former and "problem" in former and restored["checks_logins"]:
             prediction["comparison_problem"] = former["problem"]

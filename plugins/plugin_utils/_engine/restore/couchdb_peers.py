@@ -14,12 +14,14 @@ from contextlib import suppress
 
 from ....module_utils._couchdb.peers.resync import RESTORED, mark_of
 from ....module_utils._errors import FleetError
+from ..._ansible.invocation import given_options
 from ..._node.checks import finding
 from ..._products.cloudant_db import replications
 from ..._products.cloudant_db.steps import restored_members
 from ..._records import Facts, Finding, Result
 from ..._records.full_backup import Replications
 from ..._steps.scope import flag
+from ..playbook_command import PlaybookCommand
 from . import couchdb_wording as text
 from .scope import SEQUENCES, Restore
 
@@ -121,6 +123,7 @@ def follow_up(node: Restore) -> list[str]:
         records = _records(node)
         is_due = not records or replications.may_have_any(replications.merged(records))
     if is_due:
+        node.notes += [text.NOT_IN_STEP]
         return [text.CHOOSE_NOW, text.CHANGES_READERS]
     return [text.CHANGES_READERS]
 
@@ -139,6 +142,7 @@ def _resync(node: Restore, restored_at: float) -> list[str]:
     if result["changed"]:
         node.entered = True
         node.notes += text.done(result)
+    node.notes += text.shortfalls(result)
 
     known = replications.merged([result["survey"], *_records(node)])
     steps = text.problems(result, node.keep)
@@ -149,10 +153,23 @@ def _resync(node: Restore, restored_at: float) -> list[str]:
     is_certain = bool(node.replications) and not known["unchecked"]
     peer_steps = text.for_peers(known, command, is_certain)
     steps += peer_steps
+    if peer_steps and not result["is_repeat"]:
+        node.notes += [text.NOT_IN_STEP]
     if node.keep == RESTORED and peer_steps and sequences:
         is_optional = deleted["complete"] or result["is_repeat"]
-        steps.append(text.REPEAT_IF_MISSING if is_optional else text.REPEAT)
+        steps.append(_repetition(node, text.REPEAT_IF_MISSING if is_optional else text.REPEAT))
     return steps
+
+
+def _repetition(node: Restore, purpose: str) -> str:
+    """Return a step with the command that applies fleet_restore_keep again, and replaces nothing."""
+    choice = {
+        "fleet_hosts": ",".join(node.members),
+        "fleet_product": node.backup_product,
+        "fleet_backup_name": node.found["name"],
+        "fleet_restore_keep": node.keep,
+    }
+    return PlaybookCommand(given_options(), node.variables).restore_step(purpose, choice)
 
 
 def _addresses(node: Restore) -> list[Facts]:

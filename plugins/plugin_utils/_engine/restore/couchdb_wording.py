@@ -27,11 +27,13 @@ CHOICES = (
     " or -e fleet_restore_keep=restored to keep the restored documents on both sites, as after a mistaken deletion"
 )
 CHOOSE_NOW = (
-    f"Replications with this server can skip documents, or repeat deletions. To fix that, {AGAIN}, and add {CHOICES}."
+    "Replications with this server can skip documents, or repeat deletions."
+    f" To fix that, {AGAIN} within a day, and add {CHOICES}."
 )
 CHANGES_READERS = "Start every program that reads _changes again from sequence 0, or it can miss new writes."
-REPEAT = f"Once these have caught up, {AGAIN}. It brings back the restored documents that they have deleted."
-REPEAT_IF_MISSING = f"If a restored document is missing once these have caught up, {AGAIN}."
+REPEAT = "REQUIRED once these have caught up, and within a day: bring back the restored documents that they delete"
+REPEAT_IF_MISSING = "If a restored document is missing once these have caught up, bring it back within a day"
+NOT_IN_STEP = "Its peers may be out of step until you have done the next steps"
 NOT_IN_UNDO = "An undo overrules only the deletions that the running server has listed. Check for missing documents."
 PEER_LOGIN = {
     "host": '{{ lookup("env", "PEER_HOST", default=undef()) }}',
@@ -113,6 +115,13 @@ def done(result: Result) -> list[str]:
     if result["restarted"]:
         notes.append(f"Restarted from the beginning: {plural(result['restarted'], 'replication')}")
     return notes
+
+
+def shortfalls(result: Result) -> list[str]:
+    """Return the note on documents that a resync has not kept."""
+    if count := result["lost"]["count"] + result["rejected"]["count"]:
+        return [f"NOT kept: {plural(count, 'deleted document')}. See the next steps"]
+    return []
 
 
 def problems(result: Result, keep: str) -> list[str]:

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 
 from ansible.errors import AnsibleError
 
+from ....module_utils._errors import FleetError
 from ....module_utils._restore.outlook.logins import LOCKED, REJECTED
 from ..._records import Facts
 from ..._report.formatting import names, timestamp
@@ -25,14 +26,14 @@ VARIABLES = {
 """By the backup's product, the variable of each credential."""
 DIFFERENCES = {
     "returning": "Removed since, and valid again",
-    "promoted": "With privileges again that were revoked since",
-    "changed": "With the earlier password again",
+    "promoted": "Back to privileges that were revoked since",
+    "changed": "Back to the earlier password",
     "rehashed": "Hashed in another way since, so the password may differ",
     "lost": "Added since, and no longer valid",
     "demoted": "Without the privileges that were granted since",
 }
 REPAIRS = {
-    "lost": "Create again",
+    "lost": "Create a replacement for",
     "demoted": "Grant the later privileges to",
     "changed": "Set the newer password for",
     "returning": "Remove again",
@@ -63,6 +64,19 @@ def _backup_time(node: Restore) -> str:
     return timestamp(node.found["manifest"]["began"])
 
 
+def require_admin(node: Restore, prediction: Facts) -> None:
+    """Refuse fleet_restore_keep without a login for the restored CouchDB. Its peers would act before anyone could."""
+    lacks_login = prediction["checks_logins"] and "username" not in of_inventory(node)
+    if lacks_login or prediction["will_be_rejected"]:
+        raise FleetError(
+            f"fleet_restore_keep={node.keep} needs an administrator of the restored server, and the backup's"
+            f" configuration does not accept the inventory's {_variables(node)}",
+            remedy=f"set them to what was valid at {_backup_time(node)}."
+            " If that is lost, restore without fleet_restore_keep. The result says how to set a password, and how to go on",
+            reason="credentials",
+        )
+
+
 def warnings(node: Restore, prediction: Facts) -> Iterator[tuple[str, str, str]]:
     """Yield the kind, the message and the remedy of each blocker."""
     logins = prediction["logins"]
@@ -86,7 +100,7 @@ def warnings(node: Restore, prediction: Facts) -> Iterator[tuple[str, str, str]]
         sentences.append("The inventory's influxdb_admin_password must be that earlier one")
     if sentences:
         message = ". ".join(["The credentials of the backup's time will apply", *sentences])
-        remedy = "have those credentials at hand, and repeat the later changes after the restore, which needs no login"
+        remedy = "expect clients with newer credentials to be rejected. The result lists the changes to repeat"
         yield "credentials", message, remedy
 
 
@@ -121,7 +135,7 @@ def _recovery(node: Restore, recovery: Facts) -> str:
     if _product(node) == "influxdb2":
         return _token_recovery(node, recovery)
     if _product(node) == "influxdb":
-        settings = 'auth-enabled = false and bind-address = "127.0.0.1:8086" under [http]'
+        settings = f'auth-enabled = false and bind-address = "127.0.0.1:8086" under [http] in {recovery["file"]}'
         if recovery["needs_variables"]:
             settings = "the variables INFLUXDB_HTTP_AUTH_ENABLED=false and INFLUXDB_HTTP_BIND_ADDRESS=127.0.0.1:8086"
         restart = "recreate the container" if node.server.get("container") else "restart the server"

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Asks the node what the restore means for retention and logins. A failure here never stops a restore."""
+"""Asks the node what the restore means for retention and logins. A failure to read them never stops a restore."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from .scope import Restore
 
 
 def expected(node: Restore) -> list[Finding]:
-    """Return a blocker for each consequence."""
+    """Return a blocker for each consequence. Raises FleetError if fleet_restore_keep could not be applied."""
     if not _applies(node):
         return []
     prediction = _query(node, "predicted")
@@ -22,6 +22,8 @@ def expected(node: Restore) -> list[Finding]:
         message = f"The backup's {_subjects(node)} could not be read: {prediction['problem']}"
         warnings = [("unknown", message, "check them as soon as the server has started")]
     else:
+        if node.keep and node.backup_product == "couchdb":
+            credentials.require_admin(node, prediction)
         warnings = [*retention.warnings(node, prediction), *credentials.warnings(node, prediction)]
     subjects = [node.found["name"]]
     return [

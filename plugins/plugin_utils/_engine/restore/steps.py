@@ -14,6 +14,7 @@ from __future__ import annotations
 from ansible.errors import AnsibleConnectionFailure
 
 from ....module_utils._errors import FleetError, problem_of, split_remedy
+from ....module_utils._host import undo_points
 from ....module_utils._product_names import product_of
 from ..._inputs import products
 from ..._node.checks import blocking_findings
@@ -55,13 +56,22 @@ def choose(node: Restore) -> None:
     _require_members(node, "inspected")
     if not node.full_backup_name:
         name = choice.default_backup(node.found_by_member)
-        if newer := choice.passed_over(name, node.found_by_member):
-            node.notes += [f"Passed over: {names(newer)}"]
         if name != node.found["name"]:
             node.inspect(name)
-    node.check()
+    if _is_late_choice(node):
+        node.found = {**node.found, "restored": True, "undo_obstacle": ""}
+    else:
+        node.check()
     couchdb_peers.read_sequences(node)
     node.steps += ["checked"]
+
+
+def _is_late_choice(node: Restore) -> bool:
+    """Return whether the run only applies fleet_restore_keep to a restored server that has restarted since.
+
+    A lost password takes a restart, and another restore would lose the new one again.
+    """
+    return bool(node.keep and node.found.get("restarted") and wording.REPLACES not in node.accept)
 
 
 def _require_members(node: Restore, step: str) -> None:
@@ -81,6 +91,8 @@ def approve(node: Restore) -> None:
         node.findings += _losses(node)
         node.findings += consequences.expected(node)
     _require_acceptance(node)
+    if not node.full_backup_name and (newer := choice.passed_over(node.found["name"], cluster)):
+        node.notes += [f"Passed over: {names(newer)}"]
     if node.keep or node.has_stale_lock or not _is_restored(node):
         utility.lock(node)
     node.steps += ["approved"]
@@ -272,7 +284,8 @@ def report(node: Restore) -> None:
     for name in node.run.selected_hosts:
         facts = node.host.hostvars[name]
         entries.append(utility.entry(name, facts.get("fleet_outcome"), _details(facts)))
-    utility.conclude(node, "restored", entries)
+    is_undo = all(undo_points.is_undo(entry["backup"]) for entry in entries)
+    utility.conclude(node, "reverted" if is_undo else "restored", entries)
 
 
 def _details(facts: Facts) -> Facts:

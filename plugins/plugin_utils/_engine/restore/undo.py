@@ -51,6 +51,7 @@ def loss(node: Restore) -> Finding:
         f"Undoing the restore of {names(undo['backups'])} returns {LABELS[node.backup_product]} to its data and"
         f" configuration of {timestamp(stopped_at)}",
         "The writes and other changes since then leave the server. They move aside, and nothing is deleted",
+        "An undo cannot be undone, so take a backup first if you may want them back",
         version_change(found),
     ]
     if not undo["served"]:
@@ -105,7 +106,7 @@ def next_steps(node: Restore) -> list[str]:
     offers = [offer for offer in _offers(node, node.host.name) if offer["name"] in common]
     steps = []
     for offer in offers[:2]:
-        purpose = f"To return to the data from before the earlier restore of {offer['backup']}"
+        purpose = f"To return to the data of {timestamp(offer['time'])}, before the restore of {offer['backup']}"
         if offer["name"] == UNDO:
             purpose = "If this was the wrong backup, undo the restore"
         steps.append(_step(node, purpose, offer))

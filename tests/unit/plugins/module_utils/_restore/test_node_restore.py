@@ -12,6 +12,7 @@ import collections
 import errno
 import os
 import pwd
+import time
 
 import pytest
 
@@ -441,7 +442,18 @@ def test_a_damaged_server_is_not_restored_already(tmpdir, damage):
         server.responds = False
     else:
         server.root.join("data/a/1").rename(server.root / "data/a/.delete")
-    assert not server.call("inspected").inspect()["restored"]
+    found = server.call("inspected").inspect()
+    assert (found["restored"], found["restarted"]) == (False, False)
+
+
+def test_a_restart_is_told_from_a_later_loss_for_a_day(tmpdir, monkeypatch):
+    server = Server(tmpdir)
+    stopped_at = server.restore()["stopped_at"]
+    server.starts += 1
+    for age, is_restarted in ((3600, True), (90000, False)):
+        monkeypatch.setattr(time, "time", lambda age=age: stopped_at + age)
+        found = server.call("inspected").inspect()
+        assert (found["restored"], found["restarted"]) == (False, is_restarted)
 
 
 def test_a_server_at_another_address_returns_too(tmpdir):

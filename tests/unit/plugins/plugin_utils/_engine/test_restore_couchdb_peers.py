@@ -90,12 +90,15 @@ def test_own_jobs_leave_no_step_on_a_peer():
 
 
 def test_the_peers_command_has_the_jobs_and_no_secret():
-    at_peer, in_pouchdb, repeat, _readers = couchdb_peers.follow_up(restore(FOREIGN, RESYNCED, keep="restored"))
+    node = restore(FOREIGN, RESYNCED, keep="restored")
+    at_peer, in_pouchdb, repeat, _readers = couchdb_peers.follow_up(node)
+    assert text.NOT_IN_STEP in node.notes
     arguments = json.loads(shlex.split(at_peer.splitlines()[1])[-1])
     assert (arguments["job_ids"], arguments["former_sources"]) == (["0123abcd"], ["http://a.example:5984"])
     assert "secret" not in at_peer
     assert "PouchDB sync with app" in in_pouchdb
-    assert repeat == text.REPEAT
+    assert repeat.startswith(text.REPEAT)
+    assert "-e fleet_backup_name=r1 -e fleet_restore_keep=restored" in repeat
 
 
 def test_listed_deletions_need_no_second_run():
@@ -103,12 +106,13 @@ def test_listed_deletions_need_no_second_run():
     node = restore(FOREIGN, {"survey": FOREIGN}, listed, RESYNCED, running=True, keep="restored")
     couchdb_peers.expected(node)
     couchdb_peers.list_deletions(node)
-    assert text.REPEAT_IF_MISSING in couchdb_peers.follow_up(node)
+    assert text.REPEAT_IF_MISSING in " ".join(couchdb_peers.follow_up(node))
 
 
 def test_the_second_run_does_not_ask_for_a_third():
     node = restore(FOREIGN, {**RESYNCED, "is_repeat": True}, keep="restored")
-    assert text.REPEAT not in couchdb_peers.follow_up(node)
+    assert text.REPEAT not in " ".join(couchdb_peers.follow_up(node))
+    assert text.NOT_IN_STEP not in node.notes
 
 
 def test_all_that_was_not_done_is_named():
@@ -122,3 +126,4 @@ def test_all_that_was_not_done_is_named():
     steps = " ".join(couchdb_peers.follow_up(node))
     for part in ("own/frozen", "own/gone and 8 more", "Create the missing database", "erofs", "/b/r1 cannot be read"):
         assert part in steps
+    assert "NOT kept: 10 deleted documents" in " ".join(node.notes)

@@ -10,6 +10,7 @@ from types import SimpleNamespace
 import pytest
 from ansible.errors import AnsibleUndefinedVariable
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook import logins
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import credentials, outlook
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore.scope import Restore
@@ -18,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.
 DAY = 86400
 SAME_LOGINS = logins.differences({}, None, {})
 UNREMARKABLE = {"threats": [], "outcomes": [], "logins": SAME_LOGINS, "will_be_rejected": False, "login": ""}
+UNREMARKABLE["checks_logins"] = False
 POLICY = {"name": "it's/rp", "database": "it's", "policy": "rp"}
 THREAT = {
     **POLICY,
@@ -61,8 +63,7 @@ def test_the_forecast_has_both_durations_and_the_times():
     assert blocker["message"] == (
         'Retention will delete restored data. The policy "it\'s"."rp" has the duration 7 d in the backup, and infinite now.'
         " The backup's duration deletes the points from 1970-01-01 00:00:00 UTC to 1970-01-02 00:00:00 UTC at the first"
-        " check, 30 min after the start, and the points from 1970-01-02 00:00:00 UTC to 1970-01-04 00:00:00 UTC beginning"
-        " at 1970-01-10 00:00:00 UTC"
+        " check, 30 min after the start. Later points begin to expire at 1970-01-10 00:00:00 UTC"
     )
     assert "fleet_restore_keep=restored" in blocker["remedy"]
 
@@ -80,6 +81,15 @@ def test_only_restored_keeps_and_only_the_products_credentials_travel():
         outlook.follow_up(node)
     assert calls == [(False, {"token": "t"}), (True, {"token": "t"})]
     assert [node.entered for node in nodes] == [False, True]
+
+
+@pytest.mark.parametrize(("user", "will_be_rejected"), [("admin", True), ("", False)])
+def test_couchdbs_choice_is_refused_beforehand_without_a_valid_login(user, will_be_rejected):
+    found = {"checks_logins": True, "will_be_rejected": will_be_rejected}
+    outlook.expected(node_with(found, "couchdb", cloudant_db_admin_user=user))
+    with pytest.raises(FleetError, match="needs an administrator of the restored server"):
+        outlook.expected(node_with(found, "couchdb", cloudant_db_admin_user=user, fleet_restore_keep="newer"))
+    outlook.expected(node_with(found, "influxdb", influxdb_admin_user=user, fleet_restore_keep="restored"))
 
 
 def test_credentials_that_are_undefined_count_as_missing():

@@ -39,6 +39,7 @@ class Cluster:
         self.response = {"name": "a", "membership": {"cluster_nodes": HOSTS, "all_nodes": HOSTS}}
         self.running = {}
         self.damaged = {}
+        self.restarted = set()
         self.changes = []
         self.failure = None
         self.kill = None
@@ -65,7 +66,8 @@ class Cluster:
             "unfinished": unfinished,
             "stopped_at": 9.0,
             "aside": ["/data.dbfleet-newer-1"] if state == "started" else [],
-            "restored": state == "started" and self.restoring[host] == name,
+            "restored": state == "started" and self.restoring[host] == name and host not in self.restarted,
+            "restarted": host in self.restarted,
         }
 
     def node_restore(self, options):
@@ -169,6 +171,18 @@ def test_a_named_backup_is_restored_only_once(cluster):
     assert "/data.dbfleet-newer-1" in cluster.reason()
 
 
+def test_a_late_choice_outlasts_a_restart_and_replaces_nothing(cluster, monkeypatch):
+    monkeypatch.setattr(steps.couchdb_peers, "read_sequences", lambda _node: None)
+    monkeypatch.setattr(steps.couchdb_peers, "follow_up", lambda _node: ["applied"])
+    cluster.run()
+    cluster.restarted = {"b"}
+    cluster.changes = []
+    assert cluster.run(fleet_accept=[]) == ["restore-replaces"] * 3
+    assert cluster.run(fleet_accept=[], fleet_restore_keep="newer") == ["nothing"] * 3
+    assert (cluster.changes, cluster.facts["a"][NEXT_STEPS]) == ([], ["applied"])
+    assert cluster.run(fleet_restore_keep="newer") == ["done"] * 3
+
+
 def test_members_without_a_common_backup_are_refused(cluster):
     cluster.backups["b"] = ["r3"]
     assert cluster.run() == ["unfinished"] * 3
@@ -196,10 +210,10 @@ def test_an_unknown_choice_of_what_to_keep_changes_nothing(cluster):
 
 
 def test_a_remedy_is_not_mixed_with_the_notes(cluster):
-    cluster.backups["b"] = ["r1"]
+    cluster.kill_after("a", "stopped")
     cluster.run(inventory=[*HOSTS, "d"])
     description, _remedy = cluster.reason().split("What to do: ")
-    assert "does not know" in description and "r2" in description
+    assert "does not know" in description and "is unfinished" in description
 
 
 def test_a_balancer_with_the_clusters_name_is_no_member(cluster):
