@@ -1,13 +1,49 @@
 ---
 release_summary: >-
+  A backup checks that its server is whole. A restore says what retention, credentials and replication peers will do, and can be undone.
   The playbooks work on hosts with several servers, with noisy logins, and in shared inventories.
   If a host runs both InfluxDB and CouchDB, check its backups as the porting guide describes.
+breaking_changes:
+  - A full backup checks the server's data. The files of a damaged server, or of a backup that fails its trial, are saved,
+    but the run fails unless ``fleet_accept`` has the finding, usually ``data-damaged``. The manifest records the cause.
+  - An upgrade that relies on an earlier full backup stops with the blocker ``full-backup`` if that one is more than a day old,
+    unless the upgrade has already begun.
 minor_changes:
+  - influxdb_data_check - the option ``files_only`` checks a server that is down or refuses the login.
+  - A full backup includes the small files that the server's settings name, such as CA certificates and collectd's ``typesdb``,
+    and the directories of its logs. Its result and manifest name any such file that it lacks.
+  - The manual has recipes to restore InfluxDB 1.x, 2.x and CouchDB by hand, also on an empty machine.
+  - restore - the blocker names the restored InfluxDB data that retention will delete, and when.
+    ``fleet_restore_keep=restored`` lengthens those policies and buckets before the server starts.
+  - restore - the blocker names the users, passwords, tokens and CouchDB admins that differ from the backup's, and authentication that
+    the restore turns off. After the start, the inventory's credentials are tried once, and the result says how to regain access.
+  - restore - names the CouchDB replications that a restore affects. ``fleet_restore_keep=newer`` catches up with the peers,
+    and ``fleet_restore_keep=restored`` keeps the restored documents against their deletions. A backup records the replications.
+  - couchdb_replication - ``state=restarted`` makes a server's jobs with a restored server start from the beginning.
+  - The playbook ``restore`` undoes the last restore with ``fleet_backup_name=undo``, and the last two with ``undo-2``. It puts back the
+    data, the configuration and the version, without the backup's storage. ``rollback`` names that command, and ``cleanup`` says
+    when it ends the undo.
+  - A restore keeps the package or image that it replaces, also on the members of a cluster and on a server that is down.
+    It says beforehand if it cannot be undone.
+  - The playbooks ``backup`` and ``restore`` end like an upgrade, with findings, a verdict, remedies and next steps.
+    ``backup.json`` and ``restore.json`` have the fields ``findings`` and ``next_steps``.
   - The variable ``fleet_product`` chooses among the servers of a host. ``status`` and ``backup`` cover each of them.
     The new finding ``other-server`` names a server that a run leaves alone, and refuses a run that could mean either.
   - A container of InfluxDB and one of CouchDB can share an inventory name and a state directory. ``fleet_container`` applies only
     to the product in the container that it names.
 bugfixes:
+  - The playbook ``restore`` chooses the newest backup that is whole on every member, and names those that it passes over.
+    A damaged one needs ``data-damaged`` in ``fleet_accept``.
+  - A full backup is written even if the data's disk or the state directory is nearly full.
+  - influxdb_data_check - finds a WAL segment that was emptied while the server runs.
+  - A restore keeps a certificate that was renewed after the backup, and the links to it, which other services may share.
+    It says if the restored server's certificate has expired.
+  - A file that a NAS has added to a backup, such as ``.DS_Store``, causes a warning and no longer a refusal.
+  - A backup of CouchDB includes the empty index directory of Nouveau or Clouseau, and a restore restarts their services.
+  - A backup's ``manifest.json`` is refused by name if it exceeds 4 MiB or 32 levels of nesting, or is not a regular file.
+    It could exhaust the node's memory, and stop the use of other backups.
+  - Ansible's ``task_timeout`` no longer ends the copy of a full backup, or a restore whose server starts slowly.
+  - A restore on a new machine puts the service's user back into the groups through which it reads its files, such as ``ssl-cert``.
   - On a host with several products, ``rollback``, ``recover``, ``backup``, ``restore``, ``status`` and ``fleet`` no longer take the first
     one that is installed. ``rollback --limit couchdb`` rolled back InfluxDB, and ``backup`` left out CouchDB.
   - On such a host, ``cleanup`` leaves the rollback of a product that is not selected. The change of one server no longer hides
