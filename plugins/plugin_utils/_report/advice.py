@@ -177,9 +177,10 @@ def _run_steps(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeRep
 
 def _undo_steps(nodes: Sequence[NodeReport]) -> list[str]:
     """Return the commands for the nodes whose last change is a restore."""
-    findings = [finding for node in nodes for finding in node["findings"] if finding["id"] == "restore-replaces"]
-    remedies = dict.fromkeys(finding["remedy"] for finding in findings)
-    return [f"A rollback leaves a restore as it is; {remedy}" for remedy in remedies]
+    remedies = []
+    for node in nodes:
+        remedies += [finding["remedy"] for finding in node["findings"] if finding["id"] == "restore-replaces"]
+    return [f"A rollback leaves a restore as it is; {remedy}" for remedy in dict.fromkeys(remedies)]
 
 
 def _has_converted(node: NodeReport) -> bool:
