@@ -56,6 +56,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          fetch-depth: 0  # a test writes backups with an earlier release
       - run: sudo make real
 
   influxdb-cluster:

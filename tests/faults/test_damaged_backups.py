@@ -34,6 +34,12 @@ def fill(one):
         client.write("d", "autogen", LINES)
 
 
+def fill_influxdb_2(client):
+    org = influxdb2_api.call(client, "GET", "orgs", org=influxdb2_fixture.ORG)["orgs"][0]["id"]
+    influxdb2_api.create_policy(client, org, "d", "autogen")
+    client.write("d", "autogen", LINES)
+
+
 def points(one):
     with closing(one.client()) as client:
         client.wait(60)
@@ -141,9 +147,7 @@ def test_a_disk_with_the_data_and_the_state_directory_is_nearly_full(fleet):
 def test_influxdb_2_has_lost_its_bolt_file_and_so_its_tokens(fleet):
     one = fleet("--product", "influxdb2", "--version", "2.7.12", kind=Fleet2, fleet_backup_dir=DIRECTORY)
     with closing(one.client()) as client:
-        org = influxdb2_api.call(client, "GET", "orgs", org=influxdb2_fixture.ORG)["orgs"][0]["id"]
-        influxdb2_api.create_policy(client, org, "d", "autogen")
-        client.write("d", "autogen", LINES)
+        fill_influxdb_2(client)
     whole = back_up(one)
     one.sh(NODE, f"rm {DATA}/influxd.bolt")
     back_up_damaged(one, "influxd.bolt does not exist")

@@ -1,0 +1,71 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Backups that the first release with full backups has written are restored. This needs the repository's history."""
+
+from contextlib import closing
+from dataclasses import replace
+
+import conftest
+import pytest
+from influxdb2_fleet import NODE, Fleet2, needs_real_servers
+from test_couchdb_lockout import needs
+from test_couchdb_service import LAST
+from test_damaged_backups import DATA, DIRECTORY, LINES, fill_influxdb_2, influxdb, points, restore_default
+from test_restore import back_up
+from test_restored_peers import names, servers, write
+
+import user
+
+RELEASE = "eaa418e9"
+
+
+@pytest.fixture
+def back_up_as_released(monkeypatch):
+    released = user.release(conftest.installation(conftest.CORE), RELEASE)
+    # The cache of packed modules has those of the checkout.
+    released = replace(released, settings={**released.settings, "ANSIBLE_CALLBACKS_ENABLED": ""})
+
+    def run(one):
+        with monkeypatch.context() as patch:
+            patch.setattr(conftest, "installation", lambda _core: released)
+            name = back_up(one)
+        assert '"damage"' not in one.sh(next(iter(one.hosts)), f"cat {DIRECTORY}/*/{name}/manifest.json")
+        return name
+
+    return run
+
+
+@needs_real_servers
+def test_influxdb_whose_newest_backup_has_no_metadata(fleet, back_up_as_released):
+    one = influxdb(fleet)
+    whole = back_up_as_released(one)
+    one.restart(f"rm {DATA}/meta/meta.db")
+    back_up_as_released(one)
+    restore_default(one, whole)
+    assert points(one) == len(LINES)
+    back_up(one)
+
+
+@needs_real_servers
+def test_influxdb_2(fleet, back_up_as_released):
+    one = fleet("--product", "influxdb2", "--version", "2.7.12", kind=Fleet2, fleet_backup_dir=DIRECTORY)
+    with closing(one.client()) as client:
+        fill_influxdb_2(client)
+    name = back_up_as_released(one)
+    one.sh(NODE, f"systemctl stop influxdb; rm -r {DATA}/* /var/lib/dbfleet")
+    restore_default(one, name)
+    assert points(one) == len(LINES)
+
+
+@needs(LAST)
+def test_couchdb(fleet, back_up_as_released):
+    one = servers(fleet, LAST)
+    couch = one.couch("db1")
+    couch.put("stock")
+    written = write(couch, "stock", "item", 100)
+    name = back_up_as_released(one)
+    one.sh("db1", "systemctl stop couchdb; rm -r /var/lib/couchdb/* /var/lib/dbfleet")
+    restore_default(one, name)
+    assert names(couch, "stock") == written
