@@ -58,6 +58,9 @@ def contents(db: CloudantDb) -> BackupContents:
 
 def _members(node: DbNode) -> list[str]:
     """Return the inventory names of the cluster, which must have as many members."""
+    if not node["server"] and not node["service"]["active"]:
+        remedy = "start it. If it does not start, save its data and configuration directories with cp -a"
+        raise FleetError("CouchDB is not running, and its backup needs the server's process", remedy=remedy)
     if not node["server"]:
         problem = error_in(node["api"], key="message").description
         remedy = (

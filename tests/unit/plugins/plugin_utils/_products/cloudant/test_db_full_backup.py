@@ -15,6 +15,7 @@ NODE = {
     "name": "couchdb@b",
     "running": "3.2.2",
     "hosts": ["b", "a"],
+    "service": {"active": True},
     "server": {"membership": {"cluster_nodes": ["couchdb@a", "couchdb@b"]}},
 }
 LOCATIONS = {
@@ -51,6 +52,7 @@ def test_the_server_is_described_for_a_restore():
         ({"flavour": "cloudant"}, "Cloudant Local is not supported"),
         ({"hosts": ["b"]}, "has 2 members .* gives it 1 host"),
         ({"server": None, "api": {"message": "refused"}}, "cannot be listed: refused"),
+        ({"server": None, "service": {"active": False}}, "is not running.* cp -a"),
     ],
 )
 def test_refusals(change, message):
