@@ -10,15 +10,17 @@ from dataclasses import replace
 import conftest
 import pytest
 from influxdb2_fleet import NODE, Fleet2, needs_real_servers
+from test_cloudant_db import Cluster
 from test_couchdb_lockout import needs
 from test_couchdb_service import LAST
-from test_damaged_backups import DATA, DIRECTORY, LINES, fill_influxdb_2, influxdb, points, restore_default
+from test_damaged_backups import DATA, DIRECTORY, LINES, fill, fill_influxdb_2, points, restore_default
 from test_restore import back_up
-from test_restored_peers import names, servers, write
+from test_restored_peers import names, write
 
 import user
 
 RELEASE = "eaa418e9"
+TIDY = "--tidy"  # that release does not run in a shared inventory
 
 
 @pytest.fixture
@@ -39,7 +41,8 @@ def back_up_as_released(monkeypatch):
 
 @needs_real_servers
 def test_influxdb_whose_newest_backup_has_no_metadata(fleet, back_up_as_released):
-    one = influxdb(fleet)
+    one = fleet("--version", "1.12.4", "--data", "none", TIDY, kind=Fleet2, fleet_backup_dir=DIRECTORY)
+    fill(one)
     whole = back_up_as_released(one)
     one.restart(f"rm {DATA}/meta/meta.db")
     back_up_as_released(one)
@@ -50,7 +53,7 @@ def test_influxdb_whose_newest_backup_has_no_metadata(fleet, back_up_as_released
 
 @needs_real_servers
 def test_influxdb_2(fleet, back_up_as_released):
-    one = fleet("--product", "influxdb2", "--version", "2.7.12", kind=Fleet2, fleet_backup_dir=DIRECTORY)
+    one = fleet("--product", "influxdb2", "--version", "2.7.12", TIDY, kind=Fleet2, fleet_backup_dir=DIRECTORY)
     with closing(one.client()) as client:
         fill_influxdb_2(client)
     name = back_up_as_released(one)
@@ -61,7 +64,8 @@ def test_influxdb_2(fleet, back_up_as_released):
 
 @needs(LAST)
 def test_couchdb(fleet, back_up_as_released):
-    one = servers(fleet, LAST)
+    options = ("--product", "couchdb", "--version", LAST, "--nodes", "1", "--balancers", "0", TIDY)
+    one = fleet(*options, kind=Cluster, fleet_backup_dir=DIRECTORY)
     couch = one.couch("db1")
     couch.put("stock")
     written = write(couch, "stock", "item", 100)
