@@ -185,7 +185,7 @@ def test_an_archive_that_was_down_and_two_restores(fleet):
     assert points(one) == 3
 
 
-@needs("3.3.1", "3.5.2")
+@needs("3.5.2")
 def test_a_couchdb_cluster_serves_after_a_failed_undo_and_is_undone_by_the_next(fleet):
     one = fleet("--product", "couchdb", "--version", "3.3.1", "--nodes", "3", "--balancers", "0", kind=Cluster)
     accepted = ["clients-unchecked"]  # the lab logs no requests
