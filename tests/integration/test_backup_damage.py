@@ -46,9 +46,11 @@ class Site(Node):
         """Finish a backup, and return its findings' messages as one text."""
         product = "influxdb2" if self.major == 2 else "influxdb"
         options = {"directory": str(self.directory / "backups"), "state_dir": str(self.directory / "state")}
-        options |= {"host": "a", "name": f"run{next(self.names)}", "product": product, "version": "1", "server": {}}
+        options |= {"host": "a", "name": f"run{next(self.names)}", "product": product, "server": {}}
+        options["version"] = "2.7.12" if self.major == 2 else "1.12.4"
         options |= {"data": self.parts, "configuration": [], "supporting": [], "package": []}
         copied = Backup(options).copy(copy_data, Meter(), find_losses=FIND_LOSSES[product])
+        self.unchecked = copied["proof"].get("unchecked", "")
         findings = [{**found, "accepted": accepts} for found in copied["proof"].get("damage", ())]
         proof = {"method": "read"} if as_of_0_6 else {"method": "read", "damage": findings}
         Backup({**options, "proof": proof}).finish(check_mode=False)
@@ -146,6 +148,32 @@ def test_the_shards_are_saved_without_their_metadata(site, content):
         site.metadata_file().write_bytes(content)
     assert site.metadata_file().name in site.losses()
     assert len(list((site.directory / "backups").rglob("*.tsm"))) == 2
+
+
+@pytest.mark.parametrize("site", SERVERS[:1], indirect=True)
+def test_a_shard_that_may_have_been_emptied_by_a_deletion_is_named(site):
+    site.fill()
+    assert (site.losses(), site.unchecked) == ("", "")
+    site.while_stopped(lambda site: site.first("*.tsm").unlink())
+    assert site.losses() == ""
+    assert "db/autogen/1 (" in site.unchecked
+
+
+@pytest.mark.parametrize("site", SERVERS[-1:], indirect=True)
+def test_a_lost_sqlite_file_is_told_from_deleted_objects(site):
+    remote = site.add_remote("deleted", "http://127.0.0.1:1")
+    assert site.losses() == ""
+    with closing(site.server.client()) as client:
+        influxdb2_api.call(client, "DELETE", f"remotes/{remote}")
+    assert site.losses() == ""
+
+    site.add_remote("wanted", "http://127.0.0.1:1")
+    assert site.losses() == ""
+    site.server.sqlite_file.unlink()
+    assert "influxd.sqlite is missing" in site.losses()
+    site.server.restart()
+    assert "wanted" in site.losses(accepts=True)
+    assert site.losses() == ""
 
 
 def test_a_backup_of_0_6_without_its_metadata_is_recognized(site):

@@ -53,6 +53,12 @@ def loss(message, remedy=RESTORE):
     return finding("data-damaged", "blocker", message, remedy)
 
 
+def doubt(question):
+    # type: (str) -> Any
+    """Return the finding for what a new backup's files cannot tell from a loss. That backup still counts as whole."""
+    return finding("data-damaged", "warning", question, RESTORE)
+
+
 def copy_of(stored, path):
     # type: (Stored, str) -> str
     """Return where a path of the host is in a backup."""

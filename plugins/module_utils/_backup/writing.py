@@ -140,15 +140,19 @@ class Backup(object):
     def _prove(self, written, meter, prove, find_losses):
         # type: (Dict[str, Any], Meter, Any, Any) -> Dict[str, Any]
         """Return as much of the proof as the node can give, with the findings of any damage."""
-        losses = []
+        findings = []
         if find_losses:
             meter.begin("looking for lost files")
-            losses = damage.of_new_backup(damage.Stored(self.path, written, meter), self.state_dir, find_losses)
+            findings = damage.of_new_backup(damage.Stored(self.path, written, meter), self.state_dir, find_losses)
+        losses = [found for found in findings if found["severity"] == "blocker"]
         if losses:
             return {"method": "read", "detail": "the server is damaged", "damage": losses}
+        proof = {}  # type: Dict[str, Any]
         if prove:
-            return dict(prove(self.path, written, self.state_dir, meter))
-        return {}
+            proof.update(prove(self.path, written, self.state_dir, meter))
+        if findings:
+            proof["unchecked"] = "; ".join(found["message"] for found in findings)
+        return proof
 
     def _create(self):
         # type: () -> None

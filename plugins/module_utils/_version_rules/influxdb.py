@@ -152,6 +152,8 @@ V2 = V2_0.begins("The API, the logins and the layout of data and metadata are ne
 CURRENT_SERIES_COUNTS = V2_0.ends("A shard's series count is current, not up to 30 s old or 0 after a start.", at=(2,))
 
 V2_1 = TABLE.row((2, 1), new_tsi1_format=False, misread_files=())
+SQLITE_FILE = V2_1.begins("Notebooks and annotations are in an SQLite file, which each start creates if it is missing.")
+
 V2_2 = TABLE.row((2, 2), new_tsi1_format=False, misread_files=())
 V2_3 = TABLE.row((2, 3), new_tsi1_format=False, misread_files=())
 V2_4 = TABLE.row((2, 4), new_tsi1_format=False, misread_files=())

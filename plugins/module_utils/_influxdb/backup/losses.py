@@ -30,6 +30,7 @@ from ..formats import column, meta_file, shard, tsm_file, wal
 from ..storage import field_index
 from ..v2 import store
 from ..verify import rounds
+from . import sqlite_losses
 
 try:
     from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
@@ -128,7 +129,8 @@ def find(stored, earlier):
     findings = _foreign_shards(files, metadata)
     if stored.is_new and not findings:
         findings += _lost_shards(files, metadata, earlier and _Files(earlier))
-    return findings + _unusable_files(files, metadata)
+    findings += _unusable_files(files, metadata)
+    return findings + sqlite_losses.find(stored, earlier)
 
 
 def _without_metadata(files, problem):
@@ -198,6 +200,7 @@ def _lost_shards(files, metadata, earlier):
         earlier_metadata = None
 
     lost = _written_shards_without_directory(files, metadata)
+    doubtful = []
     if earlier_metadata:
         listed_before = _listed(earlier_metadata)
         had_data = earlier.filled_shards() & listed_before
@@ -207,10 +210,18 @@ def _lost_shards(files, metadata, earlier):
             return [damage.loss(message, damage.MOUNT_OR_RESTORE)]
         lost -= listed_before
         for path in (had_data & _listed(metadata)) - files.filled_shards():
-            if not _had_deletion(path, earlier, files) and earlier.has_values(path):
+            if not earlier.has_values(path):
+                continue
+            if not _had_deletion(path, earlier, files):
                 lost.add(path)
+            elif path not in files.shards or not files.index_checksums(path):
+                doubtful.append(path)
 
     paths = rounds.persistent(lambda: files.still_listed(sorted(lost)))
+    if not paths and doubtful:
+        question = "whether it was a deletion that has emptied these shards since the backup {0}: {1}"
+        described = name_list(_described(sorted(doubtful), files, metadata), SHOWN)
+        return [damage.doubt(question.format(earlier.stored.manifest["name"], described))]
     if not paths:
         return []
     message = "These shards in {0} have lost their directory or all their values: {1}"

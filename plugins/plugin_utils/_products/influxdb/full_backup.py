@@ -109,8 +109,8 @@ def prove(db: InfluxDB, copied: CopiedBackup) -> BackupProof:
     if not blocking_findings(damage, db.fleet.accept):
         proof = _try_out(db, copied)
     proof["damage"] = damage + proof.get("damage", [])
-    if unchecked:
-        proof["unchecked"] = unchecked
+    if questions := list(filter(None, [copied["proof"].get("unchecked"), unchecked])):
+        proof["unchecked"] = "; ".join(questions)
     return proof
 
 

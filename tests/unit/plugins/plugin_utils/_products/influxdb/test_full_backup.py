@@ -87,6 +87,13 @@ def outcome(proof):
     return proof["method"], [found["id"] for found in proof["damage"]]
 
 
+def test_what_the_files_leave_open_stays_in_the_proof():
+    assert (
+        prove(server(), {**COPIED, "proof": {"unchecked": "whether it was deleted"}})["unchecked"]
+        == "whether it was deleted"
+    )
+
+
 def test_the_proof_says_what_was_done():
     assert prove(server(), COPIED) == whole("started", "1.8.10 served a copy: all verified")
     assert prove(server(influxdb_trial="never"), COPIED) == whole("read", "influxdb_trial is never")
