@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import subprocess
@@ -216,6 +217,30 @@ def test_a_choice_needs_the_backups_password_or_a_new_one(fleet: Start) -> None:
     wait_until("it responds", lambda: one.sh("db1", "curl -s localhost:5984 || true"))
     sites.follow(one.run(**RESTORE, **later_login, fleet_restore_keep="newer"))
     sites.require_in_step("new")
+
+
+def test_a_peer_that_only_receives_gets_the_documents_of_a_server_that_was_down(fleet: Start) -> None:
+    one = servers(fleet, FIRST)
+    server = one.couch("db1")
+    peer = servers(fleet, FIRST).couch("db1")
+    here, there = (f"http://{':'.join(ADMIN)}@{couch.address}:{PORT}/{OWN}" for couch in (server, peer))
+    for couch in (server, peer):
+        couch.put(OWN)
+    server.put("_replicator", "out", body={"source": here, "target": there, "continuous": True})
+    written = write(server, OWN, "doomed", 100)
+    wait_until("they have arrived", lambda: names(peer, OWN) == written)
+    back_up(one)
+    delete(server, OWN, "doomed")
+    wait_until("the deletions have arrived", lambda: not names(peer, OWN))
+    write(peer, OWN, "local", 1)
+    one.sh("db1", "systemctl stop couchdb")
+
+    run = one.run(**ACCEPTED, fleet_restore_keep="restored")
+    (selector,) = re.findall(r'with ("selector": \{.*?\})', steps(run))
+    server.post("_replicate", body={"source": there, "target": here, **json.loads(f"{{{selector}}}")})
+    assert one.run(**RESTORE, fleet_restore_keep="restored").code == 0
+    wait_until("they are back", lambda: names(peer, OWN) == written | {"local0"})
+    assert names(server, OWN) == written
 
 
 def test_a_clusters_choice_is_made_after_the_restore(fleet: Start) -> None:

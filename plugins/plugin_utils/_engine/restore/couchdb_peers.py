@@ -87,6 +87,7 @@ def expected(node: Restore) -> list[Finding]:
         connection = restored_members.connection(node, node.server)
         try:
             node.replications = [replications.survey(restored_members.api_client(node), connection)]
+            obstacle = ""
         except FleetError as error:
             obstacle = error.problem
     records = _records(node)
@@ -94,7 +95,7 @@ def expected(node: Restore) -> list[Finding]:
     if not records:
         message = text.unknown(obstacle)
     elif replications.may_have_any(known):
-        message = text.affected(known, node.keep)
+        message = text.affected(known, node.keep, obstacle)
     else:
         return []
     subjects = [node.found["name"]]
@@ -153,11 +154,14 @@ def _resync(node: Restore, restored_at: float) -> list[str]:
     is_certain = bool(node.replications) and not known["unchecked"]
     peer_steps = text.for_peers(known, command, is_certain)
     steps += peer_steps
-    if peer_steps and not result["is_repeat"]:
+    can_revive = bool(node.keep == RESTORED and known["databases"] and sequences)
+    awaits_deletions = can_revive and not deleted["complete"] and not result["is_repeat"]
+    if awaits_deletions:
+        steps += [text.UNLISTED, _repetition(node, text.REPEAT)]
+    elif can_revive and peer_steps:
+        steps.append(_repetition(node, text.REPEAT_IF_MISSING))
+    if awaits_deletions or (peer_steps and not result["is_repeat"]):
         node.notes += [text.NOT_IN_STEP]
-    if node.keep == RESTORED and peer_steps and sequences:
-        is_optional = deleted["complete"] or result["is_repeat"]
-        steps.append(_repetition(node, text.REPEAT_IF_MISSING if is_optional else text.REPEAT))
     return steps
 
 

@@ -20,6 +20,7 @@ from ..._records import Facts, Result
 from ..._records.full_backup import Replications
 from ..._report.formatting import clause, names
 
+SHOWN = 10
 # With fleet_accept, a repeated run would restore a server again that has restarted meanwhile.
 AGAIN = "repeat this run without fleet_accept"
 CHOICES = (
@@ -33,6 +34,11 @@ CHOOSE_NOW = (
 CHANGES_READERS = "Start every program that reads _changes again from sequence 0, or it can miss new writes."
 REPEAT = "REQUIRED once these have caught up, and within a day: bring back the restored documents that they delete"
 REPEAT_IF_MISSING = "If a restored document is missing once these have caught up, bring it back within a day"
+UNLISTED = (
+    "The replaced server has not listed all its deletions, so they can be undone only when they come back from a peer."
+    " For each database that a peer only receives, replicate once from that peer to this server,"
+    ' with "selector": {"_deleted": true}.'
+)
 NOT_IN_STEP = "Its peers may be out of step until you have done the next steps"
 NOT_IN_UNDO = "An undo overrules only the deletions that the running server has listed. Check for missing documents."
 PEER_LOGIN = {
@@ -48,19 +54,26 @@ def unknown(obstacle: str) -> str:
     return f"Could not check for replications, because the backup has no record of them and {clause(obstacle)}"
 
 
-def affected(known: Replications, keep: str) -> str:
-    """Name the replications, and what the restore does to them."""
+def affected(known: Replications, keep: str, obstacle: str) -> str:
+    """Name the replications, and what the restore does to them. obstacle: why the server cannot be queried, or ""."""
     sentences = []
     if known["jobs"]:
         jobs = [f"{job['name']} ({job['source']} to {job['target']})" for job in known["jobs"]]
         sentences.append(f"This server runs the {_noun(known['job_count'])} {_first(jobs, known['job_count'])}")
     if databases := databases_with(known, COUCHDB):
-        sentences.append(f"Jobs that run on other servers, or have ended, have left checkpoints in {names(databases)}")
+        sentences.append(
+            f"Jobs that run on other servers, or have ended, have left checkpoints in {names(databases, SHOWN)}"
+        )
     if databases := databases_with(known, POUCHDB):
-        sentences.append(f"PouchDB replicates with {names(databases)}")
+        sentences.append(f"PouchDB replicates with {names(databases, SHOWN)}")
     if known["unchecked"]:
         sentences.append(f"{plural(known['unchecked'], 'database')} could not be checked for replications in time")
-    if keep == RESTORED:
+    if keep == RESTORED and obstacle:
+        sentences.append(
+            f"The deletions since the backup cannot be listed ({clause(obstacle)})."
+            " Undoing them will take further steps, also on the peers"
+        )
+    elif keep == RESTORED:
         sentences.append(
             "Documents that were deleted since the backup will also return wherever this server replicates to"
         )
@@ -75,9 +88,9 @@ def _noun(count: int) -> str:
     return "replication" if count == 1 else "replications"
 
 
-def _first(listed: Sequence[str], count: int, most: int = 3) -> str:
+def _first(listed: Sequence[str], count: int) -> str:
     """Name the first few of count items."""
-    shown = list(listed[:most])
+    shown = list(listed[:SHOWN])
     if count > len(shown):
         shown.append(f"{count - len(shown)} more")
     return names(shown, len(shown))
@@ -89,7 +102,8 @@ def choices(keep: str) -> str:
     if keep == RESTORED:
         return (
             f"stop whatever made the deletions, and {readers}."
-            " Leave this server and the replications running, so that the restore can list the deletions"
+            " To list the deletions, the restore needs this server running, and accepting the inventory's login."
+            " The replications can keep running"
         )
     if keep:
         return f"{readers}. The replications can keep running"
@@ -167,14 +181,16 @@ def for_peers(known: Replications, command: str, is_certain: bool) -> list[str]:
     steps = []
     databases = databases_with(known, COUCHDB)
     if databases or not is_certain:
-        which = names(databases) if databases else "this server"
+        which = names(databases, SHOWN) if databases else "this server"
         steps.append(
             f"If another CouchDB runs jobs that replicate with {which}, restart them from the beginning."
             " For each such server, export PEER_HOST, PEER_USER and PEER_PASSWORD (and PEER_PORT and PEER_SSL=true"
             f" unless it has HTTP on 5984), and run:\n{command}"
         )
     if databases := databases_with(known, POUCHDB):
-        steps.append(f"Restart each PouchDB sync with {names(databases)}, for example by reloading the application.")
+        steps.append(
+            f"Restart each PouchDB sync with {names(databases, SHOWN)}, for example by reloading the application."
+        )
     return steps
 
 

@@ -91,7 +91,7 @@ def test_own_jobs_leave_no_step_on_a_peer():
 
 def test_the_peers_command_has_the_jobs_and_no_secret():
     node = restore(FOREIGN, RESYNCED, keep="restored")
-    at_peer, in_pouchdb, repeat, _readers = couchdb_peers.follow_up(node)
+    at_peer, in_pouchdb, _unlisted, repeat, _readers = couchdb_peers.follow_up(node)
     assert text.NOT_IN_STEP in node.notes
     arguments = json.loads(shlex.split(at_peer.splitlines()[1])[-1])
     assert (arguments["job_ids"], arguments["former_sources"]) == (["0123abcd"], ["http://a.example:5984"])
@@ -99,6 +99,13 @@ def test_the_peers_command_has_the_jobs_and_no_secret():
     assert "PouchDB sync with app" in in_pouchdb
     assert repeat.startswith(text.REPEAT)
     assert "-e fleet_backup_name=r1 -e fleet_restore_keep=restored" in repeat
+
+
+def test_deletions_that_cannot_be_listed_are_announced_and_fetched_from_the_peers():
+    node = restore(OWN, DENIED, RESYNCED, running=True, keep="restored")
+    (blocker,) = couchdb_peers.expected(node)
+    assert "cannot be listed (401)" in blocker["message"]
+    assert text.UNLISTED in couchdb_peers.follow_up(node)
 
 
 def test_listed_deletions_need_no_second_run():
