@@ -198,7 +198,7 @@ def play(server):
     one.sh(NODE, f"{server.exports}\n{commands_of(step_with(kept, 'may be deleted'))}")
     server.await_checks()
     assert server.counts() == [100, 0]
-    assert server.removed in step_with(kept, phrase("Remove again"))
+    assert server.removed in step_with(kept, phrase("Remove or disable again"))
     server.regain_access(step_with(kept, phrase("does not accept")))
 
     data = json.loads(one.sh(NODE, f"cat {DIRECTORY}/*/*/manifest.json"))["data"].values()

@@ -34,6 +34,10 @@ except ImportError:  # Python 2.7 on the node has no typing
 V2_CONFIG = "/etc/influxdb/config.toml"
 V2_ENVIRONMENT = "/etc/default/influxdb2"
 DEBCONF_QUESTION = "couchdb/mode"
+GUARD_NOTE = (
+    "The start script's compaction of series files can corrupt a tsi1 index, so {0} now skips it"
+    " (docs/influxdb_indexes.md)"
+)
 SEARCH_UNITS = ("couchdb-nouveau.service", "clouseau.service")
 INI_PATTERNS = ("default.d/*.ini", "default.d/.*.ini", "local.d/*.ini", "local.d/.*.ini")
 
@@ -229,7 +233,8 @@ class InfluxDB(InfluxDB2):
             "index_version": "inmem",  # so only the shards decide
             "compaction_guard": self.manifest["server"].get("compaction_guard", True),
         }
-        StorageHooks(storage, guard, "", self.node.run_command).configure_service(note)
+        hooks = StorageHooks(storage, guard, "", self.node.run_command)
+        hooks.configure_service(lambda _fragment: note(GUARD_NOTE.format(guard.functions)))
 
 
 class ContainedInfluxDB(InfluxDB2):

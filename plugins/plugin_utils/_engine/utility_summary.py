@@ -36,6 +36,8 @@ def verdict(nodes: Sequence[Result], operation: str, done: str, is_dry_run: bool
     total = plural(len(nodes), "server" if has_shared_host else "node")
     count = f"{statuses['done'] + statuses['planned']} of {total}"
     text = f"Dry run: {count} would be {done}" if is_dry_run else f"{count} {done}"
+    if statuses["nothing"]:
+        text += f", {statuses['nothing']} with nothing to do"
     for status in ("failed", "refused"):
         if statuses[status]:
             text += f", {statuses[status]} {status}"

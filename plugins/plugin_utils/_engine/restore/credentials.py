@@ -25,7 +25,7 @@ VARIABLES = {
 }
 """By the backup's product, the variable of each credential."""
 DIFFERENCES = {
-    "returning": "Removed since, and valid again",
+    "returning": "Removed or disabled since, and valid again",
     "promoted": "Back to privileges that were revoked since",
     "changed": "Back to the earlier password",
     "rehashed": "Hashed in another way since, so the password may differ",
@@ -36,7 +36,7 @@ REPAIRS = {
     "lost": "Create a replacement for",
     "demoted": "Grant the later privileges to",
     "changed": "Set the newer password for",
-    "returning": "Remove again",
+    "returning": "Remove or disable again",
     "promoted": "Revoke the earlier privileges of",
 }
 """In an order that never leaves the server without an administrator."""
@@ -71,7 +71,7 @@ def require_admin(node: Restore, prediction: Facts) -> None:
         raise FleetError(
             f"fleet_restore_keep={node.keep} needs an administrator of the restored server, and the backup's"
             f" configuration does not accept the inventory's {_variables(node)}",
-            remedy=f"set them to what was valid at {_backup_time(node)}."
+            remedy=f"set them to what was valid at {_backup_time(node)}, and let a running server accept that too."
             " If that is lost, restore without fleet_restore_keep. The result says how to set a password, and how to go on",
             reason="credentials",
         )

@@ -106,7 +106,9 @@ def next_steps(node: Restore) -> list[str]:
     offers = [offer for offer in _offers(node, node.host.name) if offer["name"] in common]
     steps = []
     for offer in offers[:2]:
-        purpose = f"To return to the data of {timestamp(offer['time'])}, before the restore of {offer['backup']}"
+        # The first member's time, so that all members have the same text.
+        moment = next(other["time"] for other in offers_by_member[0] if other["name"] == offer["name"])
+        purpose = f"To return to the data of {timestamp(moment)}, before the restore of {offer['backup']}"
         if offer["name"] == UNDO:
             purpose = "If this was the wrong backup, undo the restore"
         steps.append(_step(node, purpose, offer))

@@ -101,6 +101,14 @@ def test_members_never_return_to_different_moments(cluster, point, remedy):
     assert cluster.changes == []
 
 
+def test_the_members_describe_an_earlier_restore_alike(cluster):
+    for delay, name in enumerate(HOSTS):
+        cluster.offers[name].append({**EARLIER, "time": 3600 + delay})
+    cluster.run()
+    (step,) = {cluster.facts[name][NEXT_STEPS][-1] for name in HOSTS}
+    assert "1970-01-01 01:00:00 UTC, before the restore of r1" in step
+
+
 def test_a_restore_names_the_commands_that_all_members_can_follow(cluster):
     cluster.offers["a"].append(EARLIER)
     cluster.run()

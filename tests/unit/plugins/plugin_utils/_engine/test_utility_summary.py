@@ -29,7 +29,7 @@ def lines(*nodes, accept=()):
     [
         (["nothing", "nothing"], False, "Nothing to do."),
         (["refused", "refused"], False, "The restore was refused, so nothing was changed."),
-        (["done", "nothing"], False, "1 of 2 nodes restored."),
+        (["done", "nothing"], False, "1 of 2 nodes restored, 1 with nothing to do."),
         (["done", "failed", "refused"], False, "1 of 3 nodes restored, 1 failed, 1 refused."),
         (["failed"], False, "0 of 1 node restored, 1 failed."),
         (["planned", "refused"], True, "Dry run: 1 of 2 nodes would be restored, 1 refused."),
