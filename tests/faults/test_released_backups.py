@@ -9,6 +9,7 @@ from dataclasses import replace
 
 import conftest
 import pytest
+import user
 from influxdb2_fleet import NODE, Fleet2, needs_real_servers
 from test_cloudant_db import Cluster
 from test_couchdb_lockout import needs
@@ -16,8 +17,6 @@ from test_couchdb_service import LAST
 from test_damaged_backups import DATA, DIRECTORY, LINES, fill, fill_influxdb_2, points, restore_default
 from test_restore import back_up
 from test_restored_peers import names, write
-
-import user
 
 RELEASE = "eaa418e9"
 TIDY = "--tidy"  # that release does not run in a shared inventory
