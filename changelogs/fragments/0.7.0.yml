@@ -43,6 +43,8 @@ bugfixes:
   - A backup's ``manifest.json`` is refused by name if it exceeds 4 MiB or 32 levels of nesting, or is not a regular file.
     It could exhaust the node's memory, and stop the use of other backups.
   - Ansible's ``task_timeout`` no longer ends the copy of a full backup, or a restore whose server starts slowly.
+  - A restore no longer leaves the package's ``/etc/default`` file on a server that had none at the backup.
+    That of CouchDB binds epmd to loopback, which separated a cluster's members. This needs a new backup.
   - A restore on a new machine puts the service's user back into the groups through which it reads its files, such as ``ssl-cert``.
   - On a host with several products, ``rollback``, ``recover``, ``backup``, ``restore``, ``status`` and ``fleet`` no longer take the first
     one that is installed. ``rollback --limit couchdb`` rolled back InfluxDB, and ``backup`` left out CouchDB.

@@ -73,6 +73,9 @@ def _contents(fleet: Fleet, product: Product[Any]) -> BackupContents:
         service = _node(fleet)["service"]
         server["enabled"] = service["enabled"]
         definition = [*service["unit_files"], *service["environment_files"], *service["scripts"]]
+        # Even missing ones, so that a restore removes the package's. That of CouchDB binds epmd to loopback.
+        if name := server.get("service", "").removesuffix(".service"):
+            definition += [f"/etc/default/{name}", f"/etc/sysconfig/{name}"]
     known = [*contents["configuration"], *contents["supporting"]]
     further = [path for path in dict.fromkeys(definition) if path not in known]
     return {**contents, "supporting": [*contents["supporting"], *further], "server": server}

@@ -68,6 +68,13 @@ def states(modules):
     return [call["state"] for call in modules.arguments("node_backup")]
 
 
+def test_the_services_defaults_are_requested_even_if_they_are_missing(monkeypatch):
+    monkeypatch.setitem(CONTENTS, "server", {"service": "couchdb.service"})
+    fleet, modules = member()
+    backup.write_backup(fleet)
+    assert "/etc/default/couchdb" in modules.arguments("node_backup")[0]["supporting"]
+
+
 def test_a_node_is_ready_and_reports_its_backup_only_with_the_manifest():
     fleet, _modules = member()
     backup.write_backup(fleet)
