@@ -199,5 +199,6 @@ def _without_trial(db: InfluxDB, cause: str) -> BackupProof:
 def _failed(db: InfluxDB, problem: str, finding_id: str) -> BackupProof:
     description, _remedy = split_remedy(problem)
     message = f"The backup failed its trial with {db.node['version']}: {description}"
-    failure = finding(finding_id, "blocker", message, "fix the cause, which a restart would probably meet too")
+    remedy = "fix the cause, which a restart would probably meet too"
+    failure = finding(finding_id, "blocker", message, remedy, subjects=[db.node["version"]])
     return {"method": "read", "detail": "its trial failed", "damage": [failure]}
