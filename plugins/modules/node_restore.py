@@ -52,6 +52,9 @@ options:
     description: The node's inventory name.
     type: str
     required: true
+  source:
+    description: The inventory name whose backups are read. Defaults to that of an unfinished restore, or O(host).
+    type: str
   name:
     description:
       - The backup. Defaults to that of an unfinished restore, or the newest finished one.
@@ -69,6 +72,10 @@ options:
     description:
       - Lengthen the retention of InfluxDB's policies and buckets that would delete restored data, before the server starts.
       - With V(reviewed), the running server is asked to, with O(credentials).
+    type: bool
+    default: false
+  drill:
+    description: Hold what the server would send to others, before it starts. A restore that has begun with this also ends with it.
     type: bool
     default: false
   credentials:
@@ -258,10 +265,12 @@ ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "directory": {"type": "path"},
     "host": {"type": "str", "required": True},
+    "source": {"type": "str"},
     "name": {"type": "str"},
     "product": {"type": "str", "choices": [INFLUXDB, COUCHDB]},
     "again": {"type": "bool", "default": False},
     "keep_expired": {"type": "bool", "default": False},
+    "drill": {"type": "bool", "default": False},
     "credentials": {"type": "dict", "options": CREDENTIALS},
     "bandwidth": {"type": "float", "default": 0},
     "wait": {"type": "float", "default": 8},

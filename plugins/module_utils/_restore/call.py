@@ -47,6 +47,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 CHECK_SECONDS = 600
 HOLDER = "restore"
 """In the swap's lock, in place of a swap's id."""
+LASTING_OPTIONS = {"keep_expired": "keeps_expired", "drill": "is_drill"}
+"""The record's field for each."""
 
 
 class Call(object):
@@ -176,14 +178,16 @@ class Call(object):
 
     def _prepare(self, restore, record):
         # type: (Restore, Record) -> None
-        """Prepare the restore. One that has begun with keep_expired ends with it, also in a call without."""
-        has_begun_keeping = record.is_unfinished() and record.fields.get("keeps_expired")
-        keeps_expired = bool(self.options.get("keep_expired") or has_begun_keeping)
-        if UNDO in restore.manifest:  # the server gets its own durations back
-            keeps_expired = False
+        """Prepare the restore. One that has begun with one of LASTING_OPTIONS ends with it, also in a call without."""
+        chosen = {}
+        for option, field in LASTING_OPTIONS.items():
+            has_begun_so = record.is_unfinished() and record.fields.get(field)
+            chosen[field] = bool(self.options.get(option) or has_begun_so)
+            if UNDO in restore.manifest:  # the server gets back what it had
+                chosen[field] = False
         restore.prepare(self.options["again"])
-        if keeps_expired != record.fields.get("keeps_expired", False):
-            record.save(keeps_expired=keeps_expired)
+        if any(value != record.fields.get(field, False) for field, value in chosen.items()):
+            record.save(**chosen)
 
     def _exclude_swaps(self):
         # type: () -> None

@@ -17,6 +17,7 @@
     landmarks                         the top entries of the data at the start
     former_state, restored_state      the retention and the logins before and after (outlook/outlook.py)
     keeps_expired                     a call has asked to keep expired data, which holds for a resumed restore too
+    is_drill                          likewise, a call has asked to hold what the server would send
     failure                           the error because of which the node returns to what it had
     notes, aside, stopped_at, downtime, process   the result, and the restored server
 

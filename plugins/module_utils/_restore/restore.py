@@ -247,7 +247,7 @@ class Restore(object):
         if not record.has(STARTING):
             self._discard_spare_data()
             record.add(STARTING, landmarks=landmarks(record), restored_state=self._outlook.current_state())
-        self._outlook.keep_expired()
+        self._outlook.before_start()
         responded_at = self._start_replaced()
         downtime = round(responded_at - record["stopped_at"], 2) if record["former"]["serves"] else None
         process = [self.host.current()["version"]] + self.host.process()

@@ -32,6 +32,14 @@ def backup_name(value: object) -> str:
     return name
 
 
+def backup_host(value: object) -> str:
+    """Return fleet_backup_host, or "" for the host's own backups."""
+    name = "" if value is None else value
+    if not isinstance(name, (str, int)) or isinstance(name, bool) or not str(name).isprintable():
+        raise FleetError(f"fleet_backup_host is {value!r}", "one inventory name")
+    return str(name).strip()
+
+
 def restore_keep(value: object) -> str:
     """Return fleet_restore_keep, or "" if the operator has not decided."""
     choice = "" if value is None else str(value).strip()

@@ -21,7 +21,7 @@ from ...module_utils._product_names import product_of
 from ...module_utils._release import without_rebuild
 from ...module_utils._runtime.layout import Layout
 from .._inputs.accept import ids_for, read_entries
-from .._inputs.backup import backup_directory, backup_name, restore_keep
+from .._inputs.backup import backup_directory, backup_host, backup_name, restore_keep
 from .._records import Facts, Finding, Result
 from .._records.change import (
     Backup,
@@ -131,7 +131,9 @@ class Fleet(Scope):
     state_dir = Setting(text, default=STATE_DIR)  # a rebalance loads no defaults of the role fleet
     full_backup_dir = Setting(backup_directory, "fleet_backup_dir", "")
     full_backup_name = Setting(backup_name, "fleet_backup_name", "")
+    full_backup_host = Setting(backup_host, "fleet_backup_host", "")
     keep = Setting(restore_keep, "fleet_restore_keep", "")
+    is_drill = Setting(flag, "fleet_restore_drill", False)
     cache_dir = Setting(text)
     report_dir = Setting(text)
     verify_level = Setting(text)

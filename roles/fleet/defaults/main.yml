@@ -30,7 +30,9 @@ fleet_instance: ""
 fleet_state_dir: /var/lib/dbfleet
 fleet_backup_dir: ""
 fleet_backup_name: ""
+fleet_backup_host: ""
 fleet_restore_keep: ""
+fleet_restore_drill: false
 fleet_verify_level: points
 fleet_workers: 0
 fleet_bandwidth: 0

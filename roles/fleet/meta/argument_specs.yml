@@ -178,6 +178,18 @@ argument_specs:
           - V(undo) puts back what the last restore has moved aside, and V(undo-2) what the one before it has.
         type: str
         default: ""
+      fleet_backup_host:
+        description:
+          - The inventory name whose backup the playbook C(restore) restores on this host. It need not be in the inventory any more.
+          - By default, that is the host's own name. For a whole cluster, set it for each new member in the inventory.
+        type: str
+        default: ""
+      fleet_restore_drill:
+        description:
+          - Makes the playbook C(restore) start the server with its subscriptions, replications, scrapers and tasks held.
+          - Such a copy sends nothing to the peers of the original.
+        type: bool
+        default: false
       fleet_restore_keep:
         description:
           - What the playbook C(restore) keeps where the restored data would not stay as it is.

@@ -149,6 +149,11 @@ class Outlook(object):
 
     # Before the start
 
+    def before_start(self):
+        # type: () -> None
+        """Adapt the files that are in place, as the record asks. This can be repeated."""
+        self.keep_expired()
+
     def keep_expired(self):
         # type: () -> None
         """Lengthen the policies that would delete restored data, if the record asks for that. This can be repeated."""

@@ -115,9 +115,11 @@ class Restore(Fleet):
             "state_dir": self.state_dir,
             "directory": self.full_backup_dir or None,
             "host": self.host.name,
+            "source": self.full_backup_host or None,
             "name": name or None,
             "product": self.requested_product or None,
             "keep_expired": self.keep == "restored" and not self.is_undo,
+            "drill": self.is_drill and not self.is_undo,
             "bandwidth": self.bandwidth,
             "reconnect_timeout": self.reconnect_timeout,
         }
