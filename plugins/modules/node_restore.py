@@ -60,6 +60,22 @@ options:
       - The backup. Defaults to that of an unfinished restore, or the newest finished one.
       - V(undo) stands for the server before the last restore, V(undo-2) for the one before the last two, and so on.
     type: str
+  members:
+    description: The inventory names of the machines that are restored together, if they are not those in the backup.
+    type: list
+    elements: str
+  package:
+    description: A package of the backup's version, which is installed instead of the backup's.
+    type: dict
+    suboptions:
+      path:
+        description: The file on the node. Check mode does not read it.
+        type: path
+        required: true
+      version:
+        description: Its version, with the revision.
+        type: str
+        required: true
   product:
     description: The product whose backup is restored. Required if the host has backups of both, unless O(name) is set.
     type: str
@@ -156,8 +172,19 @@ current:
     - C(has_rollback) is whether the node has the backup of an upgrade, which a restore retires.
   returned: unless O(state=absent)
   type: dict
+machine:
+  description:
+    - C(has_names) is whether this machine has the backup's inventory name and host name.
+    - C(is_original) is whether it has written the backup, or V(null) if that is unknown.
+    - Its C(host), C(hostname) and C(addresses), and the C(lost_addresses) that only the backup's machine had.
+  returned: unless O(state=absent)
+  type: dict
+own_backup:
+  description: The newest backup of O(host), if that is newer than the chosen one of O(source). Otherwise empty.
+  returned: for another O(source), unless the backup has been copied to the node
+  type: str
 unfinished:
-  description: The C(name), C(directory) and C(state) of a restore that has stopped the service and not ended. Otherwise empty.
+  description: The C(name), C(directory), C(host) and C(state) of a restore that has stopped the service and not ended. Otherwise empty.
   returned: unless O(state=absent)
   type: dict
 restored:
@@ -206,6 +233,7 @@ files:
     - C(expired) has the C(path) and C(time) of each certificate that the restored server would use although it has expired.
     - C(missing) has the files that the settings name, and that neither the backup nor the node has.
     - C(missing_groups) has the C(user) and C(group) of each membership of the service whose group the node lacks.
+    - C(old_settings) has the C(place) of each setting that names the backup's machine. C(is_fatal) is whether it prevents the start.
   returned: in check mode, unless the restore has begun
   type: dict
 seconds:
@@ -227,7 +255,8 @@ progress:
   returned: while RV(finished) is false
   type: dict
 reason:
-  description: A code such as V(directory), V(space), V(unfinished), V(altered), V(foreign), V(format), V(package), V(busy) or V(start).
+  description: A code such as V(directory), V(space), V(unfinished), V(altered), V(foreign), V(format), V(package), V(busy),
+    V(other-server), V(settings) or V(start).
   returned: failure
   type: str
 returned:
@@ -260,6 +289,7 @@ CREDENTIALS = {
     "password": {"type": "str", "no_log": True},
     "token": {"type": "str", "no_log": True},
 }
+PACKAGE = {"path": {"type": "path", "required": True}, "version": {"type": "str", "required": True}}
 ARGUMENTS = {
     "state": {"type": "str", "choices": STATES, "default": "inspected"},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
@@ -267,6 +297,8 @@ ARGUMENTS = {
     "host": {"type": "str", "required": True},
     "source": {"type": "str"},
     "name": {"type": "str"},
+    "members": {"type": "list", "elements": "str"},
+    "package": {"type": "dict", "options": PACKAGE},
     "product": {"type": "str", "choices": [INFLUXDB, COUCHDB]},
     "again": {"type": "bool", "default": False},
     "keep_expired": {"type": "bool", "default": False},

@@ -76,18 +76,22 @@ def files_below(stored, top):
     return found
 
 
-def finished(directory, host):
-    # type: (str, str) -> List[Stored]
-    """Return a host's finished backups, oldest first, without those whose manifest a restore would refuse."""
+def finished(directory, host, any_machine=False):
+    # type: (str, str, bool) -> List[Stored]
+    """Return a host's finished backups, oldest first, without those whose manifest a restore would refuse.
+
+    any_machine: also those that a machine with another host name has written.
+    """
     found = []
     for name in location.backups(directory, host):
         path = location.path_of(directory, host, name)
         try:
             written = manifest.read(path)
-            manifest.require_own(path, written, host)
+            manifest.require_host(path, written, host)
         except FleetError:
             continue
-        found.append(Stored(path, written))
+        if any_machine or manifest.is_own(written, host):
+            found.append(Stored(path, written))
     return sorted(found, key=lambda stored: stored.manifest["began"])
 
 

@@ -15,6 +15,7 @@ The manifest has:
 
     format, name, product, version
     host, hostname  the inventory name, and the machine's own
+    machine         from 0.7.0: its id and addresses (machine.py)
     began, ended    Unix times. The backup has every write that was acknowledged before it began
     data            the real path of each part of the data
     configuration   the real paths that a restore replaces
@@ -51,6 +52,7 @@ from .._host.files import sync_path
 from .._host.paths import path_text, status, unreadable
 from .._host.store import native, replace
 from .location import require_private
+from .machine import has_hostname
 
 try:
     from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
@@ -196,26 +198,38 @@ def altered(backup, path, problem):
     return FleetError(found, remedy="undo that, or " + CHOOSE_ANOTHER, reason="altered")
 
 
+def is_own(manifest, host):
+    # type: (Dict[str, Any], str) -> bool
+    """Return whether a backup has this machine's inventory name and host name."""
+    return bool(manifest["host"] == host and has_hostname(manifest))
+
+
 def require_own(backup, manifest, host):
     # type: (str, Dict[str, Any], str) -> None
     """Refuse a backup of another inventory name, or of another machine that had this one."""
-    hostname = socket.gethostname()
-    if manifest["host"] == host and _is_same_hostname(manifest["hostname"], hostname):
+    if is_own(manifest, host):
         return
     problem = "The backup {0} belongs to another host: {1}, with the host name {2}"
     raise FleetError(
         problem.format(path_text(backup), manifest["host"], manifest["hostname"]),
-        "{0}, with the host name {1}".format(host, hostname),
+        "{0}, with the host name {1}".format(host, socket.gethostname()),
         CHOOSE_ANOTHER + "; or, if this machine replaces that one, give it both names",
         reason="foreign",
     )
 
 
-def _is_same_hostname(first, second):
-    # type: (str, str) -> bool
-    """Compare two host names, of which one may lack the domain."""
-    shorter, longer = sorted([first.lower(), second.lower()], key=len)
-    return shorter in (longer, longer.partition(".")[0])
+def require_host(backup, manifest, host):
+    # type: (str, Dict[str, Any], str) -> None
+    """Refuse a backup in the directory of another inventory name than its own."""
+    if manifest["host"] == host:
+        return
+    problem = "The backup {0} belongs to {1}, but is among those of {2}"
+    remedy = "move it to the directory of {0}, and pass -e fleet_backup_host={0}; or {1}"
+    raise FleetError(
+        problem.format(path_text(backup), manifest["host"], host),
+        remedy=remedy.format(manifest["host"], CHOOSE_ANOTHER),
+        reason="foreign",
+    )
 
 
 def require_entries(backup, manifest):

@@ -23,7 +23,7 @@ from .._host.paths import free_space, os_path, path_text
 from .._host.store import read_json, write_json
 from .._runtime.layout import is_below
 from .._text import byte_size
-from . import damage, groups, location, manifest, streams
+from . import damage, groups, location, machine, manifest, streams
 from .contents import Contents, Size, measure, outermost  # noqa: F401 (Size is read by type comments)
 from .job import is_full
 from .meter import Meter
@@ -169,6 +169,7 @@ class Backup(object):
         """Copy the files, and return the manifest."""
         written = {key: self.options[key] for key in ("name", "host", "product", "version", "server")}
         written.update(format=manifest.FORMAT, hostname=socket.gethostname(), began=time.time())
+        written["machine"] = machine.describe()
         with Writer(self.path, meter) as writer:
             copy_data(contents.data, writer, self.state_dir)
             if contents.data and not writer.totals["files"]:

@@ -26,7 +26,7 @@ from .._product_names import product_of
 from .._swap.journal import Store
 from .._swap.lease import Lease
 from .._swap.places import LOST_AND_FOUND
-from . import history, undo_choice
+from . import history, relocation, undo_choice
 from .choice import KEYS, choose
 from .file_survey import survey_files
 from .outlook.outlook import Outlook
@@ -84,7 +84,8 @@ class Call(object):
         def check():
             # type: () -> Dict[str, Any]
             found = survey_files(os_path(backup["path"]), backup["manifest"])
-            host.require_installable(os_path(backup["path"]))
+            if relocation.GIVEN_PACKAGE not in backup["manifest"]:  # that one is not on the node yet
+                host.require_installable(os_path(backup["path"]))
             Preparation(backup, record, host).plan()
             return found
 
@@ -92,6 +93,7 @@ class Call(object):
         if not is_resumed and UNDO in backup["manifest"]:
             Undo(backup, record, host, Meter()).check()
         elif not is_resumed:
+            relocation.require_vacant(backup["manifest"], host)
             result["files"] = bounded(check, backup["directory"], CHECK_SECONDS)
         return dict(result, changed=True)
 
@@ -156,6 +158,8 @@ class Call(object):
 
         if not self._swap_lock.is_free():
             raise self._busy()
+        if self.options["state"] != "absent" and not record.is_unfinished():
+            relocation.require_vacant(backup["manifest"], host)
         began = time.time()
         before = (record.fields, record.is_unfinished())
         try:
@@ -256,6 +260,7 @@ def _describe(backup, record, host):
         changed=False,
         finished=True,
         current=dict(host.current(), paths=existing, has_rollback=has_rollback),
+        machine=manifest.get(relocation.MACHINE, {}),
         unfinished=unfinished,
         restored=_is_restored(backup, record, host),
         undo=Points(record.state_dir, product_of(manifest["product"])).offers(),

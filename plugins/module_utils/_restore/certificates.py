@@ -230,6 +230,21 @@ def _expiry(path):
         return None
 
 
+def names_host(text, host):
+    # type: (str, str) -> bool
+    """Return whether the first certificate in a text is issued for a host's name, with or without a domain."""
+    block = CERTIFICATE.search(text)
+    if not block:
+        return False
+    try:
+        certificate = base64.b64decode(block.group(1)).decode("latin-1")
+    except (TypeError, ValueError):
+        return False
+    # In DER, a name follows its tag and length: 0x82 for an alternative name, 0x0c or 0x13 for a common name.
+    field = u"[\x82\x0c\x13][\x00-\x7f]{0}(?![a-z-])".format(re.escape(host))
+    return bool(re.search(field, certificate, re.IGNORECASE))
+
+
 def _has_expired(path):
     # type: (str) -> bool
     expiry = _expiry(path)

@@ -12,10 +12,12 @@ import os
 
 from .._backup import damage, location, manifest
 from .._backup.job import bounded
+from .._backup.machine import has_hostname
 from .._errors import FleetError, name_list
 from .._host import run_state
 from .._host.paths import os_path, path_text
 from .._product_names import AMBIGUOUS, concerns, how_to_choose, labels, product_of
+from . import relocation
 from .losses import FIND_LOSSES
 from .record import PREPARED, STARTED
 
@@ -35,6 +37,7 @@ def choose(options, record):
     if options.get("product"):
         record.select(options["product"])
     backup = _find(options, record)
+    backup["manifest"] = relocation.adapted(backup["manifest"], options)
     record.select(product_of(backup["manifest"]["product"]))
     return backup
 
@@ -43,27 +46,35 @@ def _find(options, record):
     # type: (Dict[str, Any], Record) -> Dict[str, Any]
     """Return the KEYS of a backup. One that is already on the node needs no storage, which may hang or be gone.
 
-    Any other also has "damaged": why any backup is not whole, by its name.
+    Any other also has "damaged": why any backup is not whole, by its name. That of another host also has "own_backup".
     """
     unfinished = run_state.unfinished_restore(record.state_dir) or {}
     name = options["name"] or unfinished.get("name")
     directory = options["directory"] or unfinished.get("directory", "")
+    source = options.get("source") or unfinished.get("host") or options["host"]
     is_default = not directory
     if is_default:
         directory = os.path.join(options["state_dir"], location.IN_STATE_DIR)
 
-    is_on_node = record.has(PREPARED) and record["name"] == name
+    is_on_node = record.has(PREPARED) and record["name"] == name and record["manifest"]["host"] == source
     if is_on_node and not unfinished:
         is_new_run = record.has(STARTED) or options["state"] == "inspected"
         is_on_node = record["directory"] == directory and not is_new_run
     if is_on_node:
-        manifest.require_own(record["path"], record["manifest"], options["host"])
         return {key: record[key] for key in KEYS}
-    if is_default and not location.backups(directory, options["host"]):
+    if is_default and not location.backups(directory, source):
         problem = "fleet_backup_dir is not set, and the state directory has no full backup"
         remedy = "pass -e fleet_backup_dir=DIRECTORY, as for the backup"
         raise FleetError(problem, remedy=remedy, reason="directory")
-    return bounded(lambda: _read(directory, options["host"], name, options.get("product")), directory)
+
+    def read():
+        # type: () -> Dict[str, Any]
+        backup = _read(directory, source, name, options.get("product"))
+        if source != options["host"]:
+            backup["own_backup"] = _newer_own_backup(directory, options["host"], backup["manifest"])
+        return backup
+
+    return bounded(read, directory)
 
 
 def _read(directory, host, name, product):
@@ -71,13 +82,12 @@ def _read(directory, host, name, product):
     location.require_directory(directory)
     paths = {found: location.path_of(directory, host, found) for found in location.backups(directory, host)}
     if not paths:
-        problem = "{0} has no backup of {1}".format(directory, host)
-        remedy = "mount it, or correct fleet_backup_dir, which must be the directory above those of the hosts"
-        raise FleetError(problem, remedy=remedy, reason="directory")
+        raise _no_backup(directory, host)
     location.require_private(location.host_directory(directory, host))
     products = {found: _product(path) for found, path in paths.items()}
     product = _require_one_product(products, name, product, location.host_directory(directory, host))
     paths = {found: path for found, path in paths.items() if concerns(products[found], product)}
+    paths = _of_this_machine(paths, name) or paths
     finished = [found for found in sorted(paths) if manifest.is_finished(paths[found])]
     finished.sort(key=lambda found: _began(paths[found]))
     if not name:
@@ -86,7 +96,7 @@ def _read(directory, host, name, product):
     path = location.path_of(directory, host, name)
     try:
         content = manifest.read(path)
-        manifest.require_own(path, content, host)
+        manifest.require_host(path, content, host)
         manifest.require_entries(path, content)
     except FleetError as error:
         remedy = error.remedy
@@ -105,10 +115,48 @@ def _read(directory, host, name, product):
     }
 
 
+def _no_backup(directory, host):
+    # type: (str, str) -> FleetError
+    problem = "{0} has no backup of {1}".format(directory, host)
+    remedy = "mount it, or correct fleet_backup_dir, which must be the directory above those of the hosts"
+    others = location.hosts(directory)
+    if others:
+        problem += ". It has backups of " + name_list(others)
+        remedy = "to restore one of those on this machine, pass -e fleet_backup_host=NAME; or correct fleet_backup_dir"
+    return FleetError(problem, remedy=remedy, reason="directory")
+
+
+def _of_this_machine(paths, name):
+    # type: (Dict[str, str], Optional[str]) -> Dict[str, str]
+    """Leave out the backups of other machines that had the inventory name. Return {} if one of those is needed."""
+    own = {}
+    unknown = {}
+    for found, path in paths.items():
+        fields = manifest.peek(os_path(path))
+        if "hostname" not in fields:
+            unknown[found] = path
+        elif has_hostname(fields):
+            own[found] = path
+    if not own or (name and name not in own):
+        return {}
+    own.update(unknown)
+    return own
+
+
+def _newer_own_backup(directory, host, chosen):
+    # type: (str, str, Dict[str, Any]) -> str
+    """Return the name of this host's newest backup of the product, if that is newer than another host's; or ""."""
+    product = product_of(chosen["product"])
+    own = [stored.manifest for stored in damage.finished(directory, host)]
+    newer = [one for one in own if product_of(one["product"]) == product and one["began"] > chosen["began"]]
+    return str(newer[-1]["name"]) if newer else ""
+
+
 def _damaged(directory, host, names, chosen):
     # type: (str, str, List[str], damage.Stored) -> Dict[str, List[str]]
     """Return why any of these backups is not whole, by its name."""
-    backups = [stored for stored in damage.finished(directory, host) if os.path.basename(stored.path) in names]
+    finished = damage.finished(directory, host, any_machine=True)
+    backups = [stored for stored in finished if os.path.basename(stored.path) in names]
     damaged = damage.of_newest(backups, FIND_LOSSES)
     damaged.update(damage.of_newest([chosen], FIND_LOSSES))
     return damaged

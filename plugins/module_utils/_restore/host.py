@@ -29,6 +29,7 @@ from .._swap.starting import Starting
 from . import obstacles
 from .moved_files import link_or_copy
 from .products import PRODUCTS, Product
+from .relocation import with_own_probes
 from .start_bar import ScriptBar, UnitBar
 
 try:
@@ -64,6 +65,7 @@ class Host(object):
 
     def __init__(self, manifest, node, state_dir):
         # type: (Dict[str, Any], Node, str) -> None
+        node = with_own_probes(node, manifest)
         self.manifest = manifest
         self.node = node
         self.state_dir = state_dir

@@ -25,6 +25,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 CONFLICT = re.compile(r"(?:conflicts with|breaks) (\S+?)(?:-\d\S*)?(?: |$)")
 """A relation in the words of dpkg and rpm. Its group is the other package's name."""
+DEPENDENCY = re.compile(r"depends on ([a-z0-9][a-z0-9+.-]*)")
 
 
 def refuse(path, binary, rivals, run):
@@ -42,12 +43,13 @@ def refuse(path, binary, rivals, run):
         described = package_format(run).describe(path)
         package = dict(described, version=described["package_version"], files=list(described["files"]))
 
-    problems = list(_problems(installable.describe(package, [], run), rivals))
+    survey = installable.describe(package, [], run)
+    problems = list(_problems(survey, rivals))
     if problems:
         problem = "The backup's package {0} cannot be installed: {1}".format(
             os.path.basename(path), name_list(problems)
         )
-        raise FleetError(problem, remedy="correct that, and repeat the restore", reason="package")
+        raise FleetError(problem, remedy=_remedy(survey), reason="package")
 
     for directory in {os.path.dirname(file) for file in package["files"] if "/bin/" in file}:
         free = free_space(directory)["free"]
@@ -56,6 +58,15 @@ def refuse(path, binary, rivals, run):
                 directory, byte_size(free)
             )
             raise FleetError(problem, byte_size(package["installed_size"]), "free some", reason="space")
+
+
+def _remedy(survey):
+    # type: (Dict[str, Any]) -> str
+    needed = [DEPENDENCY.match(unmet["relation"]) for unmet in survey["unmet"]]
+    missing = [match.group(1) for match in needed if match]
+    if missing and survey["manager"] == "dpkg":
+        return "run apt-get install {0} on the node, and repeat the restore".format(" ".join(missing))
+    return "correct that, and repeat the restore"
 
 
 def _problems(survey, rivals):

@@ -29,8 +29,9 @@ from .._runtime.layout import is_below
 from .._swap.places import LOST_AND_FOUND, RESTORE_SUFFIX
 from .._text import byte_size
 from . import history, listing
-from .moved_files import keep_point
+from .moved_files import keep_point, link_or_copy
 from .record import PREPARED
+from .relocation import GIVEN_PACKAGE
 from .survey import Survey
 
 try:
@@ -164,7 +165,11 @@ class Preparation(object):
         shutil.copyfile(os.path.join(self.path, manifest.ENTRIES), os.path.join(workspace, manifest.ENTRIES))
         manifest.require_entries(workspace, self.manifest)
         for name in self.manifest["package"]:
-            extract_package(self.path, name, os.path.join(workspace, manifest.PACKAGE, os_path(name)), meter)
+            copy = os.path.join(workspace, manifest.PACKAGE, os_path(name))
+            if GIVEN_PACKAGE in self.manifest:
+                link_or_copy(os_path(self.manifest[GIVEN_PACKAGE]), copy)
+            else:
+                extract_package(self.path, name, copy, meter)
 
         for path in self.manifest["configuration"] + self.manifest["supporting"]:
             copy = os.path.join(workspace, manifest.FILES + os_path(path))

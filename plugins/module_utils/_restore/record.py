@@ -138,6 +138,7 @@ class Record(object):
         former = {key: value for key, value in self["former"].items() if key in ("enabled", "answers")}
         handed_down = {"former": former, "destinations": self["destinations"]}
         marker = {"name": self["name"], "directory": self["directory"], "handed_down": handed_down}
+        marker["host"] = self["manifest"]["host"]
         write_json(self._marker, marker, durable=True)
         files.sync_path(self.state_dir)
 

@@ -31,7 +31,7 @@ from .._host.error_output import with_logged_error
 from .._host.paths import os_path, path_text
 from .._host.store import make_dir
 from .._swap.places import free_suffix, require_mounted, with_further
-from . import history, listing
+from . import history, listing, old_settings
 from .configuration import Configuration
 from .moved_files import keep_point
 from .outlook.outlook import Outlook
@@ -241,7 +241,10 @@ class Restore(object):
         if state == STOPPED:
             return
         self._replace()
-        if state == REPLACED or record.has(STARTED):
+        if record.has(STARTED):
+            return
+        old_settings.require_startable(record.workspace, self.manifest)
+        if state == REPLACED:
             return
 
         if not record.has(STARTING):

@@ -45,6 +45,24 @@ def require_meant(product: str, listed: Collection[str], is_named: bool) -> None
         raise FleetError(problem, remedy=how_to_choose([product, *rivals]), reason=AMBIGUOUS)
 
 
+def successors(members: Collection[str], sources: Mapping[str, str]) -> list[str]:
+    """Return the host that gets each member's backup. sources: whose backup each selected host gets.
+
+    Raises FleetError if a member would exist twice.
+    """
+    hosts = []
+    for member in members:
+        getting = [host for host, source in sources.items() if source == member]
+        if len(getting) > 1:
+            raise FleetError(
+                f"{names(getting)} would all get the backup of the cluster's member {member}",
+                remedy="give each new member its own fleet_backup_host in the inventory, and do not select the old one",
+                reason="cluster-incomplete",
+            )
+        hosts.append(getting[0] if getting else member)
+    return sorted(hosts)
+
+
 def require_selected(members: Collection[str], selected: Collection[str], inventory: Collection[str]) -> None:
     missing = [name for name in members if name not in selected]
     if not missing:

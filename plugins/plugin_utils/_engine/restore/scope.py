@@ -17,12 +17,14 @@ from ..._records import Facts, Result
 from ..._records.full_backup import Replications
 from ..._report.formatting import names
 from ..._steps.scope import Fact
+from .choice import successors
 
 FOUND = "__restore_found"
 RESULT = "__restore_result"
 CAUSE = "__restore_cause"
 NEXT_STEPS = "__restore_next_steps"
 SEQUENCES = "__restore_sequences"
+SOURCE = "__restore_source"
 
 
 class Restore(Fleet):
@@ -35,6 +37,8 @@ class Restore(Fleet):
     next_steps = Fact[list[str]]([], NEXT_STEPS)  # what is left to the operator
     has_stale_lock = Fact(False, "__restore_has_stale_lock")
     requested_product = Fact("", "__restore_product")  # without one, the backups decide
+    source = Fact("", SOURCE)  # the inventory name whose backup it gets
+    given_package = Fact[Facts]({}, "__restore_package")  # fleet_package, if it takes the place of the backup's
     turns = Fact[list[str]]([], "__restore_turns")  # its cluster's first member, "" for a single node, or none
 
     # Of CouchDB. The large ones are JSON, because Ansible renders every item of a fact.
@@ -52,8 +56,14 @@ class Restore(Fleet):
 
     @property
     def members(self) -> list[str]:
-        """The hosts that were backed up together, including this one."""
-        return sorted(self.server["members"])
+        """The hosts that get the backups which were taken together, including this one."""
+        if len(self.server["members"]) == 1:
+            return [self.host.name]
+        return successors(self.server["members"], self._sources)
+
+    @cached_property
+    def _sources(self) -> dict[str, str]:
+        return {name: self.host.hostvars[name].get(SOURCE) or name for name in self.run.selected_hosts}
 
     @cached_property
     def found_by_member(self) -> dict[str, Facts]:
@@ -86,6 +96,8 @@ class Restore(Fleet):
     def inspect(self, name: str) -> None:
         """Read a backup's manifest. Without a name, it is that of an unfinished restore, or else the newest."""
         self.found = self.host.call("node_restore", state="inspected", **self._options(name))
+        if not self.is_undo:
+            self.source = self.found["manifest"]["host"]
 
     def check(self) -> None:
         """Run the checks that need no copy."""
@@ -99,7 +111,8 @@ class Restore(Fleet):
         """Bring the node to a state of node_restore."""
         result: Result = {}
         if not self.is_online:
-            result = self.host.call("node_restore", state=state, again=again, **self._options(self.found["name"]))
+            options = self._options(self.found["name"])
+            result = self.host.call("node_restore", state=state, again=again, members=self.members, **options)
         elif state == "replaced":
             cluster_restore.restore(self, self.found)
         self.steps += [state]
@@ -110,13 +123,19 @@ class Restore(Fleet):
         options = self._options(self.found["name"])
         return self.host.attempt("node_restore", state=state, credentials=credentials, **options)
 
+    def _package_option(self) -> Facts | None:
+        if not self.given_package:
+            return None
+        return {"path": self.given_package["staged_path"], "version": self.given_package["package_version"]}
+
     def _options(self, name: str) -> Facts:
         return {
             "state_dir": self.state_dir,
             "directory": self.full_backup_dir or None,
             "host": self.host.name,
-            "source": self.full_backup_host or None,
+            "source": self.source or None,
             "name": name or None,
+            "package": self._package_option(),
             "product": self.requested_product or None,
             "keep_expired": self.keep == "restored" and not self.is_undo,
             "drill": self.is_drill and not self.is_undo,

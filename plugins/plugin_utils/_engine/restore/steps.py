@@ -28,7 +28,7 @@ from .. import utility
 from ..results import marked_findings
 from ..steps.locks import lost_lock
 from ..steps.selection import require_own_lock
-from . import choice, consequences, couchdb_peers, undo, wording
+from . import choice, consequences, couchdb_peers, erlang_names, given_package, machine, undo, wording
 from .scope import CAUSE, FOUND, NEXT_STEPS, RESULT, Restore
 
 
@@ -39,6 +39,8 @@ def list_backups(node: Restore) -> None:
     node.notes = []
     node.next_steps = []
     node.turns = []
+    node.source = node.full_backup_host
+    node.given_package = {}
     # Only a test, so that a refused run writes nothing.
     lock = node.host.dry_run.call(NODE_LOCK, state_dir=node.state_dir, run_id=node.run.id, break_lock=node.break_lock)
     node.has_stale_lock = bool(lock.get("former"))
@@ -61,7 +63,8 @@ def choose(node: Restore) -> None:
     if _is_late_choice(node):
         node.found = {**node.found, "restored": True, "undo_obstacle": ""}
     else:
-        node.check()
+        machine.require_supported(node)
+        given_package.check(node)
     couchdb_peers.read_sequences(node)
     node.steps += ["checked"]
 
@@ -87,6 +90,7 @@ def approve(node: Restore) -> None:
         undo.require_same_moment(cluster)
     if _is_couchdb(node):
         _require_no_new_member(node)
+        erlang_names.require_fit(node)
     if choice.needs_acceptance(node.host.name, cluster):
         node.findings += _losses(node)
         node.findings += consequences.expected(node)
@@ -103,7 +107,12 @@ def _losses(node: Restore) -> list[Finding]:
         return [undo.loss(node)]
     cluster = node.found_by_member
     about_backup = choice.blockers(node.host.name, cluster, is_named=bool(node.full_backup_name))
-    return [wording.loss(node.host.name, cluster, node.is_online), *about_backup, *undo.obstacles(node)]
+    return [
+        wording.loss(node.host.name, cluster, node.is_online),
+        *about_backup,
+        *machine.expected(node),
+        *undo.obstacles(node),
+    ]
 
 
 def _require_acceptance(node: Restore) -> None:
@@ -153,6 +162,7 @@ def prepare(node: Restore) -> None:
         subject = "The undo" if node.is_undo else f"The restore of {name}"
         _set_outcome(node, "planned", f"{subject} would {verb}")
     else:
+        given_package.stage(node)
         node.reach("prepared", again=choice.has_other_data(cluster))
         couchdb_peers.list_deletions(node)
         node.turns = [node.members[0] if len(cluster) > 1 else ""]
@@ -195,6 +205,7 @@ def start(node: Restore) -> None:
 def verify(node: Restore) -> None:
     node.require_all("started")
     _require_connected(node)
+    node.next_steps += machine.follow_up(node)
     node.next_steps += consequences.follow_up(node)
     node.next_steps += undo.next_steps(node)
     _set_outcome(node, "done", _success(node))
@@ -273,9 +284,11 @@ def _abandon(node: Restore) -> None:
         node.notes += [f"The restore could not be canceled, so the server may be stopped: {problem_of(error)}"]
     else:
         node.notes += [
-            "The undo was then canceled, and the restored data is in place"
-            if node.is_undo
-            else "The node keeps its data"
+            (
+                "The undo was then canceled, and the restored data is in place"
+                if node.is_undo
+                else "The node keeps its data"
+            )
         ]
 
 
@@ -296,6 +309,7 @@ def _details(facts: Facts) -> Facts:
         "cause": facts.get(CAUSE) or None,
         "product": product_of(found.get("manifest", {}).get("product")) or None,
         "backup": found.get("name"),
+        "backup_host": found.get("manifest", {}).get("host"),
         "path": found.get("path"),
         "version": found.get("manifest", {}).get("version"),
         "downtime": result.get("downtime"),

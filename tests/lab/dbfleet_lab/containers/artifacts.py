@@ -15,7 +15,7 @@ from threading import Timer
 
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.containers import keys
-from dbfleet_lab.containers.images import IMAGES, UNPRIVILEGED
+from dbfleet_lab.containers.images import IMAGES, PREBUILT
 from dbfleet_lab.containers.podman import Podman
 from dbfleet_lab.packaging import packages
 
@@ -33,7 +33,7 @@ class Artifact:
 
 
 def build(
-    cache: Cache, podman: Podman, products: Sequence[str] = packages.PRODUCTS, images: Collection[str] = UNPRIVILEGED
+    cache: Cache, podman: Podman, products: Sequence[str] = packages.PRODUCTS, images: Collection[str] = PREBUILT
 ) -> list[Artifact]:
     """Build the missing packages and images in parallel."""
     jobs: dict[str, Callable[[], object]] = {

@@ -43,11 +43,13 @@ class Image:
     common: tuple[str, ...] = ()
     """Shared recipes, applied before its own."""
     privileged: bool = False
-    """Whether its nodes run container engines. Such an image is built only on request."""
+    """Whether its nodes run container engines."""
+    on_request: bool = False
+    """Whether it is built only when a fleet needs it."""
 
     @property
     def recipes(self) -> list[Path]:
-        return [RECIPES / name for name in (*self.common, self.name)]
+        return [RECIPES / name for name in (*self.common, self.name) if (RECIPES / name).is_dir()]
 
     @property
     def digest(self) -> str:
@@ -126,10 +128,11 @@ IMAGES = {
         DEBIAN12,
         replace(DEBIAN12, name="cluster", base=DEBIAN12),
         replace(DEBIAN12, name="rhel8", packages="rpm", base=DEBIAN12, common=("rpm",)),
+        replace(DEBIAN12, name="debian13", suite="trixie", common=("debian12",), on_request=True),
         OLDHOST,
         replace(OLDHOST, name="centos6", packages="rpm", base=OLDHOST, common=("rpm",)),
         # Privileged Debian 12 hosts left cgroup hierarchies attached to the machine's kernel.
-        replace(DEBIAN12, name="engines", suite="trixie", privileged=True),
+        replace(DEBIAN12, name="engines", suite="trixie", privileged=True, on_request=True),
     )
 }
-UNPRIVILEGED = tuple(name for name, image in IMAGES.items() if not image.privileged)
+PREBUILT = tuple(name for name, image in IMAGES.items() if not image.on_request)

@@ -95,7 +95,10 @@ class Node:
         labels = {"fleet": self.fleet, "node": self.name, "image": self.image, "version": self.version}
         labels.update(cluster=self.cluster, auth=str(self.auth), https=str(self.https), data=self.data)
         labels.update(product=self.product, domain=self.domain, quick=str(self.quick))
-        image = self.kind.with_packages(podman, [*vendor_packages.dependencies(self.product), *self.needs])
+        needs = list(self.needs)
+        if self.kind.suite != "trixie":  # it lacks the libraries of packages for Debian 12
+            needs = [*vendor_packages.dependencies(self.product), *needs]
+        image = self.kind.with_packages(podman, needs)
         shared = self.kind.bytecode(podman.cache) if self.quick else []
         libraries = couch_packages.volumes(podman.cache) if self.product == "couchdb" else []
         if self.kind.privileged:

@@ -60,7 +60,9 @@ def site(tmpdir):
 
 
 def choose(site, name):
-    return choice.choose(dict(site.options, name=name, state="inspected"), Record(site.options["state_dir"]))
+    return choice.choose(
+        dict(site.options, name=name, state="inspected", package=None), Record(site.options["state_dir"])
+    )
 
 
 @pytest.mark.parametrize("kind", sorted(DAMAGE))

@@ -1,0 +1,88 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a restore says if another machine has written the backup."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ....module_utils._errors import FleetError
+from ....module_utils._restore.old_settings import remedy_for
+from ..._node.checks import finding
+from ..._records import Facts, Finding
+from ..._report.formatting import names
+from .scope import Restore
+
+SETTINGS_SHOWN = 20
+
+
+def _has_other_names(node: Restore) -> bool:
+    return not node.found.get("machine", {}).get("has_names", True)
+
+
+def _settings(node: Restore, is_fatal: bool) -> list[Facts]:
+    settings = node.found.get("files", {}).get("old_settings", ())
+    return [setting for setting in settings if setting["is_fatal"] == is_fatal]
+
+
+def _places(settings: list[Facts]) -> str:
+    return names([setting["place"] for setting in settings], SETTINGS_SHOWN)
+
+
+def require_supported(node: Restore) -> None:
+    """Refuse to restore InfluxDB Enterprise elsewhere: the backup has the address of the original's meta node."""
+    if node.is_online and _has_other_names(node):
+        manifest = node.found["manifest"]
+        raise FleetError(
+            f"The backup belongs to {manifest['host']}, with the host name {manifest['hostname']},"
+            " and InfluxDB Enterprise is restored only under its own names",
+            remedy="give this machine both names, or run influxd-ctl restore yourself",
+            reason="foreign",
+        )
+
+
+def expected(node: Restore) -> Iterator[Finding]:
+    """Yield the blockers."""
+    subjects = [node.found["name"]]
+    if _has_other_names(node):
+        manifest = node.found["manifest"]
+        message = f"The backup is of another machine: {manifest['host']}, with the host name {manifest['hostname']}"
+        remedy = "if that machine may come back, keep its server from starting, unless this is a drill"
+        yield finding("restore-replaces", "blocker", message, remedy, subjects=subjects, kind="machine")
+    if own_backup := node.found.get("own_backup"):
+        message = f"This host has a newer backup of its own, {own_backup}"
+        remedy = "to restore that one, unset fleet_backup_host"
+        yield finding("restore-replaces", "blocker", message, remedy, subjects=subjects, kind="own-backup")
+    if settings := _settings(node, is_fatal=False):
+        message = f"These settings name the old machine, and are restored unchanged: {_places(settings)}"
+        remedy = "review them after the restore"
+        yield finding("restore-replaces", "blocker", message, remedy, subjects=subjects, kind="settings")
+    if fatal := _settings(node, is_fatal=True):
+        yield _unstartable(node, fatal)
+
+
+def _unstartable(node: Restore, fatal: list[Facts]) -> Finding:
+    message = f"The server cannot start on this machine with these settings of the backup: {_places(fatal)}"
+    if node.found["current"]["running"] and len(node.members) == 1:  # it would return to the running server
+        remedy = "stop the service, and run again. The restore then waits for you to change them"
+        return finding("restore-replaces", "error", message, remedy)
+    remedy = f"the run puts the files in place, and stops before the start. Then {remedy_for(fatal)}, and run again"
+    return finding("restore-replaces", "blocker", message, remedy, subjects=[node.found["name"]], kind="start")
+
+
+def follow_up(node: Restore) -> list[str]:
+    """Return the next steps."""
+    steps = []
+    if settings := _settings(node, is_fatal=False):
+        steps.append(f"Review the settings that name the old machine: {_places(settings)}.")
+    if not _has_other_names(node) or node.is_drill:
+        return steps
+    erlang_name = node.server.get("node", "")
+    if node.found["manifest"]["hostname"].partition(".")[0] in erlang_name:
+        steps.append(f"Keep the Erlang name {erlang_name}. Under another, the server does not find its databases.")
+    step = "Point the clients at this machine, and take a backup."
+    if node.full_backup_host:
+        step += " Then unset fleet_backup_host."
+    return [*steps, step]
