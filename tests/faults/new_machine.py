@@ -20,7 +20,8 @@ DIRECTORY = "/var/backups"
 
 def empty_machines(fleet: Callable[..., Any], *options: str, kind: type[Fleet] = Fleet, **variables: Any) -> Any:
     """Start machines without a server, called new1, new2 and so on. options: those of lab up, such as the product."""
-    new = fleet("--version", "none", "--prefix", "new", *options, kind=kind, fleet_backup_dir=DIRECTORY, **variables)
+    variables["fleet_backup_dir"] = DIRECTORY
+    new = fleet("--version", "none", "--prefix", "new", *options, kind=kind, **variables)
     new.folder /= new.name  # a test's fleets share a directory
     new.folder.mkdir()
     return new

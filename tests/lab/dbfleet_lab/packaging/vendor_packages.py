@@ -17,6 +17,8 @@ from dbfleet_lab.shell import LabError, run
 VARIABLE = "DBFLEET_LAB_PACKAGES"
 PACKAGES, ARCHITECTURES = ("influxdb", "influxdb2", "influxdb-meta", "influxdb-data", "couchdb"), ("amd64", "all")
 FIELDS = ("Package", "Version", "Architecture", "Depends")
+DEBIAN_13 = "debian13"
+"""The subdirectory with other builds of the same versions, which only a restore on that system uses."""
 
 
 @dataclass(frozen=True)
@@ -51,10 +53,20 @@ def packages() -> tuple[VendorPackage, ...]:
     named = os.environ.get(VARIABLE)
     if not named:
         return ()
-    found = choose({file: fields(file) for file in sorted(Path(named).absolute().rglob("*.deb"))})
+    files = [file for file in sorted(Path(named).absolute().rglob("*.deb")) if file.parent.name != DEBIAN_13]
+    found = choose({file: fields(file) for file in files})
     if not found:
         raise LabError(f"{VARIABLE}: {named} contains no amd64 .deb of {' or '.join(PACKAGES)}")
     return found
+
+
+def for_debian_13(product: str) -> list[VendorPackage]:
+    """Return the builds for Debian 13 of the versions that are also available for Debian 12, oldest first."""
+    if not versions(product):
+        return []
+    files = sorted((Path(os.environ[VARIABLE]).absolute() / DEBIAN_13).glob("*.deb"))
+    found = choose({file: fields(file) for file in files})
+    return [one for one in found if one.product == product and one.version in versions(product)]
 
 
 def choose(files: Mapping[Path, Sequence[str]]) -> tuple[VendorPackage, ...]:

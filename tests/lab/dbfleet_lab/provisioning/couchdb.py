@@ -78,7 +78,7 @@ class CouchDB(Clustered):
     """Clusters of real CouchDB."""
 
     name = erlang_user = "couchdb"
-    images = ("debian12", "rhel8", "engines")
+    images = ("debian12", "debian13", "rhel8", "engines")
     versions = couch_packages.RELEASES
     default = versions[0]
     needs_hostname = False
