@@ -54,14 +54,12 @@ def _is_address(host: str) -> bool:
 
 def look_up(node: Restore, hosts: Sequence[str]) -> dict[str, list[str]]:
     """Return the addresses of some names, as this node resolves them."""
-    resolved = {}
-    for host in hosts:
-        if _is_address(host):
-            resolved[host] = [host]
-            continue
-        output = node.host.shell(f"timeout {LOOKUP_SECONDS} getent ahosts -- {shlex.quote(host)}")["stdout"]
-        resolved[host] = sorted({line.split()[0] for line in output.splitlines() if line.strip()})
-    return resolved
+    return {host: [host] if _is_address(host) else _addresses_of(node, host) for host in hosts}
+
+
+def _addresses_of(node: Restore, name: str) -> list[str]:
+    output = node.host.shell(f"timeout {LOOKUP_SECONDS} getent ahosts -- {shlex.quote(name)}")["stdout"]
+    return sorted({line.split()[0] for line in output.splitlines() if line.strip()})
 
 
 def _inventory_address(node: Restore, member: str) -> str:
