@@ -233,6 +233,7 @@ files:
     - C(expired) has the C(path) and C(time) of each certificate that the restored server would use although it has expired.
     - C(missing) has the files that the settings name, and that neither the backup nor the node has.
     - C(missing_groups) has the C(user) and C(group) of each membership of the service whose group the node lacks.
+    - C(missing_users) has the owners of the data that the node lacks, and that the package does not create.
     - C(old_settings) has the C(place) of each setting that names the backup's machine. C(is_fatal) is whether it prevents the start.
   returned: in check mode, unless the restore has begun
   type: dict

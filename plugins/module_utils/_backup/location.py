@@ -72,13 +72,6 @@ def backups(directory, host):
     return [name for name in list_dir(parent) if NAME.match(name) and os.path.isdir(os.path.join(parent, name))]
 
 
-def hosts(directory):
-    # type: (str) -> List[str]
-    """Return the inventory names that have backups. One with unusual characters is left out."""
-    names = [name for name in list_dir(os_path(directory)) if NAME.match(name)]
-    return [name for name in names if os.path.isdir(host_directory(directory, name)) and backups(directory, name)]
-
-
 def require_directory(directory):
     # type: (str) -> None
     """Refuse a directory that is missing. It is never created, because that would hide a missing mount."""

@@ -14,7 +14,7 @@ from .._backup import groups
 from .._backup.meter import Meter
 from .._backup.verify import verify_listing
 from .._host.paths import os_path, path_text
-from . import old_settings
+from . import accounts, old_settings
 from .certificates import Certificates
 
 try:
@@ -39,5 +39,6 @@ def survey_files(backup, manifest):
         "expired": [{"path": path_text(path), "time": moment} for path, moment in sorted(expired.items())],
         "missing": missing,
         "missing_groups": groups.missing(manifest.get("groups", [])),
+        "missing_users": accounts.missing_users(backup, manifest),
         "old_settings": old_settings.survey(backup, manifest),
     }

@@ -8,9 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import grp
 import os
-import pwd
 
 from .._backup.manifest import PACKAGE
 from .._errors import FleetError, problem_of
@@ -26,7 +24,7 @@ from .._swap.journal import Store
 from .._swap.node import node_from
 from .._swap.service_state import is_persistent, ownerships, restore_enablement
 from .._swap.starting import Starting
-from . import obstacles
+from . import accounts, obstacles
 from .moved_files import link_or_copy
 from .products import PRODUCTS, Product
 from .relocation import with_own_probes
@@ -187,8 +185,7 @@ class Host(object):
         """Return the current uid and gid of an entry's owner. A reinstalled package may have chosen others."""
         numbers = (entry["uid"], entry["gid"])
         if numbers not in self._owners:
-            uid = _number(pwd.getpwnam, entry["user"], entry["uid"])
-            self._owners[numbers] = (uid, _number(grp.getgrnam, entry["group"], entry["gid"]))
+            self._owners[numbers] = accounts.owner_of(entry)
         return self._owners[numbers]
 
     # Packages
@@ -361,14 +358,6 @@ class Host(object):
         except FleetError:
             return False
         return bool(self.node.service.state().running)
-
-
-def _number(look_up, name, default):
-    # type: (Callable[[str], Any], str, int) -> int
-    try:
-        return int(look_up(name)[2])
-    except KeyError:
-        return default
 
 
 def _write_placeholder(binary):

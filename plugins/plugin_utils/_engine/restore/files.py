@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import posixpath
+import shlex
 
 from ....module_utils._text import plural
 from ..._node.checks import finding
@@ -31,6 +32,10 @@ def expected(found: Facts) -> list[Finding]:
             " Otherwise the restore creates the group, but does not give it directories that exist already"
         )
         findings.append(finding("restore-replaces", "blocker", message, remedy, subjects=[membership["group"]]))
+    for user in files.get("missing_users", ()):
+        message = f"The data belongs to the user {user}, which this host lacks and the package does not create"
+        remedy = f"create it, as with useradd --system --user-group {shlex.quote(user)}"
+        findings.append(finding("restore-replaces", "error", message, remedy))
     for certificate in files.get("expired", ()):
         message = f"The restored server's certificate {certificate['path']} expired at {timestamp(certificate['time'])}"
         remedy = "put a valid certificate and its key in place first. The restore keeps them"

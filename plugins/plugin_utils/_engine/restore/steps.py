@@ -137,7 +137,10 @@ def _erlang_names(node: Restore) -> list[str]:
 def _require_no_new_member(node: Restore) -> None:
     """Compare the backup's members with the inventory, and with the server's if it responds."""
     backup = node.found["name"]
-    choice.require_known(restored_members.in_inventory(node), node.members, backup)
+    known = node.members
+    if not set(known) & set(node.server["members"]):  # the copy has no member that an original could reach
+        known = [*known, *node.server["members"]]
+    choice.require_known(restored_members.in_inventory(node), known, backup)
     if not node.found["current"]["running"]:
         return
     try:

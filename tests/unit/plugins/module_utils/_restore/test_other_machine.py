@@ -18,7 +18,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import machine
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import ready
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import old_settings, relocation
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import accounts, old_settings, relocation
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._restore import test_node_restore
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._restore.test_node_restore import OLD, Server
 
@@ -157,6 +157,29 @@ def test_a_given_package_is_copied_instead_of_the_backups(moving):
     result = moving.restore("prepared", package={"path": str(moving.top / "other.deb"), "version": "1~new"})
     assert result["manifest"]["server"]["package"] == {"name": "db", "version": "1~new"}
     assert [path.read() for path in moving.state.visit("*.deb")] == ["for this system"]
+
+
+@pytest.mark.parametrize(
+    ("name", "number", "expected"), [("daemon", 7777, 1), ("gone", 7777, 7777), ("gone", 1, 0), ("", 1, 1)]
+)
+def test_a_file_never_goes_to_the_account_that_now_has_its_number(name, number, expected):
+    assert accounts.owner_of({"user": name, "uid": number, "group": name, "gid": number}) == (expected, expected)
+
+
+@pytest.mark.parametrize(
+    ("user", "server", "is_missing"),
+    [
+        ("metrics", {}, True),
+        ("daemon", {}, False),
+        ("couchdb", {}, False),
+        ("couchdb", {"binary": "/opt/db"}, True),
+        ("metrics", {"container": {"name": "db"}}, False),
+    ],
+)
+def test_the_owner_of_the_data_must_exist_unless_the_package_creates_it(tmpdir, user, server, is_missing):
+    tmpdir.join("entries.jsonl").write(json.dumps({"path": "files/data", "user": user}) + "\n")
+    missing = accounts.missing_users(str(tmpdir), {"server": server, "data": {"data": "/data"}})
+    assert missing == ([user] if is_missing else [])
 
 
 def settings_in(tmpdir, monkeypatch, name, text, **server):

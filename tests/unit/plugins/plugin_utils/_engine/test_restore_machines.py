@@ -25,12 +25,14 @@ class Moved(Cluster):
         self.machine = {"has_names": False, "is_original": False, "lost_addresses": [OLD_ADDRESS]}
         self.container = {}
         self.more = {}
+        self.sources = {name: name for name in HOSTS}
         monkeypatch.setattr(erlang_names, "resolve", lambda host: [NAT_ADDRESS] if host == "b" else [])
         monkeypatch.setattr(erlang_names, "_addresses_of", lambda _node, host: self.dns.get(host, []))
 
     def inspect(self, host, name):
         found = super().inspect(host, name)
-        found["manifest"]["hostname"] = "old-" + host
+        found["manifest"].update(host=self.sources[host], hostname="old-" + host)
+        found["manifest"]["server"]["members"] = list(self.sources.values())
         found["manifest"]["server"].update(node="couchdb@" + self.erlang_hosts[host], container=self.container)
         found["machine"] = {**self.machine, "addresses": [ADDRESSES[host]]}
         return {**found, **self.more}
@@ -100,6 +102,18 @@ def test_the_blocker_names_the_old_machine_and_its_settings(moved):
     assert "r9" in found["own-backup"]["message"]
     assert found["settings"]["message"].endswith(": one")
     assert "Then change it, and run again" in found["start"]["remedy"]
+
+
+def test_a_missing_user_cannot_be_accepted(moved):
+    moved.more = {"files": {"missing_users": ["metrics"]}}
+    assert moved.run() == ["restore-replaces"] * 3
+    assert moved.changes == []
+
+
+@pytest.mark.parametrize(("originals", "outcome"), [("xyz", "done"), ("abz", "member-unknown")])
+def test_the_originals_may_stay_in_the_inventory_unless_one_has_a_restored_peer(moved, originals, outcome):
+    moved.sources = dict(zip(HOSTS, originals, strict=True))
+    assert moved.run(inventory=sorted({*HOSTS, *originals})) == [outcome] * 3
 
 
 def test_a_running_single_server_must_be_stopped_if_settings_will_have_to_change():
