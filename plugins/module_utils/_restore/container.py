@@ -353,6 +353,18 @@ class ContainerHost(Host):
         # type: (Dict[str, Any]) -> None
         write_json(os.path.join(self._workspace, MODEL), model, durable=True)
 
+    def next_variables(self):
+        # type: () -> Dict[str, str]
+        """Return the variables of the model from which the next start creates a plain container."""
+        return variables(read_json(os.path.join(self._workspace, MODEL))["container"])
+
+    def add_variables(self, added):
+        # type: (Dict[str, str]) -> None
+        model = read_json(os.path.join(self._workspace, MODEL))
+        merged = dict(variables(model["container"]), **added)
+        model["container"]["Config"]["Env"] = [name + "=" + value for name, value in sorted(merged.items())]
+        self._set_model(model)
+
     def stop(self, served_until=lambda _moment: None):
         # type: (Callable[[float], None]) -> None
         self.node.packages.definition = Plain(self.container, {}, [])  # any container stops like a plain one

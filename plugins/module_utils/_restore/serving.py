@@ -26,21 +26,27 @@ except ImportError:  # Python 2.7 on the node has no typing
 RECENT_SECONDS = 86400
 
 
-def is_restored(backup, record, host):
-    # type: (Dict[str, Any], Record, Host) -> bool
+def is_restored(backup, record, host, is_drill=False):
+    # type: (Dict[str, Any], Record, Host, bool) -> bool
     """Return whether the process that a restore of this backup has started still serves, with its version and data."""
-    return _serves_restored_data(backup, record, host) and host.process() == record["process"][1:]
+    if not _serves_restored_data(backup, record, host, is_drill):
+        return False
+    return bool(host.process() == record["process"][1:])
 
 
-def was_restored_recently(backup, record, host):
-    # type: (Dict[str, Any], Record, Host) -> bool
+def was_restored_recently(backup, record, host, is_drill=False):
+    # type: (Dict[str, Any], Record, Host, bool) -> bool
     """Return whether any process serves what a restore of this backup has put in place within a day."""
-    return _serves_restored_data(backup, record, host) and time.time() - record["stopped_at"] < RECENT_SECONDS
+    if not _serves_restored_data(backup, record, host, is_drill):
+        return False
+    return bool(time.time() - record["stopped_at"] < RECENT_SECONDS)
 
 
-def _serves_restored_data(backup, record, host):
-    # type: (Dict[str, Any], Record, Host) -> bool
+def _serves_restored_data(backup, record, host, is_drill):
+    # type: (Dict[str, Any], Record, Host, bool) -> bool
     if not record.is_about(backup) or not record.has(STARTED) or record.is_unfinished():
+        return False
+    if record.fields.get("is_drill", False) != is_drill:  # a drill copy is not the real server, nor the reverse
         return False
     manifest = backup["manifest"]
     paths = list(manifest["data"].values()) + manifest["configuration"]

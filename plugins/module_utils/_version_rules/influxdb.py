@@ -88,6 +88,7 @@ V1_1 = TABLE.row((1, 1), new_tsi1_format=False, misread_files=())
 
 V1_2 = TABLE.row((1, 2), new_tsi1_format=False, misread_files=())
 # influxdata/influxdb#8050
+SUBSCRIBER_SWITCH = V1_2.begins("[subscriber] enabled has an effect.")
 ROW_LIMIT_OFF = V1_2.begins("max-row-limit is unlimited by default, because it truncated results.", at=(1, 2, 2))
 
 V1_3 = TABLE.row((1, 3), new_tsi1_format=False, misread_files=())
@@ -152,6 +153,7 @@ V2 = V2_0.begins("The API, the logins and the layout of data and metadata are ne
 CURRENT_SERIES_COUNTS = V2_0.ends("A shard's series count is current, not up to 30 s old or 0 after a start.", at=(2,))
 
 V2_1 = TABLE.row((2, 1), new_tsi1_format=False, misread_files=())
+RECOVERY_COMMAND = V2_1.begins("influxd recovery can add a token to the bolt file.")
 SQLITE_FILE = V2_1.begins("Notebooks and annotations are in an SQLite file, which each start creates if it is missing.")
 
 V2_2 = TABLE.row((2, 2), new_tsi1_format=False, misread_files=())

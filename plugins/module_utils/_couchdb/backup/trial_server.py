@@ -119,11 +119,11 @@ def _leave_network():
         fcntl.ioctl(control, SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", IFF_UP))
 
 
-class _IsolatedLauncher(Launcher):
+class IsolatedLauncher(Launcher):
     def switch(self):
         # type: () -> None
         _leave_network()
-        super(_IsolatedLauncher, self).switch()
+        super(IsolatedLauncher, self).switch()
         ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, int(signal.SIGKILL))  # a change of user would clear it
 
 
@@ -132,7 +132,7 @@ def _launcher(program, pid):
     if runtime().selection:
         return ImageLauncher(runtime(), has_network=False)
     uid, _gid = procfs.account_of(pid)
-    return _IsolatedLauncher(program, procfs.user_name(uid), procfs.service_unit(pid))
+    return IsolatedLauncher(program, procfs.user_name(uid), procfs.service_unit(pid))
 
 
 @contextlib.contextmanager

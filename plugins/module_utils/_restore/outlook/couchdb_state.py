@@ -32,7 +32,7 @@ LOGIN_KEYS = ("require_valid_user", "require_valid_user_except_for_up")
 def read(files):
     # type: (ServerFiles) -> Dict[str, Any]
     """Return the server's state. A missing file counts as empty."""
-    paths = _ini_files(files)
+    paths = ini_files(files)
     texts = [files.text(path) for path in paths]
     version = api_version({"version": files.manifest["version"]})
     configured = ini.effective(texts, version)
@@ -62,7 +62,7 @@ def read(files):
     }
 
 
-def _ini_files(files):
+def ini_files(files):
     # type: (ServerFiles) -> List[str]
     """Return the ini files in the order of their precedence. Those that only a container has do not outlast it."""
     etc = files.layout.server_path(os_path(files.manifest["server"]["etc_dir"]))

@@ -5,60 +5,33 @@
 """Changes the durations of InfluxDB's policies through its API, also before the restored server has started.
 
 A check can come seconds after the start, and the inventory's credentials may not be the backup's. So a temporary server
-of the restored version makes the change, on a copy of the metadata. It has no shards and no retention check, and listens
-on a free loopback port. Its copy replaces the metadata only if it has the new durations and the same logins.
-
-1.x runs without authentication there. For 2.x, influxd recovery adds a token to the copy, which is deleted afterwards.
+makes the change. Its copy replaces the metadata only if it has the new durations and the same logins.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import contextlib
-import functools
 import json
-import os
-import pwd
-
-try:
-    from http.client import HTTPConnection
-except ImportError:  # Python 2.7
-    from httplib import HTTPConnection  # type: ignore[import-not-found, no-redef]
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ..._container.placeholder import HeldContainer
 from ..._errors import FleetError
 from ..._host import files
-from ..._host.command import PATH
-from ..._host.job import finish
 from ..._host.store import make_dir
-from ..._http.ready import STARTING
 from ..._influxdb.api.query import FORM, encode_form, parse_series, quote
 from ..._influxdb.api.timestamps import BILLION
 from ..._influxdb.formats import meta_file
-from ..._influxdb.server import rehearsal
-from ..._influxdb.trial import raw_request
-from ..._influxdb.trial.server import ISOLATED, NEVER, OWN_PATHS
-from ..._influxdb.v2 import settings, store, translation
-from ..._runtime.container import network_of
-from ..._runtime.host import Launcher, Limits
-from ..._runtime.launcher import ImageLauncher
-from . import influxdb_state
+from ..._influxdb.v2 import store
+from . import influxdb_state, temporary_server
 from .retention import INFINITE
-from .server_files import container_description
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Mapping  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Mapping  # noqa: F401 (read by type comments)
 
     from .server_files import ServerFiles  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
-
-PROGRAM = "/usr/bin/influxd"
-WAIT_SECONDS = 120
-LIFETIME = Limits(seconds=600, memory=0)
 
 
 def statement(policy, duration):
@@ -99,14 +72,30 @@ def lengthen_offline(server_files, threats, launcher, directory):
     path = influxdb_state.metadata_file(server_files.data)
     files.remove_entry(directory)
     make_dir(directory)
-    server_class = _Server2 if "bolt" in server_files.data else _Server
+    is_v2 = "bolt" in server_files.data
+    server_class = temporary_server.Server2 if is_v2 else temporary_server.Server
+    stored = _stored_by_2x if is_v2 else _stored_by_1x
     server = server_class(launcher, directory)
     with server:
-        copy = server.change(path, threats)
-        _require_changed(server.stored(path), server.stored(copy), threats)
-        owner = files.ownership(path)
-        files.replace_file(copy, path, owner["uid"], owner["gid"], owner["mode"])
-    files.sync_path(os.path.dirname(path))
+        copy = server.take(path)
+        with server.serving() as send:
+            lengthen("influxdb2" if is_v2 else "influxdb", threats, send, server.headers)
+        _require_changed(stored(path), stored(copy), threats)
+        temporary_server.put_back(copy, path)
+
+
+def _stored_by_1x(path):
+    # type: (str) -> Dict[str, Any]
+    """Return the durations in a metadata file, and the other things that must stay."""
+    metastore = meta_file.load(path)
+    durations = _durations(metastore)
+    others = [metastore["databases"], metastore["users"], meta_file.password_digests(path)]
+    return {"durations": durations, "others": others}
+
+
+def _stored_by_2x(path):
+    # type: (str) -> Dict[str, Any]
+    return {"durations": _durations(store.Store(path).metastore()), "others": temporary_server.logins_of_2x(path)}
 
 
 def _require_changed(before, after, threats):
@@ -128,127 +117,3 @@ def _durations(metastore):
         for policy in database["retention_policies"]:
             durations[database["name"], policy["name"]] = policy.pop("duration_ns")
     return durations
-
-
-def launcher_for(server_files, workspace):
-    # type: (ServerFiles, str) -> Any
-    """Return the launcher of the restored version, once that is installed. workspace: the restore's."""
-    server = server_files.manifest["server"]
-    if not server_files.is_container:
-        uid = os.stat(influxdb_state.metadata_file(server_files.data)).st_uid
-        return Launcher(server.get("binary") or PROGRAM, pwd.getpwuid(uid).pw_name, None)
-    container = HeldContainer(server["container"]["selection"])
-    container.model = container_description(workspace)
-    image = {"id": container.model["image"]["Id"], "account": container.model["invocation"]["account"]}
-    return ImageLauncher(container, image, has_network=False)
-
-
-class _Server(rehearsal.Sandbox):
-    """The temporary server of 1.x."""
-
-    def __init__(self, launcher, directory):
-        # type: (Any, str) -> None
-        super(_Server, self).__init__("", "", directory=directory, launcher=launcher)
-
-    def stored(self, path):
-        # type: (str) -> Dict[str, Any]
-        """Return the durations in a metadata file, and the other things that must stay."""
-        metastore = meta_file.load(path)
-        durations = _durations(metastore)
-        others = [metastore["databases"], metastore["users"], meta_file.password_digests(path)]
-        return {"durations": durations, "others": others}
-
-    def change(self, path, threats):
-        # type: (str, List[Dict[str, Any]]) -> str
-        """Return the path of a changed copy of a metadata file."""
-        meta_dir = os.path.join(self.directory, "META")
-        make_dir(meta_dir)
-        os.chown(meta_dir, self._owner.uid, self._owner.gid)
-        copy = os.path.join(meta_dir, "meta.db")
-        files.replace_file(path, copy, self._owner.uid, self._owner.gid, 0o600)
-        with self._launcher.handed_over(self.directory) as home:
-            environ = dict(rehearsal.isolating_environment(home), PATH=PATH, HOME=home)
-            environ["INFLUXDB_SHARD_PRECREATION_ENABLED"] = "false"
-            self.launch(["-config", os.devnull], environ, LIFETIME)
-        with self._serving() as send:
-            lengthen("influxdb", threats, send, {})
-        return copy
-
-    @contextlib.contextmanager
-    def _serving(self):
-        # type: () -> Iterator[Callable[..., Any]]
-        """Yield a function that sends a request to the launched server, and stop it afterwards."""
-        if not self.wait(WAIT_SECONDS):
-            raise FleetError("The temporary server made no progress for {0} seconds".format(WAIT_SECONDS))
-        yield functools.partial(raw_request.send_through, self._connect, self.address)
-        self.process.terminate()
-        if finish(self.process, WAIT_SECONDS) is None:
-            raise FleetError("The temporary server did not stop")
-
-    def _connect(self):
-        # type: () -> HTTPConnection
-        connection = HTTPConnection(self.address, timeout=WAIT_SECONDS)
-        if not isinstance(self._launcher, ImageLauncher):
-            return connection
-        with network_of(self.process.pid):
-            connection.connect()
-        return connection
-
-
-class _Server2(_Server):
-    """The temporary server of 2.x."""
-
-    is_up = listens = rehearsal.V2_ADDRESS
-
-    def stored(self, path):
-        # type: (str) -> Dict[str, Any]
-        stored = store.Store(path)
-        tokens = {key: store.digest(record) for key, record in stored.each(store.TOKENS)}
-        return {"durations": _durations(stored.metastore()), "others": [tokens, sorted(stored.opaque_items())]}
-
-    def _is_starting(self, timeout):
-        # type: (int) -> bool
-        response = raw_request.send_through(self._connect, self.address, "GET", "/ping")
-        return bool(response.status == STARTING)
-
-    def change(self, path, threats):
-        # type: (str, List[Dict[str, Any]]) -> str
-        copy = os.path.join(self.directory, OWN_PATHS["bolt-path"])
-        files.replace_file(path, copy, self._owner.uid, self._owner.gid, 0o600)
-        with self._launcher.handed_over(self.directory) as home:
-            token = self._add_token(copy, home)
-            self.launch([], _environment_of_2x(home), LIFETIME)
-        headers = {"Authorization": "Token " + token["token"], "Content-Type": "application/json"}
-        with self._serving() as send:
-            lengthen("influxdb2", threats, send, headers)
-            send("DELETE", "/api/v2/authorizations/" + token["id"], headers=headers)
-        return copy
-
-    def _add_token(self, copy, home):
-        # type: (str, str) -> Dict[str, Any]
-        """Create an operator token in the copy, and return its record."""
-        before = store.Store(copy)
-        owner = influxdb_state.token_owner(before)
-        if not owner:
-            raise FleetError("The backup has no active user, who could change a bucket")
-        arguments = ["recovery", "auth", "create-operator", "--bolt-path", os.path.join(home, OWN_PATHS["bolt-path"])]
-        arguments += ["--org=" + owner["organization"], "--username=" + owner["user"]]
-        self.launch(arguments, {"PATH": PATH, "HOME": home, settings.CONFIG_PATH: home}, LIFETIME)
-        code = finish(self.process, WAIT_SECONDS)
-        known = before.records(store.TOKENS)
-        added = [record for key, record in store.Store(copy).each(store.TOKENS) if key not in known]
-        if code != 0 or not added:  # its output lists tokens
-            raise FleetError("influxd recovery auth create-operator has created no token (exit code {0})".format(code))
-        return added[0]
-
-
-def _environment_of_2x(home):
-    # type: (str) -> Dict[str, str]
-    environ = {settings.variable(key): value for key, value in ISOLATED.items()}
-    for key in NEVER:
-        environ[settings.variable(key)] = translation.NEVER
-    for key, name in OWN_PATHS.items():
-        environ[settings.variable(key)] = os.path.join(home, name)
-    environ[settings.variable("use-hashed-tokens")] = "false"  # the service's own setting must decide that
-    environ[settings.CONFIG_PATH] = home
-    return dict(environ, PATH=PATH, HOME=home, TMPDIR=home)

@@ -56,7 +56,7 @@ def read(files):
     state = {"policies": [], "logins": {}, "recovery": {}}  # type: Dict[str, Any]
     if "bolt" in files.data:
         state.update(product="influxdb2", checks_logins=True, requires_login=True)
-        state["check_interval"] = _interval(_interval_of_2x(files))
+        state["check_interval"] = _interval(setting_of_2x(files, INTERVAL_OF_2X))
         if has_metadata:
             state.update(_metadata_of_2x(files, path))
         return state
@@ -116,8 +116,8 @@ def _metadata_of_1x(files, path):
 
 def _add_settings_of_1x(state, files):
     # type: (Dict[str, Any], ServerFiles) -> None
-    config = _config_of_1x(files)
-    configured = _Settings1x(files.text(config), files.variables)
+    config = config_of_1x(files)
+    configured = Settings1x(files.text(config), files.variables)
     shared_secret = configured.get("http", "shared-secret")
     if shared_secret and state["logins"]:
         name = "[http] shared-secret"
@@ -159,7 +159,7 @@ def _first_existing(files, paths):
     return os.devnull
 
 
-def _config_of_1x(files):
+def config_of_1x(files):
     # type: (ServerFiles) -> str
     arguments = files.arguments + files.variables.get("INFLUXD_OPTS", "").split()
     named = [procfs.flag_value(arguments, "config"), files.variables.get("INFLUXDB_CONFIG_PATH", "")]
@@ -168,7 +168,14 @@ def _config_of_1x(files):
     return _first_existing(files, candidates + [files.layout.host_path(DEFAULT_CONFIG)])
 
 
-class _Settings1x(object):
+def variable_of_1x(section, key):
+    # type: (str, str) -> str
+    """Return the variable that overrides a setting. The section of the top level is ""."""
+    words = [word for word in ("INFLUXDB", section, key) if word]
+    return "_".join(words).upper().replace("-", "_")
+
+
+class Settings1x(object):
     """The settings of a configuration's text, which variables override."""
 
     def __init__(self, text, variables):
@@ -178,7 +185,7 @@ class _Settings1x(object):
 
     def get(self, section, key, default=""):
         # type: (str, str, str) -> str
-        variable = "INFLUXDB_{0}_{1}".format(section, key).upper().replace("-", "_")
+        variable = variable_of_1x(section, key)
         if self._variables.get(variable):
             return self._variables[variable]
         in_section = self._sections.get(section, {}).get(key)
@@ -204,12 +211,18 @@ def _metadata_of_2x(files, path):
     return {"policies": policies, "logins": _logins_of_2x(stored), "recovery": token_owner(stored)}
 
 
-def _interval_of_2x(files):
+def config_of_2x(files):
     # type: (ServerFiles) -> str
     environment = settings.complete(files.variables, files.arguments, os.sep)
     candidates = settings.config_files(environment) + _own_files(files, settings.CONFIG_NAMES)
-    text = files.text(_first_existing(files, candidates))
-    return settings.configured_value(INTERVAL_OF_2X, environment, text)
+    return _first_existing(files, candidates)
+
+
+def setting_of_2x(files, key):
+    # type: (ServerFiles, str) -> str
+    """Return a setting of one word or number, or "" if the default applies."""
+    environment = settings.complete(files.variables, files.arguments, os.sep)
+    return settings.configured_value(key, environment, files.text(config_of_2x(files)))
 
 
 def _active_users(stored):

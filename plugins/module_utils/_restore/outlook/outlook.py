@@ -17,6 +17,7 @@ A state has:
     recovery          what the procedure for lost credentials needs
 
 A state that cannot be read never stops a restore, unless expired data is to be kept.
+The results also say what the server sends to others: see drill/drill.py.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -31,7 +32,8 @@ from ..._backup.job import bounded
 from ..._errors import FleetError, problem_of
 from ..._host.paths import os_path
 from ..._influxdb.trial import raw_request
-from . import couchdb_state, durations, influxdb_state, logins, retention, server_files
+from ..drill import drill, variables
+from . import couchdb_state, durations, influxdb_state, logins, retention, server_files, temporary_server
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -127,17 +129,32 @@ class Outlook(object):
     def predict(self, credentials):
         # type: (Dict[str, Any]) -> Dict[str, Any]
         """Return the result outlook of state=predicted."""
+        about_drill = {"sending": _attempt(self._forecast_sending), "hold": _attempt(self._inspect_hold)}
         restored = _attempt(self._read_backup)
         if "problem" in restored:
-            return restored
+            return dict(restored, **about_drill)
         former = self.former_state()
-        prediction = self._retention(restored, _known(former))
+        prediction = dict(self._retention(restored, _known(former)), **about_drill)
         prediction["logins"] = logins.differences(restored, _known(former), credentials)
         prediction["checks_logins"] = restored["checks_logins"]
         prediction["will_be_rejected"] = logins.will_be_rejected(restored, credentials)
         if former and "problem" in former and restored["checks_logins"]:
             prediction["comparison_problem"] = former["problem"]
         return prediction
+
+    def _forecast_sending(self):
+        # type: () -> Dict[str, Any]
+        path = os_path(self._backup["path"])
+
+        def read():
+            # type: () -> Dict[str, Any]
+            return _attempt(lambda: drill.forecast(server_files.BackupFiles(self._manifest, path), self._host, path))
+
+        return bounded(read, self._backup["directory"])
+
+    def _inspect_hold(self):
+        # type: () -> Dict[str, Any]
+        return drill.inspect(self._node_files(), self._host)
 
     def _retention(self, restored, former):
         # type: (Dict[str, Any], Optional[Dict[str, Any]]) -> Dict[str, Any]
@@ -152,6 +169,10 @@ class Outlook(object):
     def before_start(self):
         # type: () -> None
         """Adapt the files that are in place, as the record asks. This can be repeated."""
+        if self._record.fields.get("is_drill"):
+            drill.hold_before_start(self._node_files, self._host, self._record)
+        else:
+            variables.tidy(self._manifest)
         self.keep_expired()
 
     def keep_expired(self):
@@ -175,21 +196,28 @@ class Outlook(object):
             return
         self._host.stop()  # an interrupted attempt may have started it
         workspace = self._record.workspace
-        launcher = durations.launcher_for(files, workspace)
+        launcher = temporary_server.launcher_for(files, workspace)
         durations.lengthen_offline(files, threats, launcher, os.path.join(workspace, "retention"))
 
     # After the start
+
+    def after_start(self):
+        # type: () -> None
+        """Raise FleetError, with the server stopped, if it was to be held and is not."""
+        if self._record.fields.get("is_drill"):
+            drill.verify_after_start(self._node_files, self._host)
 
     def review(self, credentials, keeps_expired, check_mode):
         # type: (Dict[str, Any], bool, bool) -> Dict[str, Any]
         """Return the result outlook of state=reviewed. It has "changed" if a policy was lengthened."""
         restored = self._recorded("restored_state") or _attempt(self._read_backup)
         current = self.current_state()
+        hold = _attempt(self._inspect_hold)
         for state in (restored, current):
             if "problem" in state:
-                return state
+                return dict(state, hold=hold)
         former = _known(self._recorded("former_state"))
-        review = self._try_login(current, credentials)
+        review = dict(self._try_login(current, credentials), hold=hold)
 
         threats = retention.threats(retention.remaining(restored, current), former, time.time())
         if threats and keeps_expired and check_mode:

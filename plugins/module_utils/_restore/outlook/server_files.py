@@ -22,7 +22,7 @@ from ..._host.paths import os_path
 from ..._host.store import read_json
 from ..._limits import CONFIGURATION
 from ..._runtime.engine import variables
-from ..._runtime.layout import Layout
+from ..._runtime.layout import Layout, is_below
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
@@ -53,6 +53,17 @@ class ServerFiles(object):
         # type: (str) -> str
         """Return where a path can be read."""
         return path
+
+    def real_path(self, path):
+        # type: (str) -> str
+        """Return a path without links."""
+        return os.path.realpath(path)
+
+    def is_replaced(self, path):
+        # type: (str) -> bool
+        """Return whether a file exists, and is part of the configuration that every restore replaces."""
+        tops = [os_path(top) for top in self.manifest["configuration"]]
+        return os.path.isfile(self.located(path)) and any(is_below(self.real_path(path), top) for top in tops)
 
     def text(self, path):
         # type: (str) -> str
@@ -102,7 +113,11 @@ class BackupFiles(ServerFiles):
 
     def located(self, path):
         # type: (str) -> str
-        return self._root + self._real_path(path, MAX_LINKS)
+        return self._root + self.real_path(path)
+
+    def real_path(self, path):
+        # type: (str) -> str
+        return self._real_path(path, MAX_LINKS)
 
     def _real_path(self, path, links_left):
         # type: (str, int) -> str

@@ -10,7 +10,7 @@ In a remedy or a step, each line after the first is a command.
 from __future__ import annotations
 
 from ..._records import Finding
-from . import couchdb_peers, files, outlook
+from . import couchdb_peers, drill, files, outlook
 from .scope import Restore
 
 
@@ -18,9 +18,15 @@ def expected(node: Restore) -> list[Finding]:
     """Return a blocker for each consequence. This changes nothing."""
     findings: list[Finding] = []
     findings += outlook.expected(node)
-    findings += couchdb_peers.expected(node)
+    if not drill.is_wanted(node):
+        findings += couchdb_peers.expected(node)
     findings += files.expected(node.found)
     return findings
+
+
+def check_resumed(node: Restore) -> None:
+    """In place of expected(), for a run that only resumes or confirms an earlier one. Raises FleetError."""
+    outlook.check_resumed(node)
 
 
 def follow_up(node: Restore) -> list[str]:
@@ -36,5 +42,6 @@ def follow_up(node: Restore) -> list[str]:
             "Restart Clouseau or Nouveau, unless this run says that it did. Search indexes outside the data"
             " directories still have the newer data: stop the service, clear its index directory, and start it."
         )
-    steps += couchdb_peers.follow_up(node)
+    if not drill.is_wanted(node):
+        steps += couchdb_peers.follow_up(node)
     return steps

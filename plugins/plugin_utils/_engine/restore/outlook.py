@@ -2,22 +2,26 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Asks the node what the restore means for retention and logins. A failure to read them never stops a restore."""
+"""Asks the node what the restore means for retention, logins and peers. A failure to read them stops only a drill."""
 
 from __future__ import annotations
 
 from ....module_utils._errors import error_in
 from ..._node.checks import finding
 from ..._records import Facts, Finding
-from . import credentials, retention
+from . import credentials, drill, retention
 from .scope import Restore
 
 
 def expected(node: Restore) -> list[Finding]:
-    """Return a blocker for each consequence. Raises FleetError if fleet_restore_keep could not be applied."""
+    """Return a blocker for each consequence. Raises FleetError if fleet_restore_keep or a drill is impossible."""
+    if drill.is_wanted(node):
+        drill.require_consistent(node)
     if not _applies(node):
         return []
     prediction = _query(node, "predicted")
+    if drill.is_wanted(node):
+        drill.require_possible(node, prediction)
     if "problem" in prediction:
         message = f"The backup's {_subjects(node)} could not be read: {prediction['problem']}"
         warnings = [("unknown", message, "check them as soon as the server has started")]
@@ -25,6 +29,7 @@ def expected(node: Restore) -> list[Finding]:
         if node.keep and node.backup_product == "couchdb":
             credentials.require_admin(node, prediction)
         warnings = [*retention.warnings(node, prediction), *credentials.warnings(node, prediction)]
+    warnings += drill.warnings(node, prediction)
     subjects = [node.found["name"]]
     return [
         finding("restore-replaces", "blocker", message, remedy, subjects=subjects, kind=kind)
@@ -32,16 +37,27 @@ def expected(node: Restore) -> list[Finding]:
     ]
 
 
+def check_resumed(node: Restore) -> None:
+    """Refuse an impossible drill, also one that an unfinished restore has not begun with."""
+    if not drill.is_wanted(node):
+        return
+    drill.require_consistent(node)
+    unfinished = node.found["unfinished"]
+    if unfinished and not unfinished.get("is_drill"):
+        drill.require_possible(node, _query(node, "predicted"))
+
+
 def follow_up(node: Restore) -> list[str]:
     """Keep expired data if that is asked for, try the inventory's credentials, and return the next steps."""
     if not _applies(node):
         return []
     review = _query(node, "reviewed")
+    about_drill = drill.follow_up(node, review)
     if "problem" in review:
-        return [f"Check the server's {_subjects(node)}, which could not be read: {review['problem']}."]
+        return [f"Check the server's {_subjects(node)}, which could not be read: {review['problem']}.", *about_drill]
     if review["changed"]:
         node.entered = True
-    return [*credentials.next_steps(node, review), *retention.next_steps(node, review)]
+    return [*credentials.next_steps(node, review), *retention.next_steps(node, review), *about_drill]
 
 
 def _applies(node: Restore) -> bool:

@@ -43,7 +43,7 @@ def node_with(found, product="influxdb", container=None, **variables):
         "container": container,
     }
     manifest = {"product": product, "began": 0, "server": server, "data": {"bolt": "/db/influxd.bolt"}}
-    node.found = {"name": "r1", "manifest": manifest}
+    node.found = {"name": "r1", "manifest": manifest, "machine": {"is_original": True}}
     return node
 
 

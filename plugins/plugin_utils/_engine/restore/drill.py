@@ -1,0 +1,210 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Words what a copy would send to others, and what a drill holds. _restore/drill/drill.py describes the input."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ....module_utils._errors import FleetError
+from ....module_utils._host.undo_points import NO_DATA
+from ....module_utils._text import plural
+from ..._ansible.invocation import given_options
+from ..._records import Facts
+from ..._report.formatting import names
+from ..playbook_command import PlaybookCommand
+from .scope import Restore
+
+DRILL = "-e fleet_restore_drill=true"
+MANUAL = "docs/drill.md"
+HELD = {
+    "influxdb": "subscriptions and usage reporting",
+    "influxdb2": "replications, scrapers, tasks, checks, notification rules and usage reporting",
+    "couchdb": "replications",
+}
+"""By the backup's product."""
+
+
+def is_wanted(node: Restore) -> bool:
+    """Return whether the run asks for a drill, or resumes one."""
+    is_resumed = node.found.get("unfinished", {}).get("is_drill")
+    return bool(node.is_drill or is_resumed) and not node.is_undo
+
+
+def _refusal(problem: str, remedy: str) -> FleetError:
+    return FleetError(f"No drill is possible. {problem}", remedy=remedy, reason="drill")
+
+
+def require_consistent(node: Restore) -> None:
+    """Refuse a drill that the product or the other settings rule out."""
+    if node.is_online:
+        raise _refusal(
+            "InfluxDB Enterprise is restored into its running cluster, which cannot be held",
+            "unset fleet_restore_drill, and use a cluster that cannot reach the original's peers",
+        )
+    if node.keep == "newer" or (node.keep and node.backup_product == "couchdb"):
+        raise _refusal(
+            f"fleet_restore_keep={node.keep} is about replication peers, and a drill contacts none",
+            "unset one of fleet_restore_keep and fleet_restore_drill",
+        )
+
+
+def require_possible(node: Restore, prediction: Facts) -> None:
+    """Refuse a drill that could not hold everything, or would replace the original."""
+    sending = _sending(prediction)
+    if "problem" in sending:
+        problem = f"What the backup would send could not be read: {sending['problem']}"
+        raise _refusal(problem, "remove the cause, or choose another backup with fleet_backup_name")
+    if sending["obstacle"]:
+        raise _refusal(sending["obstacle"]["problem"], sending["obstacle"]["remedy"])
+    is_serving = node.found["current"]["running"] and not node.found["unfinished"]
+    if _is_original(node) and is_serving and not _is_drill_copy(prediction):
+        raise _refusal(
+            "This machine wrote the backup, and the drill would replace its running server",
+            "run the drill on a spare, with fleet_backup_host. If this machine is the spare, stop the service first",
+        )
+
+
+def _sending(prediction: Facts) -> Facts:
+    """Return the forecast. If the module has failed, the prediction has only the problem."""
+    sending: Facts = prediction.get("sending", prediction)
+    return sending
+
+
+def _is_drill_copy(outlook: Facts) -> bool:
+    return bool(outlook.get("hold", {}).get("is_marked"))
+
+
+def _is_original(node: Restore) -> bool | None:
+    is_original: bool | None = node.found.get("machine", {}).get("is_original")
+    return is_original
+
+
+def _may_be_in_place(node: Restore) -> bool:
+    """Return whether the machine wrote the backup. If that cannot be told, having the server's data counts."""
+    is_original = _is_original(node)
+    if is_original is not None:
+        return is_original
+    if node.found.get("undo_obstacle") == NO_DATA:
+        return False
+    return any(path not in node.found["manifest"]["configuration"] for path in node.found["current"]["paths"])
+
+
+def warnings(node: Restore, prediction: Facts) -> Iterator[tuple[str, str, str]]:
+    """Yield the kind, the message and the remedy of each blocker."""
+    sending = _sending(prediction)
+    ends_drill = _is_drill_copy(prediction)
+    if is_wanted(node):
+        yield "drill", _announcement(node, sending, ends_drill), "unset fleet_restore_drill to restore a real server"
+    elif sending.get("is_marked"):
+        message = f"This is the backup of a drill copy, so the restored server's {_held(node)} stay held"
+        yield "held-backup", message, f"restore a backup of the original, or release the hold as {MANUAL} says"
+    elif ends_drill or not _may_be_in_place(node):
+        yield from _about_copy(node, sending, ends_drill)
+
+
+def _held(node: Restore) -> str:
+    return HELD[node.found["manifest"]["product"]]
+
+
+def _announcement(node: Restore, sending: Facts, is_drill_copy: bool) -> str:
+    sentences = [f"This is a drill: the server starts with its {_held(node)} held, also after a restart"]
+    if senders := _senders(node, sending):
+        sentences.append(f"That includes: {senders}")
+    if _may_be_in_place(node) and not is_drill_copy:
+        sentences.append("This machine may be the original. Its clients would then use the drill copy")
+    return ". ".join(sentences)
+
+
+def _about_copy(node: Restore, sending: Facts, ends_drill: bool) -> Iterator[tuple[str, str, str]]:
+    senders = _senders(node, sending)
+    if not senders and not ends_drill:
+        return
+    if ends_drill:
+        message = "This restore ends the drill on this machine"
+    elif _is_original(node) is None:
+        message = "This machine may not be the one that wrote the backup"
+    else:
+        message = "This machine is not the one that wrote the backup"
+    if senders:
+        message += f". The restored server will contact others as the original does: {senders}"
+    remedy = "nothing, if it replaces the original and that is stopped for good"
+    if len(node.members) > 1:
+        remedy += ". Otherwise keep the copy from its peers with a firewall"
+    else:
+        remedy += f". For a copy that sends nothing, add {DRILL}"
+    yield "sending", message, remedy
+
+
+def _senders(node: Restore, sending: Facts) -> str:
+    """List what the server would send, or say that it is unknown. Return "" if it sends nothing."""
+    if node.backup_product == "couchdb":
+        return _replications(node)
+    if "problem" in sending:
+        return f"whatever its metadata defines, which could not be read ({sending['problem']})"
+    return _listed(sending["senders"], sending["count"])
+
+
+def _replications(node: Restore) -> str:
+    known = node.server.get("replications")
+    if not known and len(node.members) > 1:  # one member's backup has the record for all
+        if any("replications" in found["manifest"]["server"] for found in node.found_by_member.values()):
+            return ""
+    if not known:
+        return "any replications that it has, which this backup does not record"
+    jobs = [f'replication "{job["name"]}" from {job["source"]} to {job["target"]}' for job in known["jobs"]]
+    parts = [_listed(jobs, known["job_count"])] if jobs else []
+    # The record does not list these, and their URLs can have the original's name.
+    internal = len(known["own_ids"]) - known["job_count"]
+    if internal > 0:
+        parts.append(f"{plural(internal, 'replication')} within one server, which may be the original")
+    return "; ".join(parts)
+
+
+def _listed(descriptions: list[str], count: int) -> str:
+    text = "; ".join(descriptions)
+    if count > len(descriptions):
+        text += f"; and {count - len(descriptions)} more"
+    return text
+
+
+def follow_up(node: Restore, review: Facts) -> list[str]:
+    """Say that the server is held, and return the steps that end that. Raises FleetError if a drill is not."""
+    if not is_wanted(node):
+        if _is_drill_copy(review):
+            return [f"Release the server's {_held(node)}, which a drill has held in this backup: see {MANUAL}."]
+        return []
+    hold = review.get("hold", review)
+    again = "stop the service, and repeat the drill"
+    if "problem" in hold:
+        raise FleetError(f"The drill's hold could not be verified: {hold['problem']}", remedy=again, reason="drill")
+    if hold["gaps"]:
+        raise FleetError(f"The drill no longer holds: {names(hold['gaps'])}", remedy=again, reason="drill")
+    node.notes += [f"This is a drill: its {_held(node)} are held"]
+    return [_ending(node), _removal(node)]
+
+
+def _ending(node: Restore) -> str:
+    choice = {
+        "fleet_hosts": node.host.name,
+        "fleet_product": node.backup_product,
+        "fleet_backup_name": node.found["name"],
+        "fleet_restore_drill": "false",
+    }
+    if node.source != node.host.name:
+        choice["fleet_backup_host"] = node.source
+    if node.keep:
+        choice["fleet_restore_keep"] = node.keep
+    purpose = "To turn the copy into the real server, stop the original, and restore again without the drill"
+    return PlaybookCommand(given_options(), node.variables).restore_step(purpose, choice)
+
+
+def _removal(node: Restore) -> str:
+    if container := node.server.get("container"):
+        action = f"remove the container {container['selection']['name']} and whatever defines it"
+    else:
+        action = f"stop and disable the service {node.server['service']}"
+    data = sorted(node.found["manifest"]["data"].values())
+    return f"To remove the copy instead, {action}, and delete {names(data, len(data))}."
