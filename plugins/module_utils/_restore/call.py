@@ -59,6 +59,7 @@ class Call(object):
         self.options = options
         self.state_dir = os_path(options["state_dir"])
         self._make_host = make_host
+        self._is_drill = bool(options.get("drill"))
         self._swap_lock = Store(self.state_dir, HOLDER).lock
 
     def inspect(self):
@@ -70,11 +71,11 @@ class Call(object):
             return {"changed": _can_abandon(record), "finished": True}
         backup = self._choose(record)
         host = self._make_host(backup["manifest"], self.state_dir)
-        result = _describe(backup, record, host)
+        result = _describe(backup, record, host, self._is_drill)
         if state == "inspected":
             result["undo_obstacle"] = _undo_obstacle(backup["manifest"], record, host, result)
             if not result["restored"] and UNDO not in backup["manifest"]:
-                result["restarted"] = was_restored_recently(backup, record, host)
+                result["restarted"] = was_restored_recently(backup, record, host, self._is_drill)
             return result
         if self._is_done(backup, record, host):
             return result
@@ -119,7 +120,7 @@ class Call(object):
     def _is_done(self, backup, record, host):
         # type: (Dict[str, Any], Record, Host) -> bool
         is_repeated = self.options["again"] and UNDO not in backup["manifest"]
-        return not is_repeated and _is_restored(backup, record, host)
+        return not is_repeated and _is_restored(backup, record, host, self._is_drill)
 
     def follow(self):
         # type: () -> Dict[str, Any]
@@ -154,7 +155,7 @@ class Call(object):
             raise FleetError(problem, remedy="use the playbook dbfleet.upgrade.restore", reason="format")
         host = self._make_host(backup["manifest"], self.state_dir)
         if self._is_done(backup, record, host):
-            return _describe(backup, record, host)
+            return _describe(backup, record, host, self._is_drill)
 
         if not self._swap_lock.is_free():
             raise self._busy()
@@ -178,7 +179,8 @@ class Call(object):
             host.node.packages.lock.release()
             self._swap_lock.release()
         changed = before != (record.fields, record.is_unfinished())
-        return dict(_describe(backup, record, host), changed=changed, seconds=round(time.time() - began, 2))
+        described = _describe(backup, record, host, record.fields.get("is_drill", False))
+        return dict(described, changed=changed, seconds=round(time.time() - began, 2))
 
     def _prepare(self, restore, record):
         # type: (Restore, Record) -> None
@@ -211,11 +213,11 @@ def _can_abandon(record):
     return bool(record.fields) and not record.has(STARTED)
 
 
-def _is_restored(backup, record, host):
-    # type: (Dict[str, Any], Record, Host) -> bool
+def _is_restored(backup, record, host, is_drill):
+    # type: (Dict[str, Any], Record, Host, bool) -> bool
     if UNDO in backup["manifest"]:
         return is_undone(backup["manifest"], record)
-    return is_restored(backup, record, host)
+    return is_restored(backup, record, host, is_drill)
 
 
 def _undo_obstacle(manifest, record, host, described):
@@ -241,8 +243,8 @@ def _has_data(manifest, host):
     return any(os.path.isfile(path) or set(list_dir(path)) - {LOST_AND_FOUND} for path in paths)
 
 
-def _describe(backup, record, host):
-    # type: (Dict[str, Any], Record, Host) -> Dict[str, Any]
+def _describe(backup, record, host, is_drill):
+    # type: (Dict[str, Any], Record, Host, bool) -> Dict[str, Any]
     manifest = backup["manifest"]
     paths = [os_path(path) for path in sorted(manifest["data"].values()) + manifest["configuration"]]
     existing = [path_text(path) for path in paths + host.product.superseded_data() if os.path.lexists(path)]
@@ -251,6 +253,8 @@ def _describe(backup, record, host):
         unfinished.pop("handed_down", None)
         # Until its records are complete, a started node still needs the last call.
         unfinished["state"] = REPLACED if record.has(STARTED) else record.state()
+        if record.fields.get("is_drill"):
+            unfinished["is_drill"] = True
     has_rollback = history.has_rollback(record.state_dir, manifest)
     own = {}  # type: Dict[str, Any]
     if record.is_about(backup):
@@ -262,7 +266,7 @@ def _describe(backup, record, host):
         current=dict(host.current(), paths=existing, has_rollback=has_rollback),
         machine=manifest.get(relocation.MACHINE, {}),
         unfinished=unfinished,
-        restored=_is_restored(backup, record, host),
+        restored=_is_restored(backup, record, host, is_drill),
         undo=Points(record.state_dir, product_of(manifest["product"])).offers(),
         aside=own.get("aside", []),
         notes=own.get("notes", []),

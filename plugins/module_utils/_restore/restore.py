@@ -252,6 +252,7 @@ class Restore(object):
             record.add(STARTING, landmarks=landmarks(record), restored_state=self._outlook.current_state())
         self._outlook.before_start()
         responded_at = self._start_replaced()
+        self._outlook.after_start()
         downtime = round(responded_at - record["stopped_at"], 2) if record["former"]["serves"] else None
         process = [self.host.current()["version"]] + self.host.process()
         record.add(STARTED, downtime=downtime, process=process, landmarks=landmarks(record))

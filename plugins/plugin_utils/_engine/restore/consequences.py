@@ -10,7 +10,7 @@ In a remedy or a step, each line after the first is a command.
 from __future__ import annotations
 
 from ..._records import Finding
-from . import couchdb_peers, drill, files, outlook
+from . import couchdb_peers, files, outlook
 from .scope import Restore
 
 
@@ -18,7 +18,7 @@ def expected(node: Restore) -> list[Finding]:
     """Return a blocker for each consequence. This changes nothing."""
     findings: list[Finding] = []
     findings += outlook.expected(node)
-    if not drill.is_wanted(node):
+    if not node.wants_drill:
         findings += couchdb_peers.expected(node)
     findings += files.expected(node.found)
     return findings
@@ -42,6 +42,6 @@ def follow_up(node: Restore) -> list[str]:
             "Restart Clouseau or Nouveau, unless this run says that it did. Search indexes outside the data"
             " directories still have the newer data: stop the service, clear its index directory, and start it."
         )
-    if not drill.is_wanted(node):
+    if not node.wants_drill:
         steps += couchdb_peers.follow_up(node)
     return steps

@@ -27,12 +27,6 @@ HELD = {
 """By the backup's product."""
 
 
-def is_wanted(node: Restore) -> bool:
-    """Return whether the run asks for a drill, or resumes one."""
-    is_resumed = node.found.get("unfinished", {}).get("is_drill")
-    return bool(node.is_drill or is_resumed) and not node.is_undo
-
-
 def _refusal(problem: str, remedy: str) -> FleetError:
     return FleetError(f"No drill is possible. {problem}", remedy=remedy, reason="drill")
 
@@ -96,7 +90,7 @@ def warnings(node: Restore, prediction: Facts) -> Iterator[tuple[str, str, str]]
     """Yield the kind, the message and the remedy of each blocker."""
     sending = _sending(prediction)
     ends_drill = _is_drill_copy(prediction)
-    if is_wanted(node):
+    if node.wants_drill:
         yield "drill", _announcement(node, sending, ends_drill), "unset fleet_restore_drill to restore a real server"
     elif sending.get("is_marked"):
         message = f"This is the backup of a drill copy, so the restored server's {_held(node)} stay held"
@@ -172,7 +166,7 @@ def _listed(descriptions: list[str], count: int) -> str:
 
 def follow_up(node: Restore, review: Facts) -> list[str]:
     """Say that the server is held, and return the steps that end that. Raises FleetError if a drill is not."""
-    if not is_wanted(node):
+    if not node.wants_drill:
         if _is_drill_copy(review):
             return [f"Release the server's {_held(node)}, which a drill has held in this backup: see {MANUAL}."]
         return []

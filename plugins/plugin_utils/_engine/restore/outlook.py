@@ -15,12 +15,12 @@ from .scope import Restore
 
 def expected(node: Restore) -> list[Finding]:
     """Return a blocker for each consequence. Raises FleetError if fleet_restore_keep or a drill is impossible."""
-    if drill.is_wanted(node):
+    if node.wants_drill:
         drill.require_consistent(node)
     if not _applies(node):
         return []
     prediction = _query(node, "predicted")
-    if drill.is_wanted(node):
+    if node.wants_drill:
         drill.require_possible(node, prediction)
     if "problem" in prediction:
         message = f"The backup's {_subjects(node)} could not be read: {prediction['problem']}"
@@ -39,7 +39,7 @@ def expected(node: Restore) -> list[Finding]:
 
 def check_resumed(node: Restore) -> None:
     """Refuse an impossible drill, also one that an unfinished restore has not begun with."""
-    if not drill.is_wanted(node):
+    if not node.wants_drill:
         return
     drill.require_consistent(node)
     unfinished = node.found["unfinished"]

@@ -79,6 +79,12 @@ class Restore(Fleet):
         """Whether the backup is the server as it was before a restore."""
         return UNDO in self.found.get("manifest", {})
 
+    @property
+    def wants_drill(self) -> bool:
+        """Whether the run asks for a drill, or resumes one."""
+        is_resumed = self.found.get("unfinished", {}).get("is_drill")
+        return bool(self.is_drill or is_resumed) and not self.is_undo
+
     def latest_result(self, member: str) -> Facts:
         """Return what node_restore has last said about a member."""
         facts = self.host.hostvars[member]
@@ -138,7 +144,7 @@ class Restore(Fleet):
             "package": self._package_option(),
             "product": self.requested_product or None,
             "keep_expired": self.keep == "restored" and not self.is_undo,
-            "drill": self.is_drill and not self.is_undo,
+            "drill": self.wants_drill,
             "bandwidth": self.bandwidth,
             "reconnect_timeout": self.reconnect_timeout,
         }

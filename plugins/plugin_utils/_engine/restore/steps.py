@@ -94,6 +94,8 @@ def approve(node: Restore) -> None:
     if choice.needs_acceptance(node.host.name, cluster):
         node.findings += _losses(node)
         node.findings += consequences.expected(node)
+    else:
+        consequences.check_resumed(node)
     _require_acceptance(node)
     if not node.full_backup_name and (newer := choice.passed_over(node.found["name"], cluster)):
         node.notes += [f"Passed over: {names(newer)}"]
