@@ -1,6 +1,7 @@
 ---
 release_summary: >-
   A backup checks that its server is whole. A restore says what retention, credentials and replication peers will do, and can be undone.
+  It brings a server back on another machine, also as a drill, and rebuilds a lost CouchDB member from its peers.
   The playbooks work on hosts with several servers, with noisy logins, and in shared inventories.
   If a host runs both InfluxDB and CouchDB, check its backups as the porting guide describes.
 breaking_changes:
@@ -9,6 +10,9 @@ breaking_changes:
   - An upgrade that relies on an earlier full backup stops with the blocker ``full-backup`` if that one is more than a day old,
     unless the upgrade has already begun.
 minor_changes:
+  - restore - works on a machine with other names, other user ids and a newer system. ``fleet_backup_host`` names the host whose backup is
+    restored, and ``fleet_package`` can take the place of a package that does not install there. The blocker lists the settings that name
+    the old machine. A machine that runs another server is refused.
   - influxdb_data_check - the option ``files_only`` checks a server that is down or refuses the login.
   - A full backup includes the small files that the server's settings name, such as CA certificates and collectd's ``typesdb``,
     and the directories of its logs. Its result and manifest name any such file that it lacks.
@@ -32,6 +36,9 @@ minor_changes:
   - A container of InfluxDB and one of CouchDB can share an inventory name and a state directory. ``fleet_container`` applies only
     to the product in the container that it names.
 bugfixes:
+  - The restore of a CouchDB cluster is refused before any change if its Erlang names do not lead to the selected machines.
+    At new addresses, it left isolated members that accepted writes.
+  - A restored file whose owner no longer exists goes to root, and not to another account that now has its id.
   - The playbook ``restore`` chooses the newest backup that is whole on every member, and names those that it passes over.
     A damaged one needs ``data-damaged`` in ``fleet_accept``.
   - A full backup is written even if the data's disk or the state directory is nearly full.
