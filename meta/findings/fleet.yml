@@ -457,11 +457,12 @@ verification-partial:
     Raise the limit that the message names, start the server, or accept the finding. If something else started the new version
     before the snapshot was taken, the earlier data cannot be compared any more. Check it against your own backup, then accept.
 version-path:
-  severity: [error, warning]
+  severity: [error, blocker, warning]
   meaning: >-
     No path leads from the installed version to the target. A warning for a node that keeps a later version of the same major version,
     unless all nodes are ahead, or its cluster would be left with two minor versions.
-  action: Choose the target that the message suggests.
+    In the rebuild of a CouchDB member, its backup has another version than its peers. That is a blocker if they can work together.
+  action: Choose the target or the backup that the message suggests.
 version-untested:
   severity: blocker
   meaning: The installed or target minor version is newer than any that the collection knows.

@@ -38,6 +38,12 @@ options:
     type: bool
     default: true
     version_added: 0.5.0
+  lost:
+    description:
+      - The Erlang name of a member that is to be rebuilt. O(nodes) then lists only its peers, and its absence is no problem.
+      - RV(lost) takes the place of RV(databases) and RV(names).
+    type: str
+    version_added: 0.7.0
 """
 
 EXAMPLES = r"""
@@ -169,6 +175,15 @@ databases:
       returned: when O(security) is true
       type: dict
       sample: {members: {roles: [_admin]}, admins: {roles: [_admin]}}
+lost:
+  description:
+    - Whether the peers list that member (C(is_member)), and whether it C(is_connected).
+    - If the peers are healthy and run CouchDB 3, also its number of C(shards), the C(database) and C(range) of those that no peer has
+      (C(sole)), the databases on whose C(_security) the peers disagree (C(disputed)), and whether they have password hashes that
+      only 3.4 and later can read (C(has_new_hashes)).
+  returned: when O(lost) is set
+  type: dict
+  version_added: 0.7.0
 problems:
   description: What is wrong, empty if nothing is.
   returned: success
@@ -209,8 +224,11 @@ reason:
   type: str
 """
 
+import time
+
 from ..module_utils._couchdb.api.client import CLUSTER_ARGUMENTS, connect
 from ..module_utils._couchdb.node.cluster import read_cluster
+from ..module_utils._couchdb.node.lost_member import read_peers
 from ..module_utils._errors import run_module
 
 try:
@@ -222,12 +240,15 @@ ARGUMENTS = {
     "members": {"type": "list", "elements": "str"},
     "databases": {"type": "bool", "default": True},
     "security": {"type": "bool", "default": True},
+    "lost": {"type": "str"},
 }
 SPEC = {"argument_spec": dict(CLUSTER_ARGUMENTS, **ARGUMENTS)}
 
 
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    if params.get("lost"):
+        return dict(read_peers(params, connect, time.sleep), changed=False)
     return dict(read_cluster(params, connect), changed=False)
 
 

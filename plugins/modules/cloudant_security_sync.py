@@ -41,6 +41,21 @@ options:
     type: list
     elements: str
     default: []
+  rebuilt:
+    description:
+      - The node has started empty, on CouchDB 3. It also gets its peers' C(_revs_limit), and the module waits for their purges.
+      - Outside maintenance mode, it gets their C(_purged_infos_limit) too. Check mode does not wait.
+    type: dict
+    version_added: 0.7.0
+    suboptions:
+      views:
+        description: Whether to wait until the node has built its views in the background.
+        type: bool
+        default: false
+      stall_timeout:
+        description: Seconds without progress until a wait for purges or views fails.
+        type: int
+        default: 3600
 """
 
 EXAMPLES = r"""
@@ -57,7 +72,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 updated:
-  description: The databases whose C(_security) was updated on the node.
+  description: The databases whose C(_security) or limits were updated on the node.
   returned: success
   type: list
   elements: str
@@ -72,6 +87,7 @@ import time
 
 from ..module_utils._couchdb.api.client import CLUSTER_ARGUMENTS, connect
 from ..module_utils._couchdb.node.node import own_name
+from ..module_utils._couchdb.node.rebuilt_member import RebuiltMember
 from ..module_utils._couchdb.node.security_sync import SecuritySync
 from ..module_utils._couchdb.node.stalled_logins import PatientClient
 from ..module_utils._errors import FleetError, name_list, run_module
@@ -83,9 +99,11 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+REBUILT = {"views": {"type": "bool", "default": False}, "stall_timeout": {"type": "int", "default": 3600}}
 ARGUMENTS = {
     "wait": {"type": "int", "default": 60},
     "disputed": {"type": "list", "elements": "str", "default": []},
+    "rebuilt": {"type": "dict", "options": REBUILT},
 }
 SPEC = {"argument_spec": dict(CLUSTER_ARGUMENTS, **ARGUMENTS)}
 
@@ -112,7 +130,18 @@ def execute(params, check_mode):
 
     clients_by_name = dict(zip(names, clients))
     sync = SecuritySync(clients_by_name, names[0], check_mode, params["disputed"])
-    return sync.run(params["wait"], time.time, time.sleep)
+    rebuilt = params.get("rebuilt")
+    if not rebuilt:
+        return sync.run(params["wait"], time.time, time.sleep)
+
+    member = RebuiltMember(clients_by_name, names[0], rebuilt["stall_timeout"], monotonic, time.sleep)
+    result = sync.run(params["wait"], time.time, time.sleep)
+    updated = sorted(set(result["updated"] + member.copy_limits(check_mode)))
+    if not check_mode:
+        if rebuilt["views"]:
+            member.await_views()
+        member.await_purges()
+    return dict(result, changed=bool(updated), updated=updated)
 
 
 if __name__ == "__main__":

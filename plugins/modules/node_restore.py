@@ -42,8 +42,9 @@ options:
       - V(absent) abandons a restore that has replaced nothing, and starts a service that it has stopped.
         An undo can be abandoned until its start.
       - V(predicted) only reads, and returns RV(outlook) before a restore. V(reviewed) returns it after one, and logs in once.
+      - With O(rebuild), V(joined) gives the started member its peers' login settings. V(rebuilt) ends the rebuild of one that serves.
     type: str
-    choices: [inspected, prepared, stopped, replaced, started, absent, predicted, reviewed]
+    choices: [inspected, prepared, stopped, replaced, started, absent, predicted, reviewed, joined, rebuilt]
     default: inspected
   directory:
     description: The directory of all hosts' backups. Defaults to that of an unfinished restore, or C(full-backup) below O(state_dir).
@@ -94,8 +95,15 @@ options:
     description: Hold what the server would send to others, before it starts. A restore that has begun with this also ends with it.
     type: bool
     default: false
+  rebuild:
+    description:
+      - Leave out the data, and start a member of a CouchDB cluster empty and in maintenance mode. This needs O(credentials).
+      - The restore stays unfinished until V(rebuilt), and cannot be undone.
+    type: bool
+    default: false
+    version_added: 0.7.0
   credentials:
-    description: The login that V(predicted) compares with the backup, and that V(reviewed) tries.
+    description: The login that V(predicted) compares with the backup, and that V(reviewed) and O(rebuild) use.
     type: dict
     suboptions:
       username:
@@ -284,7 +292,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-STATES = ["inspected", "prepared", "stopped", "replaced", "started", "absent", "predicted", "reviewed"]
+STATES = ["inspected", "prepared", "stopped", "replaced", "started", "absent", "predicted", "reviewed", "joined", "rebuilt"]
 CREDENTIALS = {
     "username": {"type": "str"},
     "password": {"type": "str", "no_log": True},
@@ -304,6 +312,7 @@ ARGUMENTS = {
     "again": {"type": "bool", "default": False},
     "keep_expired": {"type": "bool", "default": False},
     "drill": {"type": "bool", "default": False},
+    "rebuild": {"type": "bool", "default": False},
     "credentials": {"type": "dict", "options": CREDENTIALS},
     "bandwidth": {"type": "float", "default": 0},
     "wait": {"type": "float", "default": 8},

@@ -20,6 +20,7 @@ from .._host.files import sync_path
 from .._host.paths import list_dir, os_path, path_text, status
 from . import streams
 from .manifest import FILES, PACKAGE, altered, entries, require_entries
+from .without_data import is_left_out
 
 try:
     from typing import Any, Dict, Iterator, List, Set  # noqa: F401 (read by type comments)
@@ -54,7 +55,7 @@ def verify_listing(backup, manifest, meter):
     listed = set()  # of hashes, which take a fraction of the paths' memory
     for entry in entries(backup):
         listed.add(hash(entry["path"]))
-        if entry["type"] == "file":
+        if entry["type"] == "file" and not is_left_out(manifest, entry):
             stored_file(backup, entry)
         meter.add()
     strays = [name for name in list_dir(backup) if OF_FILE_SERVERS.match(name)]

@@ -213,12 +213,16 @@ def refuse_during_restore(state_dir):
     if restore:
         subject, remedy = describe_restore(restore)
         problem = "The service may be stopped until {0} is finished".format(subject)
+        if restore.get("rebuild"):
+            problem = "The node may lack data, and must stay out of service until {0} is finished".format(subject)
         raise FleetError(problem, remedy=remedy, reason="restoring")
 
 
 def describe_restore(restore):
     # type: (Dict[str, Any]) -> Tuple[str, str]
     """Return what an unfinished restore is called, and how to finish it."""
+    if restore.get("rebuild"):
+        return "the rebuild of this member", "repeat the same command of dbfleet.upgrade.restore, for this member alone"
     if is_undo(restore["name"]):
         return "the undo of a restore", "run dbfleet.upgrade.restore with -e fleet_backup_name={name}".format(**restore)
     return "the restore of the backup {name}".format(**restore), "repeat the same command of dbfleet.upgrade.restore"

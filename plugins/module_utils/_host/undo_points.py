@@ -193,6 +193,8 @@ class Points(object):
 
     def _obstacle(self, record, point):
         # type: (Dict[str, Any], Point) -> str
+        if record["manifest"].get("rebuild"):
+            return "it was a rebuild of one member, whose former files may have documents that were purged since"
         if "set_aside" not in record["done"]:
             return "the restore was interrupted while it moved the data aside"
         if record["follows_unfinished"] and not self._stopped_server:

@@ -17,12 +17,13 @@ import time
 from .._backup.job import Job, bounded, is_full, patience_for
 from .._backup.location import RESTORE_JOB
 from .._backup.meter import Meter
+from .._backup.without_data import REBUILD, marked
 from .._errors import FleetError, problem_of
 from .._host import run_state, undo_points
 from .._host.activity import io_mebibytes
 from .._host.paths import list_dir, os_path, path_text
 from .._host.undo_points import UNDO, Points
-from .._product_names import product_of
+from .._product_names import COUCHDB, product_of
 from .._swap.journal import Store
 from .._swap.lease import Lease
 from .._swap.places import LOST_AND_FOUND
@@ -30,8 +31,10 @@ from . import history, relocation, undo_choice
 from .choice import KEYS, choose
 from .file_survey import survey_files
 from .outlook.outlook import Outlook
+from .outlook.server_files import BackupFiles
 from .preparation import Preparation
 from .products import PRODUCTS
+from .rebuild import JOINED, REBUILT, Rebuild, editable_files
 from .record import PREPARED, REPLACED, STARTED, Record
 from .restore import Restore
 from .serving import is_restored, was_restored_recently
@@ -56,6 +59,8 @@ class Call(object):
 
     def __init__(self, options, make_host):
         # type: (Dict[str, Any], Callable[[Dict[str, Any], str], Host]) -> None
+        if options["state"] in (JOINED, REBUILT) and not options.get("rebuild"):
+            raise FleetError("Only a rebuild has the state {state}".format(**options), remedy="set rebuild")
         self.options = options
         self.state_dir = os_path(options["state_dir"])
         self._make_host = make_host
@@ -88,6 +93,8 @@ class Call(object):
             if relocation.GIVEN_PACKAGE not in backup["manifest"]:  # that one is not on the node yet
                 host.require_installable(os_path(backup["path"]))
             Preparation(backup, record, host).plan()
+            if REBUILD in backup["manifest"]:
+                editable_files(BackupFiles(backup["manifest"], os_path(backup["path"])))
             return found
 
         is_resumed = record.is_unfinished() and record.is_about(backup)
@@ -115,7 +122,8 @@ class Call(object):
         undo_name = undo_choice.requested_name(self.options, self.state_dir)
         if undo_name:
             return undo_choice.choose(undo_name, self.options.get("product") or "", record)
-        return choose(self.options, record)
+        backup = choose(self.options, record)
+        return dict(backup, manifest=marked(backup["manifest"], bool(self.options.get("rebuild"))))
 
     def _is_done(self, backup, record, host):
         # type: (Dict[str, Any], Record, Host) -> bool
@@ -150,6 +158,8 @@ class Call(object):
             backup = {key: record[key] for key in KEYS}
         else:
             return {"changed": False, "finished": True}
+        if REBUILD in backup["manifest"] and backup["manifest"]["product"] != COUCHDB:
+            raise FleetError("Only a member of a CouchDB cluster can be rebuilt", reason="format")
         if backup["manifest"]["product"] not in PRODUCTS:
             problem = "node_restore cannot restore a backup of {product}".format(**backup["manifest"])
             raise FleetError(problem, remedy="use the playbook dbfleet.upgrade.restore", reason="format")
@@ -165,8 +175,7 @@ class Call(object):
         before = (record.fields, record.is_unfinished())
         try:
             host.node.service.adopt(os.getpid())
-            work_class = Undo if UNDO in backup["manifest"] else Restore
-            restore = work_class(backup, record, host, meter)
+            restore = self._work_on(backup, record, host, meter)
             if self.options["state"] == "absent":
                 restore.abandon()
             else:
@@ -181,6 +190,14 @@ class Call(object):
         changed = before != (record.fields, record.is_unfinished())
         described = _describe(backup, record, host, record.fields.get("is_drill", False))
         return dict(described, changed=changed, seconds=round(time.time() - began, 2))
+
+    def _work_on(self, backup, record, host, meter):
+        # type: (Dict[str, Any], Record, Host, Meter) -> Restore
+        if UNDO in backup["manifest"]:
+            return Undo(backup, record, host, meter)
+        if REBUILD in backup["manifest"]:
+            return Rebuild(backup, record, host, meter, self.options.get("credentials") or {})
+        return Restore(backup, record, host, meter)
 
     def _prepare(self, restore, record):
         # type: (Restore, Record) -> None

@@ -15,6 +15,7 @@ __metaclass__ = type
 import os
 import time
 
+from .._backup.without_data import REBUILD
 from .._cleanup import leftovers, ownership
 from .._host import change_record, files, journal, latest, run_state
 from .._host.copies import CLEANED
@@ -93,5 +94,7 @@ def log(state_dir, manifest):
     detail = "restored {version} from the backup {name}".format(**manifest)
     if UNDO in manifest:
         detail = "undid a restore, which has brought back {version}".format(**manifest)
+    if REBUILD in manifest:
+        detail = "rebuilt {version} from its peers, with the configuration of the backup {name}".format(**manifest)
     entry = journal.entry("", "restore", "ok", detail, {"product": product_of(manifest["product"])}, time.time())
     journal.append(os.path.join(state_dir, journal.NAME), entry)

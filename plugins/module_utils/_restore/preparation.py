@@ -13,6 +13,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
+import json
 import os
 import shutil
 
@@ -21,10 +22,11 @@ from .._backup.contents import ENTRY_BYTES, measure
 from .._backup.extract import extract, extract_package
 from .._backup.meter import Meter
 from .._backup.verify import verify_listing
+from .._backup.without_data import REBUILD, is_left_out
 from .._errors import FleetError
 from .._host import files, links
 from .._host.paths import free_space, list_dir, os_path, path_text
-from .._host.store import make_dir
+from .._host.store import make_dir, replace
 from .._runtime.layout import is_below
 from .._swap.places import LOST_AND_FOUND, RESTORE_SUFFIX
 from .._text import byte_size
@@ -107,10 +109,11 @@ class Preparation(object):
     def _shortage(self, listed_in, places):
         # type: (str, List[Place]) -> Optional[FleetError]
         """Return the error for a disk that lacks the room for the rest of the restore."""
-        other_bytes = self.manifest["bytes"]
+        other_bytes = self._bytes(listed_in)
         needs = []
         for place in places:
-            sizes = [entry.get("size", 0) for _path, entry in listing.entries_of(listed_in, place)]
+            entries = listing.entries_of(listed_in, place)
+            sizes = [entry.get("size", 0) for _path, entry in entries if not is_left_out(self.manifest, entry)]
             other_bytes -= sum(sizes)
             on_disk = min(sum(sizes), self.manifest["allocated_bytes"]) + ENTRY_BYTES * len(sizes)
             needs.append((place.base + RESTORE_SUFFIX, on_disk - measure([place.staged], Meter()).length))
@@ -120,6 +123,17 @@ class Preparation(object):
                 needs.append((os.path.join(place.live, ""), sum(sizes) - current.on_disk))
         needs.append((self.record.workspace, other_bytes - measure([self.record.workspace], Meter()).length))
         return shortage_of(needs)
+
+    def _bytes(self, listed_in):
+        # type: (str) -> int
+        """Return the size of what is copied."""
+        if REBUILD not in self.manifest:
+            return int(self.manifest["bytes"])
+        return sum(entry.get("size", 0) for entry in self._needed_entries(listed_in))
+
+    def _needed_entries(self, listed_in):
+        # type: (str) -> List[Dict[str, Any]]
+        return [entry for entry in manifest.entries(listed_in) if not is_left_out(self.manifest, entry)]
 
     def is_usable(self):
         # type: () -> bool
@@ -160,10 +174,13 @@ class Preparation(object):
     def _copy(self, meter):
         # type: (Meter) -> None
         workspace = self.record.workspace
-        meter.begin("copying and checking the backup", self.manifest["bytes"])
+        meter.begin("copying and checking the backup", self._bytes(self.path))
         make_dir(os.path.join(workspace, manifest.PACKAGE))
         shutil.copyfile(os.path.join(self.path, manifest.ENTRIES), os.path.join(workspace, manifest.ENTRIES))
         manifest.require_entries(workspace, self.manifest)
+        if REBUILD in self.manifest:  # the later steps expect what the list has
+            lines = [json.dumps(entry) + "\n" for entry in self._needed_entries(workspace)]
+            replace(os.path.join(workspace, manifest.ENTRIES), "".join(lines).encode("ascii"))
         for name in self.manifest["package"]:
             copy = os.path.join(workspace, manifest.PACKAGE, os_path(name))
             if GIVEN_PACKAGE in self.manifest:
@@ -190,7 +207,17 @@ class Preparation(object):
         listing.make_directories(self.record.workspace, [os.path.dirname(place.live)])
         copy = place.staged_path(place.live)
         make_dir(os.path.dirname(copy))
-        extract(self.path, place.source, copy, meter, omit=lambda path: not place.live_path(os_path(path)))
+        listed = None
+        if REBUILD in self.manifest:
+            listed = {path for path, _entry in listing.entries(self.record.workspace)}
+
+        def is_omitted(path):
+            # type: (str) -> bool
+            if listed is not None and os_path(path) not in listed:
+                return True
+            return not place.live_path(os_path(path))
+
+        extract(self.path, place.source, copy, meter, omit=is_omitted)
 
 
 def shortage_of(needs):

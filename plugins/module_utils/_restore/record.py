@@ -18,6 +18,7 @@
     former_state, restored_state      the retention and the logins before and after (outlook/outlook.py)
     keeps_expired                     a call has asked to keep expired data, which holds for a resumed restore too
     is_drill                          likewise, a call has asked to hold what the server would send
+    taken, differing                  in a rebuild, the settings that came from the peers, and others that differ
     failure                           the error because of which the node returns to what it had
     notes, aside, stopped_at, downtime, process   the result, and the restored server
 
@@ -31,6 +32,7 @@ __metaclass__ = type
 import os
 
 from .._backup.job import is_full
+from .._backup.without_data import REBUILD
 from .._errors import FleetError
 from .._host import files, latest, run_state
 from .._host.duplicates import remove_if_empty
@@ -92,7 +94,10 @@ class Record(object):
 
     def is_about(self, backup):
         # type: (Dict[str, Any]) -> bool
-        return bool(self.fields) and self["manifest"]["sha256"] == backup["manifest"]["sha256"]
+        """Return whether the record is of a backup, and uses it in the same way: for a rebuild, or for a restore."""
+        if not self.fields or (REBUILD in self["manifest"]) != (REBUILD in backup["manifest"]):
+            return False
+        return bool(self["manifest"]["sha256"] == backup["manifest"]["sha256"])
 
     def has(self, step):
         # type: (str) -> bool
@@ -139,6 +144,8 @@ class Record(object):
         handed_down = {"former": former, "destinations": self["destinations"]}
         marker = {"name": self["name"], "directory": self["directory"], "handed_down": handed_down}
         marker["host"] = self["manifest"]["host"]
+        if REBUILD in self["manifest"]:
+            marker[REBUILD] = True
         write_json(self._marker, marker, durable=True)
         files.sync_path(self.state_dir)
 

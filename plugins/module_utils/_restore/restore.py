@@ -250,6 +250,12 @@ class Restore(object):
         if not record.has(STARTING):
             self._discard_spare_data()
             record.add(STARTING, landmarks=landmarks(record), restored_state=self._outlook.current_state())
+        self._start_placed()
+
+    def _start_placed(self):
+        # type: () -> None
+        """Start the server on the files that are in place, and record that."""
+        record = self.record
         self._outlook.before_start()
         responded_at = self._start_replaced()
         self._outlook.after_start()

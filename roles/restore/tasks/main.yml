@@ -43,6 +43,10 @@
       loop_control:
         loop_var: __restore_turn
 
+    - name: Rebuild a CouchDB member that was selected without its peers
+      when: __restore_is_rebuild and 'prepared' in fleet_steps
+      ansible.builtin.include_tasks: rebuild.yml
+
   rescue:
     - name: Record the refusal
       dbfleet.upgrade.fleet_step: {step: restore.record_failure}

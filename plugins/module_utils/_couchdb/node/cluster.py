@@ -24,7 +24,7 @@ from ..._errors import FleetError, name_list
 from ..._http import connection
 from ..._text import plural
 from ..._version_rules.couchdb import NODE_PROXY
-from .node import read_node
+from .node import is_being_rebuilt, read_node
 
 try:
     from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
@@ -52,14 +52,14 @@ def read_cluster(params, connect):
     """Return the result of cloudant_cluster_info."""
     targets = connection.targets(params, "nodes")
     clients = [connect(target) for target in targets]
-    nodes = [_read_member(client, target) for client, target in zip(clients, targets)]
+    nodes = [read_member(client, target) for client, target in zip(clients, targets)]
     reached = [node for node in nodes if node["reached"]]
     if not reached:
         first = nodes[0]
         raise FleetError("No cluster member responds. {0}".format(first["error"]), reason=first["reason"], nodes=nodes)
     problems = member_problems(nodes, params["members"])
     names = _known_names(reached)
-    result = {"nodes": nodes, "names": names, "versions": _hosts_by_version(reached)}  # type: Json
+    result = {"nodes": nodes, "names": names, "versions": hosts_by_version(reached)}  # type: Json
     if params["databases"]:
         observer = _best_observer(reached)
         in_service = _in_service(observer, reached)
@@ -75,7 +75,7 @@ def read_cluster(params, connect):
     return result
 
 
-def _read_member(client, target):
+def read_member(client, target):
     # type: (Any, Json) -> Json
     """Return a node's state or its error."""
 
@@ -112,7 +112,7 @@ def _known_names(reached):
     return sorted(_connected(reached) | _members(reached))
 
 
-def _hosts_by_version(reached):
+def hosts_by_version(reached):
     # type: (List[Json]) -> Dict[str, List[str]]
     hosts = {}  # type: Dict[str, List[str]]
     for node in reached:
@@ -269,6 +269,8 @@ def _not_up(node):
     if status in ("maintenance_mode", "nolb"):
         problem_id = "in-maintenance"
         remedy = "find out who set it, and take the node out of maintenance"
+        if is_being_rebuilt(node):
+            remedy = "finish its rebuild with dbfleet.upgrade.restore"
     else:
         problem_id = "member-not-ready"
         remedy = "wait until the node is ready"

@@ -13,7 +13,7 @@ from ..._version_rules.couchdb import NODE_API
 from ..api.client import release
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Mapping, Optional, Set  # noqa: F401 (read by type comments)
 
     from ..api.client import Client  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
@@ -22,6 +22,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 SECTIONS = ("couchdb", "cloudant")
 """CouchDB reads the maintenance flag in the first section. Some of Cloudant's documentation sets it in the second."""
 KEY = "maintenance_mode"
+REBUILDING = "rebuild"
+"""The value in the second section while a member is rebuilt. Each query of the flag shows it, also without SSH."""
 
 
 NEED_ERLANG_NAME = ("name", "maintenance", "replication")
@@ -62,6 +64,13 @@ def read_flags(client, name):
     # type: (Client, str) -> Dict[str, Optional[str]]
     """Return the key maintenance_mode in each section, None where it is not set."""
     return {section: client.config(name, section, KEY) for section in SECTIONS}
+
+
+def is_being_rebuilt(node):
+    # type: (Mapping[str, Any]) -> bool
+    """Return whether a result of read_node() shows an unfinished rebuild."""
+    flags = node.get("maintenance") or {}
+    return bool(flags.get("cloudant") == REBUILDING)
 
 
 def read_node(client, host, gather, name=None):

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
+from ....module_utils._backup.without_data import REBUILD
 from ....module_utils._errors import FleetError
 from ....module_utils._product_names import AMBIGUOUS, HAPROXY, LABELS, how_to_choose, labels
 from ..._node.checks import finding
@@ -63,13 +64,17 @@ def successors(members: Collection[str], sources: Mapping[str, str]) -> list[str
     return sorted(hosts)
 
 
-def require_selected(members: Collection[str], selected: Collection[str], inventory: Collection[str]) -> None:
+def require_selected(
+    members: Collection[str], selected: Collection[str], inventory: Collection[str], can_rebuild: bool = False
+) -> None:
     missing = [name for name in members if name not in selected]
     if not missing:
         return
     remedy = f"select all of {','.join(members)}"
     if unlisted := [name for name in missing if name not in inventory]:
         remedy = f"add {names(unlisted)} to the inventory, and {remedy}"
+    if can_rebuild:
+        remedy += "; or select only one member, to rebuild it from its healthy peers"
     problem = f"A cluster is restored as a whole, and the run lacks {names(missing)}"
     raise FleetError(problem, remedy=remedy, reason="member-missing")
 
@@ -90,7 +95,7 @@ def default_backup(cluster: Cluster) -> str:
 
     If none is, return the newest that is finished on every member.
     """
-    begun = {found["unfinished"]["name"] for found in cluster.values() if found["unfinished"]}
+    begun = {found["unfinished"]["name"] for found in cluster.values() if _has_unfinished_restore(found)}
     if len(begun) > 1:
         problem = f"The members have unfinished restores of different backups: {names(sorted(begun))}"
         raise FleetError(problem, remedy="choose one with -e fleet_backup_name=NAME", reason="unfinished")
@@ -102,6 +107,11 @@ def default_backup(cluster: Cluster) -> str:
         return str((whole or finished)[-1])
     problem = f"No backup is finished on all of {names(sorted(cluster))}"
     raise FleetError(problem, remedy="check fleet_backup_dir on each of them", reason="unfinished")
+
+
+def _has_unfinished_restore(found: Facts) -> bool:
+    """Return whether a restore is unfinished. A member's unfinished rebuild has placed none of a backup's data."""
+    return bool(found["unfinished"]) and not found["unfinished"].get(REBUILD)
 
 
 def _members_without(backup: str, cluster: Cluster) -> list[str]:
@@ -159,7 +169,7 @@ def require_same(cluster: Cluster) -> None:
 
 
 def is_resumed(found: Facts) -> bool:
-    return bool(found["unfinished"].get("name") == found["name"])
+    return _has_unfinished_restore(found) and found["unfinished"]["name"] == found["name"]
 
 
 def has_other_data(cluster: Cluster) -> bool:

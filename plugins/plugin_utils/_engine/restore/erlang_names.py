@@ -36,6 +36,23 @@ def require_fit(node: Restore) -> None:
         raise _refusal(node, misfits, resolved)
 
 
+def require_own_fit(node: Restore) -> None:
+    """Require that the Erlang name of a member which is rebuilt leads to its machine. Its peers have not moved."""
+    if _is_unmoved(node.found.get("machine")):
+        return
+    host = _host_part(node.found)
+    addresses = look_up(node, [host])[host]
+    if _fits(node, node.host.name, addresses):
+        return
+    destination = f"leads to {names(addresses)}" if addresses else "does not resolve"
+    problem = f"The member's Erlang name {node.server['node']} {destination}, but it is rebuilt on {node.host.name}"
+    line = f"{_peer_address(node, node.host.name)} {host}"
+    remedy = f'point that name at this machine in DNS, or in /etc/hosts of this machine and of each peer: "{line}"'
+    if _is_address(host):
+        remedy = f"give this machine the address {host}; or add it as a new member, as CouchDB's manual describes"
+    raise FleetError(problem, remedy=remedy, reason="member-unknown")
+
+
 def _is_unmoved(machine: Facts | None) -> bool:
     return not machine or (bool(machine["is_original"]) and not machine["lost_addresses"])
 

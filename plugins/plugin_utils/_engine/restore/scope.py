@@ -22,6 +22,7 @@ from .choice import successors
 FOUND = "__restore_found"
 RESULT = "__restore_result"
 CAUSE = "__restore_cause"
+IS_REBUILD = "__restore_is_rebuild"
 NEXT_STEPS = "__restore_next_steps"
 SEQUENCES = "__restore_sequences"
 SOURCE = "__restore_source"
@@ -39,6 +40,8 @@ class Restore(Fleet):
     requested_product = Fact("", "__restore_product")  # without one, the backups decide
     source = Fact("", SOURCE)  # the inventory name whose backup it gets
     given_package = Fact[Facts]({}, "__restore_package")  # fleet_package, if it takes the place of the backup's
+    is_rebuild = Fact(False, IS_REBUILD)  # it gets the data of its peers, which are not in the run
+    peers = Fact[Facts]({}, "__restore_peers")  # in a rebuild, what they have shown
     turns = Fact[list[str]]([], "__restore_turns")  # its cluster's first member, "" for a single node, or none
 
     # Of CouchDB. The large ones are JSON, because Ansible renders every item of a fact.
@@ -56,7 +59,14 @@ class Restore(Fleet):
 
     @property
     def members(self) -> list[str]:
-        """The hosts that get the backups which were taken together, including this one."""
+        """The hosts that are restored together, including this one."""
+        if self.is_rebuild:
+            return [self.host.name]
+        return self.backup_members
+
+    @property
+    def backup_members(self) -> list[str]:
+        """The hosts that would get the backups which were taken together."""
         if len(self.server["members"]) == 1:
             return [self.host.name]
         return successors(self.server["members"], self._sources)
@@ -112,13 +122,15 @@ class Restore(Fleet):
         else:
             checked = self.host.dry_run.call("node_restore", state="prepared", **self._options(self.found["name"]))
             self.found = {**self.found, "files": checked.get("files", {})}
+            if self.is_rebuild:  # the inspection was that for a restore
+                self.found = {**self.found, "restored": checked["restored"]}
 
     def reach(self, state: str, again: bool = False) -> Result:
         """Bring the node to a state of node_restore."""
         result: Result = {}
         if not self.is_online:
             options = self._options(self.found["name"])
-            result = self.host.call("node_restore", state=state, again=again, members=self.members, **options)
+            result = self.host.call("node_restore", state=state, again=again, members=self.backup_members, **options)
         elif state == "replaced":
             cluster_restore.restore(self, self.found)
         self.steps += [state]
@@ -126,8 +138,14 @@ class Restore(Fleet):
 
     def outlook(self, state: str, credentials: Facts) -> Result:
         """Return the result of node_restore about retention and logins, also if it has failed."""
-        options = self._options(self.found["name"])
-        return self.host.attempt("node_restore", state=state, credentials=credentials, **options)
+        options = {**self._options(self.found["name"]), "credentials": credentials}
+        return self.host.attempt("node_restore", state=state, **options)
+
+    def _rebuild_credentials(self) -> Facts | None:
+        if not self.is_rebuild:
+            return None
+        username = self.variables["cloudant_db_admin_user"]
+        return {"username": username, "password": self.variables["cloudant_db_admin_password"]}
 
     def _package_option(self) -> Facts | None:
         if not self.given_package:
@@ -145,6 +163,8 @@ class Restore(Fleet):
             "product": self.requested_product or None,
             "keep_expired": self.keep == "restored" and not self.is_undo,
             "drill": self.wants_drill,
+            "rebuild": self.is_rebuild or None,
+            "credentials": self._rebuild_credentials(),
             "bandwidth": self.bandwidth,
             "reconnect_timeout": self.reconnect_timeout,
         }

@@ -28,8 +28,19 @@ from .. import utility
 from ..results import marked_findings
 from ..steps.locks import lost_lock
 from ..steps.selection import require_own_lock
-from . import choice, consequences, couchdb_peers, erlang_names, given_package, machine, undo, wording
-from .scope import CAUSE, FOUND, NEXT_STEPS, RESULT, Restore
+from . import (
+    choice,
+    consequences,
+    couchdb_peers,
+    erlang_names,
+    given_package,
+    machine,
+    rebuild,
+    rebuild_checks,
+    undo,
+    wording,
+)
+from .scope import CAUSE, FOUND, IS_REBUILD, NEXT_STEPS, RESULT, Restore
 
 
 def list_backups(node: Restore) -> None:
@@ -39,6 +50,7 @@ def list_backups(node: Restore) -> None:
     node.notes = []
     node.next_steps = []
     node.turns = []
+    node.is_rebuild = False
     node.source = node.full_backup_host
     node.given_package = {}
     # Only a test, so that a refused run writes nothing.
@@ -55,6 +67,9 @@ def list_backups(node: Restore) -> None:
 
 
 def choose(node: Restore) -> None:
+    if rebuild_checks.is_meant(node):
+        _choose_rebuild(node)
+        return
     _require_members(node, "inspected")
     if not node.full_backup_name:
         name = choice.default_backup(node.found_by_member)
@@ -69,6 +84,14 @@ def choose(node: Restore) -> None:
     node.steps += ["checked"]
 
 
+def _choose_rebuild(node: Restore) -> None:
+    """Keep to the member's newest backup, or the named one. It does not matter whether its data is whole."""
+    rebuild_checks.require_possible(node)
+    node.is_rebuild = True
+    given_package.check(node)
+    node.steps += ["checked"]
+
+
 def _is_late_choice(node: Restore) -> bool:
     """Return whether the run only applies fleet_restore_keep to a restored server that has restarted since.
 
@@ -78,11 +101,15 @@ def _is_late_choice(node: Restore) -> bool:
 
 
 def _require_members(node: Restore, step: str) -> None:
-    choice.require_selected(node.members, node.run.selected_hosts, node.host.hostvars)
+    can_rebuild = _is_couchdb(node) and not (node.is_undo or node.is_drill or node.found["unfinished"])
+    choice.require_selected(node.members, node.run.selected_hosts, node.host.hostvars, can_rebuild)
     node.require_all(step)
 
 
 def approve(node: Restore) -> None:
+    if node.is_rebuild:
+        _approve_rebuild(node)
+        return
     _require_members(node, "checked")  # the chosen backup may have other members than the newest
     cluster = node.found_by_member
     choice.require_same(cluster)
@@ -100,6 +127,15 @@ def approve(node: Restore) -> None:
     if not node.full_backup_name and (newer := choice.passed_over(node.found["name"], cluster)):
         node.notes += [f"Passed over: {names(newer)}"]
     if node.keep or node.has_stale_lock or not _is_restored(node):
+        utility.lock(node)
+    node.steps += ["approved"]
+
+
+def _approve_rebuild(node: Restore) -> None:
+    if not _is_restored(node):
+        node.findings += rebuild_checks.findings(node)
+    _require_acceptance(node)
+    if node.has_stale_lock or not _is_restored(node):
         utility.lock(node)
     node.steps += ["approved"]
 
@@ -156,6 +192,9 @@ def _require_no_new_member(node: Restore) -> None:
 def prepare(node: Restore) -> None:
     """Copy the backup while the server runs. A dry run ends here, and so does a restore that is finished already."""
     node.require_all("approved")
+    if node.is_rebuild:
+        _prepare_rebuild(node)
+        return
     cluster = node.found_by_member
     name = node.found["name"]
     if _is_restored(node):
@@ -171,6 +210,17 @@ def prepare(node: Restore) -> None:
         node.reach("prepared", again=choice.has_other_data(cluster))
         couchdb_peers.list_deletions(node)
         node.turns = [node.members[0] if len(cluster) > 1 else ""]
+
+
+def _prepare_rebuild(node: Restore) -> None:
+    if _is_restored(node):
+        _set_outcome(node, "nothing", rebuild.already_rebuilt(node))
+    elif utility.is_dry_run(node):
+        verb = "be resumed" if node.found["unfinished"] else "begin"
+        _set_outcome(node, "planned", f"The rebuild from its peers would {verb}")
+    else:
+        given_package.stage(node)
+        node.reach("prepared")
 
 
 def _confirm(node: Restore) -> None:
@@ -216,6 +266,10 @@ def verify(node: Restore) -> None:
     _set_outcome(node, "done", _success(node))
 
 
+def finish_rebuild(node: Restore) -> None:
+    _set_outcome(node, "done", rebuild.finish(node))
+
+
 def _success(node: Restore) -> str:
     if node.is_undo:
         return undo.success(node.found, node.result)
@@ -254,7 +308,9 @@ def record_failure(node: Restore) -> None:
     """Set the outcome, with the state in which the node is left."""
     utility.record_failure(node)
     node.cause = node.variables["ansible_failed_result"].get("reason") or ""
-    if _can_abandon(node):
+    if node.is_rebuild:
+        node.notes += rebuild.after_failure(node)
+    elif _can_abandon(node):
         _abandon(node)
     elif "started" in node.steps:
         node.notes += [_success(node)]
@@ -303,7 +359,10 @@ def report(node: Restore) -> None:
         facts = node.host.hostvars[name]
         entries.append(utility.entry(name, facts.get("fleet_outcome"), _details(facts)))
     is_undo = all(undo_points.is_undo(entry["backup"]) for entry in entries)
-    utility.conclude(node, "reverted" if is_undo else "restored", entries)
+    done = "reverted" if is_undo else "restored"
+    if all(entry["rebuild"] for entry in entries):
+        done = "rebuilt"
+    utility.conclude(node, done, entries)
 
 
 def _details(facts: Facts) -> Facts:
@@ -315,6 +374,7 @@ def _details(facts: Facts) -> Facts:
         "product": product_of(found.get("manifest", {}).get("product")) or None,
         "backup": found.get("name"),
         "backup_host": found.get("manifest", {}).get("host"),
+        "rebuild": bool(facts.get(IS_REBUILD)),
         "path": found.get("path"),
         "version": found.get("manifest", {}).get("version"),
         "downtime": result.get("downtime"),
@@ -337,6 +397,12 @@ RESTORE = Role(
         replace,
         start,
         verify,
+        rebuild.hand_over,
+        rebuild.start_empty,
+        rebuild.join_peers,
+        rebuild.fill,
+        rebuild.release,
+        finish_rebuild,
         record_failure,
         utility.unlock,
         report,

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from typing import cast
 
+from .....module_utils._couchdb.node.node import is_being_rebuilt
 from .....module_utils._errors import FleetError
 from .....module_utils._verdict import ACCEPT_PARTIAL
 from ...._steps.errors import reason
@@ -26,6 +27,9 @@ def find_stranded(db: CloudantDb) -> None:
         _report(db, "Check its maintenance mode on the node (cast node maintenance)")
         return
     response = db.query_node()
+    if is_being_rebuilt(response):
+        _report(db, "Its rebuild is unfinished, so it stays out of service. Finish that with dbfleet.upgrade.restore")
+        return
     nodes = addresses(db.cluster_hosts, db.host.hostvars, db.port)
     db.node = cast(DbNode, {"name": response.get("name") or "", "nodes": nodes})  # the rest is known only on the node
     db.stranded = stranded(db.query_cluster(databases=False), response)

@@ -1,0 +1,206 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Give a member that has started empty what the sync checkpoints do not cover, apart from _security.
+
+- _revs_limit and _purged_infos_limit are not replicated. The latter has no request for one shard, so it is set for the
+  whole database again, which CouchDB allows only outside maintenance mode.
+- A purge is replicated with checkpoints of its own. Until it arrives, the member has the document.
+- CouchDB builds the views in the background. A query with update=false would get the rows that they have so far.
+
+An index cannot be queried on a shard that lacks its design document, so only the member's tasks show the builds. An index
+with autoupdate=false is not built, and search indexes are not awaited.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import functools
+
+from ..._errors import FleetError, name_list
+from ..api.api import url_path
+from .replicas import sequence
+
+try:
+    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+
+    Json = Dict[str, Any]
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+INTERVAL = 0.2
+INDEX_INTERVAL = 0.5
+INDEXER_DELAY = 6
+"""Seconds within which the background indexer returns to a shard that has changed. Its own delay is five (ken_server)."""
+LARGE_BUILD = 1000
+"""Changes from which a build may keep others waiting, as in [ken] max_incremental_updates."""
+BUILDS_AWAITED = 2
+"""For each index: the first, and one for the changes that arrived meanwhile. Later ones follow the clients' writes."""
+
+
+class RebuiltMember(object):
+    """clients maps the Erlang name of every member to its client. patience: seconds to wait without any progress."""
+
+    def __init__(self, clients, node, patience, clock, sleep):
+        # type: (Dict[str, Any], str, float, Callable[[], float], Callable[[float], Any]) -> None
+        self._clients = clients
+        self._node = node
+        self._own = clients[node]
+        self._peer = clients[min(set(clients) - {node})]
+        self._patience = patience
+        self._clock = clock
+        self._sleep = sleep
+
+    def _each_database(self, action):
+        # type: (Callable[..., Any]) -> Dict[str, Any]
+        """Return action(shards, database) for the member's databases. shards: the peers of each of its shards."""
+        results = {}
+        for database, ranges in sorted(self._own.shard_maps().items()):
+            shards = {}
+            for shard, nodes in ranges.values():
+                if self._node in nodes and len(nodes) > 1:
+                    shards[shard] = [node for node in nodes if node != self._node]
+            if shards:
+                results[database] = self._own.unless_deleted(database, functools.partial(action, shards))
+        return results
+
+    def _read(self, node, *segments):
+        # type: (str, str) -> Any
+        return self._clients[node].node_local("GET", node, segments)
+
+    # Limits
+
+    def copy_limits(self, check_mode):
+        # type: (bool) -> List[str]
+        """Give the member its peers' limits, and return the databases in which it had others."""
+        is_in_maintenance = self._own.up()["status"] == "maintenance_mode"
+
+        def copy(shards, database):
+            # type: (Dict[str, List[str]], str) -> bool
+            changed = [self._copy_revs_limit(shard, peers, check_mode) for shard, peers in shards.items()]
+            if not is_in_maintenance:
+                changed.append(self._copy_purge_limit(database, shards, check_mode))
+            return any(changed)
+
+        return sorted(database for database, is_changed in self._each_database(copy).items() if is_changed)
+
+    def _copy_revs_limit(self, shard, peers, check_mode):
+        # type: (str, List[str], bool) -> bool
+        wanted = max(self._read(peer, shard, "_revs_limit") for peer in peers)  # a lower one would drop history
+        if self._read(self._node, shard, "_revs_limit") == wanted:
+            return False
+        if not check_mode:
+            self._own.node_local("PUT", self._node, [shard, "_revs_limit"], body=wanted)
+        return True
+
+    def _copy_purge_limit(self, database, shards, check_mode):
+        # type: (str, Dict[str, List[str]], bool) -> bool
+        path = url_path(database, "_purged_infos_limit")
+        peers = {peer for holders in shards.values() for peer in holders}
+        wanted = max(self._clients[peer].request("GET", path) for peer in peers)  # each reads a shard of its own
+        if self._own.request("GET", path) == wanted:
+            return False
+        if not check_mode:
+            self._own.request("PUT", path, wanted)
+        return True
+
+    # Purges
+
+    def await_purges(self):
+        # type: () -> None
+        """Wait until the peers have sent every purge from before this call."""
+        pending = self._each_database(self._purge_goals)
+        deadline = self._clock() + self._patience
+        least = None  # type: Optional[int]
+        triggered = set()
+        while True:
+            lags = {database: self._purge_lag(database, goals) for database, goals in pending.items() if goals}
+            pending = {database: pending[database] for database, lag in lags.items() if lag}
+            if not pending:
+                return
+            if least is None or sum(lags.values()) < least:
+                least = sum(lags.values())
+                deadline = self._clock() + self._patience
+            if self._clock() > deadline:
+                problem = "The member has not received the purges of " + name_list(sorted(pending))
+                raise FleetError(problem, remedy="look for mem3_sync in the peers' logs, and run again", reason="behind")
+            for database in set(pending) - triggered:
+                triggered.add(database)
+                self._peer.unless_deleted(database, self._peer.sync_shards)
+            self._sleep(INTERVAL)
+
+    def _purge_goals(self, shards, _database):
+        # type: (Dict[str, List[str]], str) -> List[Tuple[str, str, str, int]]
+        """Return the peer, the shard, the checkpoint's path and the purge sequence of each replica with purges."""
+        goals = []
+        for shard, peers in shards.items():
+            for peer in peers:
+                info = self._clients[peer].shard_info(peer, shard)
+                purges = sequence(info["purge_seq"])
+                if purges and self._clients[peer].config(peer, "mem3", "replicate_purges") != "false":
+                    own_uuid = self._own.shard_info(self._node, shard)["uuid"]
+                    goals.append((peer, shard, "purge-mem3-{0}-{1}".format(info["uuid"], own_uuid), purges))
+        return goals
+
+    def _purge_lag(self, database, goals):
+        # type: (str, List[Tuple[str, str, str, int]]) -> int
+        def read(_database):
+            # type: (str) -> int
+            lag = 0
+            for peer, shard, name, purges in goals:
+                checkpoint = self._clients[peer].find(url_path("_node", peer, shard, "_local", name))
+                if checkpoint is None:
+                    self._clients[peer].shard_info(peer, shard)  # raises if the database was deleted
+                    checkpoint = {"purge_seq": 0}
+                lag += max(0, purges - checkpoint["purge_seq"])
+            return lag
+
+        return self._peer.unless_deleted(database, read) or 0
+
+    # Views
+
+    def await_views(self):
+        # type: () -> None
+        """Wait until the member has indexed what it had received before this call."""
+        quiet_since = self._clock()
+        if not any(self._peer.unless_deleted(database, self._has_views) for database in self._peer.all_dbs()):
+            return
+        seen = {}  # type: Dict[Tuple[str, str], List[str]]
+        progress = None
+        deadline = quiet_since + self._patience
+        while True:
+            builds = self._first_builds(seen)
+            if any(build["total_changes"] >= LARGE_BUILD for build in builds):
+                quiet_since = self._clock()
+            if not builds and self._clock() - quiet_since > INDEXER_DELAY:
+                return
+            current = sorted((build["pid"], build["changes_done"]) for build in builds)
+            if current != progress:
+                progress = current
+                deadline = self._clock() + self._patience
+            if builds and self._clock() > deadline:
+                stalled = sorted({u"{design_document} in {database}".format(**build) for build in builds})
+                problem = "The member's views make no progress: " + name_list(stalled)
+                raise FleetError(problem, remedy="see its log, and run again", reason="behind")
+            self._sleep(INDEX_INTERVAL)
+
+    def _has_views(self, database):
+        # type: (str) -> bool
+        return any(design.get("views") for design in self._peer.designs(database).values())
+
+    def _first_builds(self, seen):
+        # type: (Dict[Tuple[str, str], List[str]]) -> List[Json]
+        """Return the member's running builds that are among the first of their index. seen: the processes so far."""
+        builds = []
+        for task in self._peer.request("GET", "/_active_tasks"):
+            if task["node"] != self._node or task["type"] != "indexer":
+                continue
+            processes = seen.setdefault((task["database"], task["design_document"]), [])
+            build = "{pid} {started_on}".format(**task)
+            if build not in processes:
+                processes.append(build)
+            if build in processes[:BUILDS_AWAITED]:
+                builds.append(task)
+        return builds

@@ -1,0 +1,151 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""One of three CouchDB members is wiped and rebuilt from its peers. Only the servers and their clients judge."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+from rebuild_clients import PRIVATE, Clients, change_logins, fill, purge, require_equal_shards, require_logins
+from runs import phrase
+from test_cloudant_db import MAINTENANCE, NEW, OK, Cluster, Watch, noticed_nothing
+from test_restore import DIRECTORY, back_up, causes, column
+from triggers import after, kill_at, step
+
+from dbfleet_lab.clients.couchdb_api import Couch
+from dbfleet_lab.datasets.couch_fixture import ADMIN
+from dbfleet_lab.packaging import vendor_packages
+from dbfleet_lab.shell import wait_until
+
+LOST = "db3"
+REBUILD: dict[str, Any] = {"playbook": "restore", "fleet_hosts": LOST}
+ACCEPTED: dict[str, Any] = {**REBUILD, "fleet_accept": "restore-replaces"}
+VERSION = max([NEW, *vendor_packages.versions("couchdb")])
+Start = Callable[..., Cluster]
+
+
+def start(fleet: Start, *options: str, version: str = VERSION) -> Cluster:
+    usual = ("--product", "couchdb", "--version", version, "--nodes", "3", "--balancers", "1")
+    return fleet(*usual, *options, kind=Cluster, fleet_backup_dir=DIRECTORY)
+
+
+def wipe(one: Cluster) -> None:
+    """Leave a machine without the package, its files and the state directory."""
+    one.sh(LOST, "systemctl stop couchdb; dpkg --purge couchdb 2>&1")
+    one.sh(LOST, "rm -rf /opt/couchdb /var/lib/couchdb /var/log/couchdb /var/lib/dbfleet")
+
+
+def age(one: Cluster) -> str:
+    """Take a backup, and make it outdated. Return the session cookie that was valid at its time."""
+    fill(one.couch("db1"))
+    cookie = change_logins(one.couches(), between=lambda: back_up(one))
+    purge(one.couch("db1"))
+    return cookie
+
+
+def balancer_of(one: Cluster) -> Couch:
+    """Return the load balancer, once it has noticed the loss."""
+    balancer = one.load().balancer
+    wait_until("the balancer avoids the lost member", lambda: all(balancer.up() for _ in range(6)))
+    return balancer
+
+
+def require_rebuilt(one: Cluster, cookie: str) -> None:
+    assert one.up() == [OK] * 3
+    require_equal_shards(one.couch("db1"), one.couch(LOST))
+    require_logins(one.couch(LOST), cookie)
+    assert one.left_behind() == ""
+    one.sh(LOST, "systemctl restart couchdb")
+    wait_until("it restarts in service", lambda: one.couch(LOST).up()["status"] == OK)
+    require_logins(one.couch(LOST), cookie)
+
+
+@pytest.mark.sample
+def test_a_wiped_member_is_rebuilt_under_load(fleet: Start) -> None:
+    one = start(fleet)
+    cookie = age(one)
+    one.sh(LOST, f"find {DIRECTORY} -name '{PRIVATE}.*.couch' -delete")  # the backup's data does not matter
+    wipe(one)
+
+    blocked = one.run(**REBUILD)
+    assert causes(blocked) == ["restore-replaces"]
+    [[blocker]] = column(blocked, "findings")
+    assert phrase("This is a rebuild") in blocker["message"] and "_local" in blocker["message"]
+
+    with Clients(balancer_of(one), one.couch(LOST), cookie) as clients, one.load() as load:
+        with Watch(one.couch(LOST)) as watch:
+            run = one.run(**ACCEPTED)
+        assert run.code == 0, run.text
+        clients.await_member()
+    assert watch.seen == [MAINTENANCE, "nolb", OK]
+    assert clients.wrong == []
+    noticed_nothing(load, one.couches())
+    assert column(run, "next_steps") == [[]]
+    assert "[admins] former" in column(run, "reason")[0]
+    assert not run.exposed(ADMIN[1], clients.secret)
+
+    effects = one.effects(LOST)
+    assert column(one.run(**ACCEPTED), "status") == ["nothing"]
+    assert one.effects(LOST) == effects
+    require_rebuilt(one, cookie)
+
+
+def test_a_rebuild_resumes_after_a_kill_at_each_step(fleet: Start) -> None:
+    one = start(fleet)
+    cookie = age(one)
+    wipe(one)
+
+    with Clients(balancer_of(one), one.couch(LOST), cookie) as clients, one.load() as load:
+        kill_at(one.start(**ACCEPTED), after(step("restore.prepare")))
+        run = one.start(**ACCEPTED)
+        one.act_when(run, LOST, "test -d /opt/couchdb/bin")  # the package is being installed
+        run.kill()
+        kill_at(one.start(**ACCEPTED), after(step("restore.start_empty")))
+        one.sh(LOST, "systemctl restart couchdb")
+        wait_until("it restarts in maintenance mode", lambda: one.couch(LOST).up()["status"] == MAINTENANCE)
+        kill_at(one.start(**REBUILD), after(step("restore.join_peers")))
+        one.sh(LOST, "systemctl stop couchdb")
+        kill_at(one.start(**REBUILD), after(step("restore.fill")))
+        assert one.couch(LOST).up()["status"] == MAINTENANCE
+        kill_at(one.start(**REBUILD), after(step("restore.release")))
+        run = one.run(**REBUILD)
+        assert run.code == 0, run.text
+        clients.await_member()
+    assert clients.wrong == []
+    noticed_nothing(load, one.couches())
+    require_rebuilt(one, cookie)
+
+
+def test_a_refused_rebuild_changes_nothing(fleet: Start) -> None:
+    one = start(fleet)
+    peer = one.couch("db1")
+    back_up(one)
+    [name] = [member for member in peer.members()[1] if LOST in member]
+    shard_map = {"shard_suffix": list(b".1"), "by_node": {name: ["00000000-ffffffff"]}}
+    peer.put("_node", "_local", "_dbs", "sole", body={**shard_map, "by_range": {"00000000-ffffffff": [name]}})
+    wipe(one)
+    effects = one.effects(LOST)
+
+    sole = one.run(**ACCEPTED)
+    assert causes(sole) == ["shard-copy-single"]
+    assert "sole 00000000-ffffffff" in column(sole, "reason")[0]
+    one.sh("db1", f"curl -s -u {':'.join(ADMIN)} -X DELETE http://127.0.0.1:5984/sole")  # the remedy
+    one.set("db2", "couchdb", "maintenance_mode", "true")
+    assert causes(one.run(**ACCEPTED)) == ["in-maintenance"]
+    one.set("db2", "couchdb", "maintenance_mode", "false")
+    assert causes(one.run(**ACCEPTED, cloudant_db_admin_password="")) == ["credentials"]
+    dry = one.run("--check", **ACCEPTED)
+    assert dry.code == 0, dry.text
+    assert one.effects(LOST) == effects
+
+    kill_at(one.start(**ACCEPTED), after(step("restore.join_peers")))
+    for playbook in ("recover", "status"):
+        run = one.run(playbook=playbook, fleet_hosts=LOST, fleet_break_lock=True)
+        assert phrase("the rebuild of this member") in " ".join(run.console.split()), run.text
+    assert one.couch(LOST).up()["status"] == MAINTENANCE
+    run = one.run(**REBUILD)
+    assert run.code == 0, run.text
