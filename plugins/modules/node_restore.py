@@ -102,6 +102,12 @@ options:
     type: bool
     default: false
     version_added: 0.7.0
+  peers:
+    description: With O(rebuild), the Erlang names of the peers on which V(predicted) tries the backup's cookie.
+    type: list
+    elements: str
+    default: []
+    version_added: 0.7.0
   credentials:
     description: The login that V(predicted) compares with the backup, and that V(reviewed) and O(rebuild) use.
     type: dict
@@ -253,6 +259,7 @@ outlook:
   description:
     - The policies that delete restored data (C(threats)), and the names of the C(logins) that differ from those before the restore.
     - After a restore also C(login), which is the result of the attempt. If the files cannot be read, it has only C(problem).
+    - With O(rebuild), it has only C(cookie), which says whether each of O(peers) accepts that, or is null if it could not be tried.
   returned: with V(predicted) and V(reviewed), instead of the results above
   type: dict
 finished:
@@ -292,7 +299,18 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-STATES = ["inspected", "prepared", "stopped", "replaced", "started", "absent", "predicted", "reviewed", "joined", "rebuilt"]
+STATES = [
+    "inspected",
+    "prepared",
+    "stopped",
+    "replaced",
+    "started",
+    "absent",
+    "predicted",
+    "reviewed",
+    "joined",
+    "rebuilt",
+]
 CREDENTIALS = {
     "username": {"type": "str"},
     "password": {"type": "str", "no_log": True},
@@ -313,6 +331,7 @@ ARGUMENTS = {
     "keep_expired": {"type": "bool", "default": False},
     "drill": {"type": "bool", "default": False},
     "rebuild": {"type": "bool", "default": False},
+    "peers": {"type": "list", "elements": "str", "default": []},
     "credentials": {"type": "dict", "options": CREDENTIALS},
     "bandwidth": {"type": "float", "default": 0},
     "wait": {"type": "float", "default": 8},

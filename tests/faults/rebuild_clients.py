@@ -31,6 +31,7 @@ READER, OUTSIDER = ("reader", "reader-pw"), ("outsider", "outsider-pw")
 FORMER, LATER = ("former", "former-pw"), ("later", "later-pw")
 """Administrators from before and after the backup."""
 NEW_SECRET = "a-cookie-secret-after-the-backup"
+VIEWS = ("_design/app/_view/all?update=false", "_design/app/_view/all")
 Login = tuple[str, str] | str | None
 """A name and a password, a session cookie, or none."""
 
@@ -57,8 +58,7 @@ def fill(couch: Couch) -> None:
         couch.put("_users", f"org.couchdb.user:{name}", body=user)
     couch.put(PRIVATE)
     couch.put(PRIVATE, "_security", body={"members": {"names": [READER[0], OUTSIDER[0]]}})
-    view = {"_id": "_design/app", "views": {"all": {"map": "function (doc) { emit(doc._id); }"}}}
-    couch.post(PRIVATE, "_bulk_docs", body={"docs": [view, *({"_id": name} for name in KEPT + PURGED)]})
+    couch.post(PRIVATE, "_bulk_docs", body={"docs": [{"_id": name} for name in KEPT + PURGED]})
 
 
 def change_logins(members: Sequence[Couch], between: Callable[[], object]) -> str:
@@ -84,6 +84,12 @@ def purge(couch: Couch) -> None:
     couch.put(PRIVATE, "_revs_limit", body=1234)
     couch.put(PRIVATE, "_purged_infos_limit", body=4321)
 
+
+def add_view(couch: Couch) -> None:
+    """Create a view, and wait until it is built. A rebuild then takes a minute longer."""
+    design = {"_id": "_design/app", "views": {"all": {"map": "function (doc) { emit(doc._id); }"}}}
+    couch.post(PRIVATE, body=design)
+
     def is_indexed() -> bool:
         send(couch, ADMIN, f"/{PRIVATE}/_design/app/_view/all?limit=0")
         rows = [send(couch, ADMIN, f"/{PRIVATE}/_design/app/_view/all?update=false")[1]["rows"] for _ in range(9)]
@@ -98,10 +104,10 @@ def wrongly_admitted(couch: Couch, cookie: str) -> list[str]:
     return [f"{couch.address} admits {login}" for login, status in statuses.items() if status == 200]
 
 
-def wrong_answers(couch: Couch) -> list[str]:
+def wrong_answers(couch: Couch, views: Sequence[str] = ()) -> list[str]:
     """Return what a client with valid logins should not have got."""
     wrong = []
-    for path in ("_all_docs?start_key=%22a%22", "_design/app/_view/all", "_design/app/_view/all?update=false"):
+    for path in ("_all_docs?start_key=%22a%22", *views):
         status, answer, _cookie = send(couch, READER, f"/{PRIVATE}/{path}")
         listed = sorted(row["id"] for row in answer.get("rows", ()))
         if listed != KEPT:
@@ -141,6 +147,7 @@ class Clients:
     balancer: Couch
     member: Couch
     cookie: str
+    views: Sequence[str] = ()
     secret: str = NEW_SECRET
     wrong: list[str] = field(default_factory=list)
     rounds: int = 0
@@ -165,7 +172,7 @@ class Clients:
     def _read(self) -> None:
         while not self._stop.wait(0.5):
             try:
-                found = wrongly_admitted(self.balancer, self.cookie) + wrong_answers(self.balancer)
+                found = wrongly_admitted(self.balancer, self.cookie) + wrong_answers(self.balancer, self.views)
             except FAILED as error:
                 found = [repr(error)]
             with suppress(*FAILED):  # it is down

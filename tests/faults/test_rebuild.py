@@ -10,7 +10,17 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
-from rebuild_clients import PRIVATE, Clients, change_logins, fill, purge, require_equal_shards, require_logins
+from rebuild_clients import (
+    PRIVATE,
+    VIEWS,
+    Clients,
+    add_view,
+    change_logins,
+    fill,
+    purge,
+    require_equal_shards,
+    require_logins,
+)
 from runs import phrase
 from test_cloudant_db import MAINTENANCE, NEW, OK, Cluster, Watch, noticed_nothing
 from test_restore import DIRECTORY, back_up, causes, column
@@ -68,6 +78,7 @@ def require_rebuilt(one: Cluster, cookie: str) -> None:
 def test_a_wiped_member_is_rebuilt_under_load(fleet: Start) -> None:
     one = start(fleet)
     cookie = age(one)
+    add_view(one.couch("db1"))
     one.sh(LOST, f"find {DIRECTORY} -name '{PRIVATE}.*.couch' -delete")  # the backup's data does not matter
     wipe(one)
 
@@ -76,7 +87,7 @@ def test_a_wiped_member_is_rebuilt_under_load(fleet: Start) -> None:
     [[blocker]] = column(blocked, "findings")
     assert phrase("This is a rebuild") in blocker["message"] and "_local" in blocker["message"]
 
-    with Clients(balancer_of(one), one.couch(LOST), cookie) as clients, one.load() as load:
+    with Clients(balancer_of(one), one.couch(LOST), cookie, VIEWS) as clients, one.load() as load:
         with Watch(one.couch(LOST)) as watch:
             run = one.run(**ACCEPTED)
         assert run.code == 0, run.text
@@ -95,7 +106,7 @@ def test_a_wiped_member_is_rebuilt_under_load(fleet: Start) -> None:
 
 
 def test_a_rebuild_resumes_after_a_kill_at_each_step(fleet: Start) -> None:
-    one = start(fleet)
+    one = start(fleet, "--data", "none")
     cookie = age(one)
     wipe(one)
 
@@ -121,7 +132,7 @@ def test_a_rebuild_resumes_after_a_kill_at_each_step(fleet: Start) -> None:
 
 
 def test_a_refused_rebuild_changes_nothing(fleet: Start) -> None:
-    one = start(fleet)
+    one = start(fleet, "--data", "none")
     peer = one.couch("db1")
     back_up(one)
     [name] = [member for member in peer.members()[1] if LOST in member]

@@ -27,14 +27,14 @@ from .._product_names import COUCHDB, product_of
 from .._swap.journal import Store
 from .._swap.lease import Lease
 from .._swap.places import LOST_AND_FOUND
-from . import history, relocation, undo_choice
+from . import history, member_files, relocation, undo_choice
 from .choice import KEYS, choose
 from .file_survey import survey_files
 from .outlook.outlook import Outlook
 from .outlook.server_files import BackupFiles
 from .preparation import Preparation
 from .products import PRODUCTS
-from .rebuild import JOINED, REBUILT, Rebuild, editable_files
+from .rebuild import JOINED, REBUILT, Rebuild
 from .record import PREPARED, REPLACED, STARTED, Record
 from .restore import Restore
 from .serving import is_restored, was_restored_recently
@@ -94,7 +94,7 @@ class Call(object):
                 host.require_installable(os_path(backup["path"]))
             Preparation(backup, record, host).plan()
             if REBUILD in backup["manifest"]:
-                editable_files(BackupFiles(backup["manifest"], os_path(backup["path"])))
+                member_files.editable(BackupFiles(backup["manifest"], os_path(backup["path"])))
             return found
 
         is_resumed = record.is_unfinished() and record.is_about(backup)
@@ -110,12 +110,19 @@ class Call(object):
         """Return the result of state=predicted or state=reviewed."""
         record = Record(self.state_dir)
         backup = choose(self.options, record)
+        if self.options.get("rebuild"):
+            return bounded(lambda: self._rebuild_outlook(backup), backup["directory"], CHECK_SECONDS)
         outlook = Outlook(backup, record, self._make_host(backup["manifest"], self.state_dir))
         credentials = self.options["credentials"] or {}
         if self.options["state"] == "predicted":
             return {"changed": False, "outlook": outlook.predict(credentials)}
         review = outlook.review(credentials, self.options["keep_expired"], check_mode)
         return {"changed": review.pop("changed", False), "outlook": review}
+
+    def _rebuild_outlook(self, backup):
+        # type: (Dict[str, Any]) -> Dict[str, Any]
+        files = BackupFiles(backup["manifest"], os_path(backup["path"]))
+        return {"changed": False, "outlook": {"cookie": member_files.try_cookie(files, self.options["peers"])}}
 
     def _choose(self, record):
         # type: (Record) -> Dict[str, Any]

@@ -26,14 +26,14 @@ from .._errors import FleetError, name_list
 from .._host import files
 from .._host.paths import os_path
 from .._version_rules.couchdb import READS_BOTH
-from .outlook.couchdb_state import ini_files
-from .outlook.server_files import BackupFiles, ServerFiles
+from . import member_files
+from .outlook.server_files import BackupFiles
 from .record import REPLACED, STARTED
 from .restore import STARTING, Restore
 from .serving import landmarks
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
 
     from .._backup.meter import Meter  # noqa: F401
     from .._couchdb.config.shared_settings import Settings  # noqa: F401
@@ -46,20 +46,6 @@ JOINED = "joined"
 REBUILT = "rebuilt"
 REQUEST_SECONDS = 60
 LOCAL = "_local"
-
-
-def editable_files(server_files):
-    # type: (ServerFiles) -> List[str]
-    """Return the ini files that a rebuild may edit. Raises FleetError if there is none."""
-    existing = [path for path in ini_files(server_files) if os.path.isfile(server_files.located(path))]
-    paths = [path for path in existing if os.path.basename(path) != "default.ini"]
-    if not paths:
-        raise FleetError(
-            "The member has no ini file of its own on the host, so it could not start in maintenance mode",
-            remedy="rebuild it by hand, as docs/couchdb_rebuild.md says",
-            reason="config",
-        )
-    return paths
 
 
 class Rebuild(Restore):
@@ -101,7 +87,7 @@ class Rebuild(Restore):
         """Return whether the configuration was removed during an interruption. The peers have the data."""
         if not self.record.has(REPLACED):
             return False
-        expected = editable_files(BackupFiles(self.manifest, self.record.workspace))
+        expected = member_files.editable(self._backup_files())
         return not all(map(os.path.isfile, expected)) or super(Rebuild, self)._has_lost_data()
 
     # Up to the start
@@ -128,21 +114,18 @@ class Rebuild(Restore):
 
     # The files and the running server
 
-    def _files(self):
-        # type: () -> ServerFiles
-        return ServerFiles(self.manifest, [])
-
-    def _settings_in(self, server_files):
-        # type: (ServerFiles) -> Settings
-        return ini.effective([server_files.text(path) for path in ini_files(server_files)], self._version)
+    def _backup_files(self):
+        # type: () -> BackupFiles
+        return BackupFiles(self.manifest, self.record.workspace)
 
     def _configured(self):
         # type: () -> Settings
-        return self._settings_in(self._files())
+        return member_files.settings(member_files.placed(self._backup_files()))
 
     def _write(self, changes):
         # type: (Dict[Any, Any]) -> None
-        shared_settings.write(editable_files(self._files()), changes)
+        files_in_place = member_files.placed(self._backup_files())
+        shared_settings.write(member_files.editable(files_in_place), changes)
 
     def _client(self):
         # type: () -> Any
@@ -178,7 +161,7 @@ class Rebuild(Restore):
             for name in sorted(changes, key=lambda name: name == shared_settings.LOGIN_REQUIRED):
                 client.set_config(LOCAL, name[0], name[1], changes[name], persist=False)
 
-        in_backup = self._settings_in(BackupFiles(self.manifest, self.record.workspace))
+        in_backup = member_files.settings(self._backup_files())
         self.record.save(
             taken=[ini.label(name) for name in sorted(shared_settings.changes_to(wanted, in_backup))],
             differing=[ini.label(name) for name in shared_settings.other_differences(peers, running)],
@@ -190,7 +173,9 @@ class Rebuild(Restore):
         if admins and not READS_BOTH.applies_to(self._version):
             problem = "CouchDB {0} cannot read the peers' password hashes of {1}"
             remedy = "set those passwords again on the peers, with pbkdf2_prf = sha, and run again"
-            raise FleetError(problem.format(self.manifest["version"], name_list(admins)), remedy=remedy, reason="config")
+            raise FleetError(
+                problem.format(self.manifest["version"], name_list(admins)), remedy=remedy, reason="config"
+            )
 
     def _conclude(self):
         # type: () -> None
@@ -198,7 +183,9 @@ class Rebuild(Restore):
         if not record.has(STARTED):
             self._remove_flags()
             if record["taken"]:
-                record.note("These settings now have the peers' values, not the backup's: " + name_list(record["taken"]))
+                record.note(
+                    "These settings now have the peers' values, not the backup's: " + name_list(record["taken"])
+                )
             if record["differing"]:
                 record.note("These settings of the backup differ from the peers': " + name_list(record["differing"]))
             process = [self.host.current()["version"]] + self.host.process()

@@ -9,14 +9,15 @@
 - A purge is replicated with checkpoints of its own. Until it arrives, the member has the document.
 - CouchDB builds the views in the background. A query with update=false would get the rows that they have so far.
 
-An index cannot be queried on a shard that lacks its design document, so only the member's tasks show the builds. An index
-with autoupdate=false is not built, and search indexes are not awaited.
+In maintenance mode, an index can be neither queried nor built on request, unless its shard has the design document. So only
+the member's tasks show the builds. An index with autoupdate=false is not built, and search indexes are not awaited.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import functools
 
 from ..._errors import FleetError, name_list
@@ -24,20 +25,21 @@ from ..api.api import url_path
 from .replicas import sequence
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 
     Json = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 INTERVAL = 0.2
-INDEX_INTERVAL = 0.5
-INDEXER_DELAY = 6
-"""Seconds within which the background indexer returns to a shard that has changed. Its own delay is five (ken_server)."""
+INDEX_INTERVAL = 1
+INDEXER_DELAY = 62
+"""The background indexer ignores a shard for 60 seconds if that has changed during a build (ken_server.erl)."""
 LARGE_BUILD = 1000
 """Changes from which a build may keep others waiting, as in [ken] max_incremental_updates."""
-BUILDS_AWAITED = 2
-"""For each index: the first, and one for the changes that arrived meanwhile. Later ones follow the clients' writes."""
+
+Build = collections.namedtuple("Build", ["index_name", "id", "done", "total"])
+"""A running update of one shard's views. done and total count changes."""
 
 
 class RebuiltMember(object):
@@ -114,7 +116,7 @@ class RebuiltMember(object):
         pending = self._each_database(self._purge_goals)
         deadline = self._clock() + self._patience
         least = None  # type: Optional[int]
-        triggered = set()
+        triggered = set()  # type: Set[str]
         while True:
             lags = {database: self._purge_lag(database, goals) for database, goals in pending.items() if goals}
             pending = {database: pending[database] for database, lag in lags.items() if lag}
@@ -125,7 +127,9 @@ class RebuiltMember(object):
                 deadline = self._clock() + self._patience
             if self._clock() > deadline:
                 problem = "The member has not received the purges of " + name_list(sorted(pending))
-                raise FleetError(problem, remedy="look for mem3_sync in the peers' logs, and run again", reason="behind")
+                raise FleetError(
+                    problem, remedy="look for mem3_sync in the peers' logs, and run again", reason="behind"
+                )
             for database in set(pending) - triggered:
                 triggered.add(database)
                 self._peer.unless_deleted(database, self._peer.sync_shards)
@@ -163,26 +167,31 @@ class RebuiltMember(object):
 
     def await_views(self):
         # type: () -> None
-        """Wait until the member has indexed what it had received before this call."""
-        quiet_since = self._clock()
+        """Wait until the member has indexed what it had received before this call.
+
+        For each index, that takes the build that is running, and the next one. Later ones follow the clients' writes.
+        """
         if not any(self._peer.unless_deleted(database, self._has_views) for database in self._peer.all_dbs()):
             return
-        seen = {}  # type: Dict[Tuple[str, str], List[str]]
-        progress = None
-        deadline = quiet_since + self._patience
+        earlier = {build.id for build in self._builds()}
+        next_builds = {}  # type: Dict[str, str]
+        progress = None  # type: Optional[List[Build]]
+        quiet_since = progressed_at = self._clock()
         while True:
-            builds = self._first_builds(seen)
-            if any(build["total_changes"] >= LARGE_BUILD for build in builds):
-                quiet_since = self._clock()
-            if not builds and self._clock() - quiet_since > INDEXER_DELAY:
+            awaited = []
+            for build in self._builds():
+                if build.id in earlier or next_builds.setdefault(build.index_name, build.id) == build.id:
+                    awaited.append(build)
+            now = self._clock()
+            if any(build.id in earlier or build.total >= LARGE_BUILD for build in awaited):
+                quiet_since = now
+            if not awaited and now - quiet_since > INDEXER_DELAY:
                 return
-            current = sorted((build["pid"], build["changes_done"]) for build in builds)
-            if current != progress:
-                progress = current
-                deadline = self._clock() + self._patience
-            if builds and self._clock() > deadline:
-                stalled = sorted({u"{design_document} in {database}".format(**build) for build in builds})
-                problem = "The member's views make no progress: " + name_list(stalled)
+            if awaited != progress:
+                progress = awaited
+                progressed_at = now
+            if awaited and now - progressed_at > self._patience:
+                problem = "The member's views make no progress: " + name_list([build.index_name for build in awaited])
                 raise FleetError(problem, remedy="see its log, and run again", reason="behind")
             self._sleep(INDEX_INTERVAL)
 
@@ -190,17 +199,12 @@ class RebuiltMember(object):
         # type: (str) -> bool
         return any(design.get("views") for design in self._peer.designs(database).values())
 
-    def _first_builds(self, seen):
-        # type: (Dict[Tuple[str, str], List[str]]) -> List[Json]
-        """Return the member's running builds that are among the first of their index. seen: the processes so far."""
+    def _builds(self):
+        # type: () -> List[Build]
         builds = []
         for task in self._peer.request("GET", "/_active_tasks"):
-            if task["node"] != self._node or task["type"] != "indexer":
-                continue
-            processes = seen.setdefault((task["database"], task["design_document"]), [])
-            build = "{pid} {started_on}".format(**task)
-            if build not in processes:
-                processes.append(build)
-            if build in processes[:BUILDS_AWAITED]:
-                builds.append(task)
-        return builds
+            if task["node"] == self._node and task["type"] == "indexer":
+                index_name = u"{design_document} in {database}".format(**task)
+                build_id = u"{pid} {started_on}".format(**task)
+                builds.append(Build(index_name, build_id, task["changes_done"], task["total_changes"]))
+        return sorted(builds)

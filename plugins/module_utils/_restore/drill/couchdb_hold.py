@@ -50,7 +50,7 @@ class CouchDBHold(object):
         # type: (ServerFiles) -> None
         self._files = files
         self._version = api_version({"version": files.manifest["version"]})
-        paths = _ini_files(files)
+        paths = ini_files(files)
         self._settings = ini.effective([files.text(path) for path in paths], self._version)
         self._editable = [path for path in paths if files.is_replaced(path)]
 
@@ -100,7 +100,7 @@ class CouchDBHold(object):
         rewrite(path, text)
 
 
-def _ini_files(files):
+def ini_files(files):
     # type: (ServerFiles) -> List[str]
     """Return the ini files that the server reads, in the order of their precedence."""
     etc = files.layout.server_path(os_path(files.manifest["server"]["etc_dir"]))

@@ -32,7 +32,7 @@ RELEASED = "released"
 def hand_over(node: Restore) -> None:
     """Take a member that still runs in its cluster out of service, and wait until its peers have all its writes."""
     fail_on(lost_lock(node))
-    if node.found["unfinished"] or not node.peers["is_connected"]:
+    if node.found["unfinished"] or not node.of_peers["is_connected"]:
         return
     cluster = RebuiltCluster(node)
     had_served = False
@@ -99,7 +99,9 @@ def fill(node: Restore) -> None:
     """Wait for the documents, the purges and the views, and copy _security and _revs_limit."""
     cluster = RebuiltCluster(node)
     cluster.sync()
-    console.show(f"{node.host.name}  rebuild: copying _security and _revs_limit, and waiting for the views")
+    console.show(
+        f"{node.host.name}  rebuild: copying _security and _revs_limit, and waiting for the views, if any, for at least a minute"
+    )
     _repair(cluster, with_views=True)
 
 
@@ -145,13 +147,13 @@ def finish(node: Restore) -> str:
             node.next_steps += [f"Check the member's address and state in the load balancers. {error.problem}."]
     node.next_steps += [*machine.follow_up(node), *files.follow_up(node.found), *_next_steps(node)]
     version = node.found["manifest"]["version"]
-    shards = plural(node.peers["shards"], "shard")
+    shards = plural(node.of_peers["shards"], "shard")
     return f"{version} serves again, with {shards} rebuilt from its peers.{wording.moved_aside(node.result)}"
 
 
 def _next_steps(node: Restore) -> list[str]:
     steps = []
-    newest = node.peers["versions"][-1]
+    newest = node.of_peers["versions"][-1]
     if node.found["manifest"]["version"] != newest:
         steps.append(f"Upgrade this member to {newest}, which its peers run.")
     if node.server.get("has_search"):
@@ -160,7 +162,9 @@ def _next_steps(node: Restore) -> list[str]:
 
 
 def already_rebuilt(node: Restore) -> str:
-    return f"Already rebuilt from its peers.{wording.moved_aside(node.found)} To rebuild it again, stop the service first"
+    return (
+        f"Already rebuilt from its peers.{wording.moved_aside(node.found)} To rebuild it again, stop the service first"
+    )
 
 
 def after_failure(node: Restore) -> list[str]:

@@ -47,7 +47,9 @@ def require_possible(node: Restore) -> None:
         raise FleetError(problem, remedy=f"unset it; or {_whole(node)}", reason="member-missing")
     if not {"username", "password"} <= set(credentials.of_inventory(node)):
         remedy = "set cloudant_db_admin_user and cloudant_db_admin_password"
-        raise FleetError("The rebuild of a member needs an administrator of its peers", remedy=remedy, reason="credentials")
+        raise FleetError(
+            "The rebuild of a member needs an administrator of its peers", remedy=remedy, reason="credentials"
+        )
 
 
 def _whole(node: Restore) -> str:
@@ -66,7 +68,7 @@ def findings(node: Restore) -> list[Finding]:
     _require_no_twin(node, cluster, survey["lost"])
     _require_balancers(node, cluster)
     other_version = _other_version(node, survey)
-    node.peers = {
+    node.of_peers = {
         "shards": survey["lost"]["shards"],
         "is_connected": survey["lost"]["is_connected"],
         "versions": sorted(survey["versions"], key=release),
@@ -74,7 +76,8 @@ def findings(node: Restore) -> list[Finding]:
     if node.found["unfinished"].get(REBUILD):  # its loss was accepted, and a new database may have a shard only here
         return []
     _require_shards(node, survey["lost"])
-    return [_replacement(node, cluster), *other_version, *machine.expected(node), *files.expected(node.found)]
+    about_backup = [*other_version, *_other_cookie(node, survey), *files.expected(node.found)]
+    return [_replacement(node, cluster), *about_backup, *machine.expected(node)]
 
 
 def _require_healthy(node: Restore, survey: Facts) -> None:
@@ -139,6 +142,21 @@ def _other_version(node: Restore, survey: Facts) -> list[Finding]:
     return [finding("version-path", "blocker", problem, remedy, subjects=[version, *versions])]
 
 
+def _other_cookie(node: Restore, survey: Facts) -> list[Finding]:
+    """Return a blocker if a peer rejects the backup's Erlang cookie."""
+    accepted = node.try_cookie([peer["name"] for peer in survey["nodes"]])
+    if rejecting := [peer for peer, is_accepted in accepted.items() if is_accepted is False]:
+        message = f"The backup's Erlang cookie is rejected by {names(sorted(rejecting))}"
+        remedy = (
+            "choose a newer backup; or proceed, and the run stops with the member isolated in maintenance mode."
+            " Then give it the peers' cookie, usually -setcookie in vm.args, restart it, and run again"
+        )
+        return [finding("restore-replaces", "blocker", message, remedy, subjects=[node.found["name"]], kind="cookie")]
+    if not any(accepted.values()):
+        node.notes += ["The backup's Erlang cookie could not be tried on the peers beforehand"]
+    return []
+
+
 def _require_shards(node: Restore, lost: Facts) -> None:
     if sole := lost["sole"]:
         shards = name_list([f"{shard['database']} {shard['range']}" for shard in sole], SHARDS_SHOWN)
@@ -167,7 +185,7 @@ def _replacement(node: Restore, cluster: RebuiltCluster) -> Finding:
     ]
     if data := [path for path in found["current"]["paths"] if path in found["manifest"]["data"].values()]:
         sentences.append(f"Whatever is in {names(data, len(data))} moves aside, and is not deleted")
-        if node.peers["is_connected"]:
+        if node.of_peers["is_connected"]:
             sentences.append("The running member first leaves service, and hands its writes to the peers")
         else:
             sentences.append("Writes that never reached a peer are then only in those files")
@@ -175,5 +193,7 @@ def _replacement(node: Restore, cluster: RebuiltCluster) -> Finding:
         sentences.append("The member's last upgrade can then no longer be rolled back")
     if not cluster.balancers:
         sentences.append("cloudant_db_balancers is empty, so make sure that any load balancer checks /_up")
-    remedy = f"add {wording.REPLACES} to fleet_accept. To return the whole cluster to the backup, select all its members"
+    remedy = (
+        f"add {wording.REPLACES} to fleet_accept. To return the whole cluster to the backup, select all its members"
+    )
     return finding("restore-replaces", "blocker", ". ".join(sentences), remedy, subjects=[found["name"]], kind=REBUILD)

@@ -104,7 +104,7 @@ class RebuiltCluster:
 
     def sync(self, stall_timeout: int | None = None) -> None:
         """Wait until the member and its peers have each other's writes."""
-        if self._node.peers["shards"]:
+        if self._node.of_peers["shards"]:
             options = {"node": self.name, "interval": INTERVAL, "stall_timeout": stall_timeout or self._sync_limit}
             self._client.call("cloudant_sync", nodes=self._members, **options, **self._options)
 

@@ -41,7 +41,7 @@ class Restore(Fleet):
     source = Fact("", SOURCE)  # the inventory name whose backup it gets
     given_package = Fact[Facts]({}, "__restore_package")  # fleet_package, if it takes the place of the backup's
     is_rebuild = Fact(False, IS_REBUILD)  # it gets the data of its peers, which are not in the run
-    peers = Fact[Facts]({}, "__restore_peers")  # in a rebuild, what they have shown
+    of_peers = Fact[Facts]({}, "__restore_peers")  # in a rebuild, what they have shown
     turns = Fact[list[str]]([], "__restore_turns")  # its cluster's first member, "" for a single node, or none
 
     # Of CouchDB. The large ones are JSON, because Ansible renders every item of a fact.
@@ -140,6 +140,11 @@ class Restore(Fleet):
         """Return the result of node_restore about retention and logins, also if it has failed."""
         options = {**self._options(self.found["name"]), "credentials": credentials}
         return self.host.attempt("node_restore", state=state, **options)
+
+    def try_cookie(self, peers: list[str]) -> Facts:
+        """Return whether each of these Erlang nodes accepts the backup's cookie, or None where that is unknown."""
+        result = self.host.call("node_restore", state="predicted", peers=peers, **self._options(self.found["name"]))
+        return dict(result["outlook"]["cookie"])
 
     def _rebuild_credentials(self) -> Facts | None:
         if not self.is_rebuild:
