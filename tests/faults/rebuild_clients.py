@@ -18,7 +18,7 @@ from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import quote
 
-from dbfleet_lab.clients.couch_load import FAILED
+from dbfleet_lab.clients.couch_load import EXISTS, FAILED
 from dbfleet_lab.clients.couchdb_api import Couch
 from dbfleet_lab.datasets.couch_fixture import ADMIN
 from dbfleet_lab.loopback.couchdb import password_hash
@@ -53,6 +53,7 @@ def send(couch: Couch, login: Login, path: str, method: str = "GET", body: Any =
 
 
 def fill(couch: Couch) -> None:
+    couch.put("_users", tolerate=[EXISTS])
     for name, password in (READER, OUTSIDER):
         user = {"name": name, "password": password, "roles": [], "type": "user"}
         couch.put("_users", f"org.couchdb.user:{name}", body=user)

@@ -6,10 +6,15 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from typing import Any
 
+import engines
 import pytest
+import yaml
+from conftest import PODMAN, succeed
+from new_machine import carry_backups, empty_machines
 from rebuild_clients import (
     PRIVATE,
     VIEWS,
@@ -22,11 +27,12 @@ from rebuild_clients import (
     require_logins,
 )
 from runs import phrase
-from test_cloudant_db import MAINTENANCE, NEW, OK, Cluster, Watch, noticed_nothing
+from test_cloudant_db import MAINTENANCE, NEW, OK, OLD, Cluster, Watch, noticed_nothing, package
 from test_restore import DIRECTORY, back_up, causes, column
 from triggers import after, kill_at, step
 
 from dbfleet_lab.clients.couchdb_api import Couch
+from dbfleet_lab.containers.node import container_name
 from dbfleet_lab.datasets.couch_fixture import ADMIN
 from dbfleet_lab.packaging import vendor_packages
 from dbfleet_lab.shell import wait_until
@@ -35,6 +41,7 @@ LOST = "db3"
 REBUILD: dict[str, Any] = {"playbook": "restore", "fleet_hosts": LOST}
 ACCEPTED: dict[str, Any] = {**REBUILD, "fleet_accept": "restore-replaces"}
 VERSION = max([NEW, *vendor_packages.versions("couchdb")])
+NEW_COOKIE = "sed -i 's/^-setcookie.*/-setcookie another/' /opt/couchdb/etc/vm.args"
 Start = Callable[..., Cluster]
 
 
@@ -160,3 +167,77 @@ def test_a_refused_rebuild_changes_nothing(fleet: Start) -> None:
     assert one.couch(LOST).up()["status"] == MAINTENANCE
     run = one.run(**REBUILD)
     assert run.code == 0, run.text
+
+
+def test_a_running_member_is_rebuilt_from_a_backup_with_an_old_version_and_cookie(fleet: Start) -> None:
+    one = start(fleet, "--data", "none", version=OLD)
+    cookie = age(one)
+    for node in one.hosts:
+        succeed(PODMAN.argv("cp", package(NEW)["file"], f"{container_name(one.name, node)}:/root/new.deb"))
+        one.sh(node, f"{NEW_COOKIE}; dpkg -i --force-confold /root/new.deb")
+    wait_until("the members see each other", lambda: all(len(connected) == 3 for connected, _ in one.members()))
+
+    blocked = one.run(**ACCEPTED)
+    assert causes(blocked) == ["version-path"]
+    assert any(phrase("Erlang cookie is rejected") in found["message"] for found in column(blocked, "findings")[0])
+
+    with one.load() as load:
+        accept = "restore-replaces,version-path"
+        isolated = one.run(**REBUILD, fleet_accept=accept, cloudant_db_maintenance_wait=15)
+        assert causes(isolated) == ["member-down"]
+        assert one.couch(LOST).up()["status"] == MAINTENANCE
+        one.sh(LOST, f"{NEW_COOKIE}; systemctl restart couchdb")  # the remedy
+        run = one.run(**REBUILD)
+        assert run.code == 0, run.text
+    noticed_nothing(load, one.couches())
+    assert one.version(LOST) == OLD
+    assert NEW in column(run, "next_steps")[0][0]
+    assert any(one.sh(LOST, f"find {path} -name '{PRIVATE}.*.couch'") for path in column(run, "aside")[0])
+    require_rebuilt(one, cookie)
+
+
+def test_a_member_is_rebuilt_on_another_machine(fleet: Start) -> None:
+    one = start(fleet, "--data", "none", "--tidy", "--balancers", "0")
+    cookie = age(one)
+    new = empty_machines(fleet, "--product", "couchdb", "--tidy", "--balancers", "0", kind=Cluster)
+    carry_backups(one, LOST, new, "new1")
+    new.sh("new1", f"echo '{one.sh(LOST, 'grep -F .test /etc/hosts')}' >> /etc/hosts")  # as DNS would
+    one.sh(LOST, "systemctl stop couchdb")
+    inventory = yaml.safe_load(one.inventory.read_text(encoding="utf-8"))
+    hosts = inventory[one.playbook]["hosts"]
+    hosts["new1"] = {**hosts[LOST], **new.hosts["new1"], "fleet_backup_host": LOST}
+    hosts["new1"]["fleet_cluster"] = hosts[LOST]["fleet_cluster"]
+    one.inventory.write_text(yaml.safe_dump(inventory), encoding="utf-8")
+    accepted = {**ACCEPTED, "fleet_hosts": "new1"}
+
+    effects = new.effects("new1")
+    refused = one.run(**accepted)
+    assert causes(refused) == ["member-unknown"]
+    assert new.effects("new1") == effects
+
+    [line] = re.findall(r'"([^"]+)"', column(refused, "reason")[0])
+    for machines, node in ((one, "db1"), (one, "db2"), (new, "new1")):
+        machines.sh(node, f"kept=$(grep -v ' {LOST}' /etc/hosts); printf '%s\\n' \"$kept\" '{line}' > /etc/hosts")
+    run = one.run(**accepted)
+    assert run.code == 0, run.text
+    require_equal_shards(one.couch("db1"), new.couch("new1"))
+    require_logins(new.couch("new1"), cookie)
+
+
+@engines.needs_engines
+def test_a_member_in_a_container_is_rebuilt(fleet: Start) -> None:
+    one = engines.couchdb(fleet, "3.5.*", "3.5.*")
+    one.variables["fleet_backup_dir"] = DIRECTORY
+    for node in one.hosts:
+        one.sh(node, f"mkdir -p {DIRECTORY}")
+    cookie = age(one)
+    one.sh(LOST, "docker rm -f $(docker ps -aq); docker volume prune -af; rm -rf /srv/couchdb /var/lib/dbfleet")
+
+    with Watch(one.couch(LOST)) as watch:
+        run = one.run(**ACCEPTED)
+    assert run.code == 0, run.text
+    assert watch.seen == [MAINTENANCE, "nolb", OK]
+    require_equal_shards(one.couch("db1"), one.couch(LOST))
+    one.sh(LOST, "docker restart $(docker ps -q)")
+    wait_until("it restarts in service", lambda: one.couch(LOST).up()["status"] == OK)
+    require_logins(one.couch(LOST), cookie)

@@ -149,9 +149,12 @@ class Rebuild(Restore):
         wanted = shared_settings.of_peers(peers, self._version)
         self._require_readable(wanted)
 
-        self._write(shared_settings.changes_to(wanted, self._configured()))
         running = _settings_of(client, LOCAL)
         changes = shared_settings.changes_to(wanted, running)
+        configured = self._configured()
+        for name, value in running.items():  # the host's files lack what a container's image sets
+            configured.setdefault(name, value)
+        self._write(shared_settings.changes_to(wanted, configured))
         if any(name in changes for name in shared_settings.READ_AT_START):
             self._write(shared_settings.FLAGS)
             self.host.stop()
@@ -163,7 +166,7 @@ class Rebuild(Restore):
 
         in_backup = member_files.settings(self._backup_files())
         self.record.save(
-            taken=[ini.label(name) for name in sorted(shared_settings.changes_to(wanted, in_backup))],
+            taken=[ini.label(name) for name in sorted(shared_settings.changes_to(self._configured(), in_backup))],
             differing=[ini.label(name) for name in shared_settings.other_differences(peers, running)],
         )
 

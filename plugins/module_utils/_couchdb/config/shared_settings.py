@@ -132,7 +132,7 @@ def admins_with_new_hash(settings):
 def changes_to(wanted, settings):
     # type: (Settings, Settings) -> Changes
     """Return the changes that give some settings the wanted shared ones."""
-    names = set(wanted) | set(filter(is_shared, settings))
+    names = filter(is_shared, set(wanted) | set(settings))
     return {name: wanted.get(name) for name in names if wanted.get(name) != settings.get(name)}
 
 
