@@ -59,8 +59,6 @@ class Call(object):
 
     def __init__(self, options, make_host):
         # type: (Dict[str, Any], Callable[[Dict[str, Any], str], Host]) -> None
-        if options["state"] in (JOINED, REBUILT) and not options.get("rebuild"):
-            raise FleetError("Only a rebuild has the state {state}".format(**options), remedy="set rebuild")
         self.options = options
         self.state_dir = os_path(options["state_dir"])
         self._make_host = make_host
@@ -174,6 +172,11 @@ class Call(object):
         if self._is_done(backup, record, host):
             return _describe(backup, record, host, self._is_drill)
 
+        if self.options["state"] in (JOINED, REBUILT) and not (
+            REBUILD in backup["manifest"] and record.is_unfinished()
+        ):
+            problem = "The state {state} needs a rebuild that has begun".format(**self.options)
+            raise FleetError(problem, remedy="set rebuild, and reach the state started first", reason="unfinished")
         if not self._swap_lock.is_free():
             raise self._busy()
         if self.options["state"] != "absent" and not record.is_unfinished():

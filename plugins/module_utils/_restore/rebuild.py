@@ -85,7 +85,7 @@ class Rebuild(Restore):
     def _has_lost_data(self):
         # type: () -> bool
         """Return whether the configuration was removed during an interruption. The peers have the data."""
-        if not self.record.has(REPLACED):
+        if not self.record.has(REPLACED) or self.record.has(STARTED):
             return False
         expected = member_files.editable(self._backup_files())
         return not all(map(os.path.isfile, expected)) or super(Rebuild, self)._has_lost_data()

@@ -11,12 +11,15 @@
 
     - name: Wait until it has joined its peers, and give it their logins
       dbfleet.upgrade.fleet_step: {step: restore.join_peers}
+      when: "'released' not in fleet_steps"
 
     - name: Wait for its documents and views, and copy _security and _revs_limit
       dbfleet.upgrade.fleet_step: {step: restore.fill}
+      when: "'released' not in fleet_steps"
 
     - name: Catch up with the last changes, and return it to service
       dbfleet.upgrade.fleet_step: {step: restore.release}
+      when: "'released' not in fleet_steps"
 
     - name: Let its next start be in service, and check the load balancers
       dbfleet.upgrade.fleet_step: {step: restore.finish_rebuild}

@@ -51,7 +51,9 @@ def hand_over(node: Restore) -> None:
 
 def start_empty(node: Restore) -> None:
     node.entered = True
-    node.reach("started")
+    node.result = node.reach("started")
+    if not node.result["unfinished"]:  # an earlier run was interrupted in its very last records
+        node.steps += [RELEASED]
 
 
 def join_peers(node: Restore) -> None:
@@ -137,7 +139,8 @@ def release(node: Restore) -> None:
 
 def finish(node: Restore) -> str:
     """End the rebuild on the node, and return the text of its outcome."""
-    node.result = node.reach("rebuilt")
+    if node.result["unfinished"]:
+        node.result = node.reach("rebuilt")
     node.notes += node.result["notes"]
     cluster = RebuiltCluster(node)
     if cluster.balancers:
