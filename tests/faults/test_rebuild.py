@@ -27,7 +27,7 @@ from rebuild_clients import (
     require_logins,
 )
 from runs import phrase
-from test_cloudant_db import MAINTENANCE, NEW, OK, OLD, Cluster, Watch, noticed_nothing, package
+from test_cloudant_db import MAINTENANCE, NEW, NODES, OK, OLD, Cluster, Watch, noticed_nothing, package
 from test_restore import DIRECTORY, back_up, causes, column
 from triggers import after, kill_at, step
 
@@ -47,7 +47,7 @@ Start = Callable[..., Cluster]
 
 def start(fleet: Start, *options: str, version: str = VERSION) -> Cluster:
     usual = ("--product", "couchdb", "--version", version, "--nodes", "3", "--balancers", "1")
-    return fleet(*usual, *options, kind=Cluster, fleet_backup_dir=DIRECTORY)
+    return fleet(*usual, *options, kind=Cluster, fleet_backup_dir=DIRECTORY, fleet_hosts=",".join(NODES))
 
 
 def wipe(one: Cluster) -> None:
