@@ -161,9 +161,12 @@ def test_a_refused_rebuild_changes_nothing(fleet: Start) -> None:
     assert one.effects(LOST) == effects
 
     kill_at(one.start(**ACCEPTED), after(step("restore.join_peers")))
-    for playbook in ("recover", "status"):
-        run = one.run(playbook=playbook, fleet_hosts=LOST, fleet_break_lock=True)
-        assert phrase("the rebuild of this member") in " ".join(run.console.split()), run.text
+    unfinished = phrase("the rebuild of this member")
+    assert unfinished in str(one.run(playbook="status", fleet_hosts=LOST).status_nodes)
+    recovery = one.run(playbook="recover", fleet_hosts=LOST)
+    assert recovery.code != 0 and unfinished in str(recovery.nodes), recovery.text
+    upgrade = one.run(fleet_target_version=VERSION, fleet_package={})
+    assert upgrade.code != 0 and unfinished in str(upgrade.nodes[LOST]), upgrade.text
     assert one.couch(LOST).up()["status"] == MAINTENANCE
     run = one.run(**REBUILD)
     assert run.code == 0, run.text
