@@ -28,6 +28,17 @@ options:
     type: list
     elements: dict
     required: true
+  backups:
+    description: The full backups of each server, as in C(status.json).
+    type: list
+    elements: dict
+    default: []
+    version_added: 0.7.0
+  strict:
+    description: Whether the status is strict. It then says that a problem with O(backups) does not fail the run.
+    type: bool
+    default: false
+    version_added: 0.7.0
   dest:
     description: The controller's directory for C(status.json). Without it, no file is written.
     type: path

@@ -32,8 +32,10 @@ options:
       - V(finished) then writes the manifest.
       - V(absent) removes the backup that this node has left unfinished.
       - V(inspected) only lists the node's finished backups.
+      - V(listed) lists all backups of O(source), whichever machine wrote them.
+        It fails if O(directory) is missing, is not mounted, or hangs.
     type: str
-    choices: [copied, finished, absent, inspected]
+    choices: [copied, finished, absent, inspected, listed]
     required: true
   directory:
     description: The directory for backups. It must exist, unless it is C(full-backup) in O(state_dir).
@@ -41,6 +43,10 @@ options:
   host:
     description: The node's inventory name.
     type: str
+  source:
+    description: The inventory name whose backups V(listed) reads. Defaults to O(host).
+    type: str
+    version_added: 0.7.0
   name:
     description: The backup's name. A finished backup of that name is left as it is.
     type: str
@@ -159,6 +165,23 @@ backups:
   returned: with O(state=inspected)
   type: list
   elements: dict
+listed:
+  description:
+    - Newest first, each with C(name), C(path), C(product), C(version), C(began), C(ended), C(bytes), C(hostname), C(is_own) and C(members).
+    - Its C(state) is V(whole), V(damaged) with C(causes), V(unfinished) or V(unchecked).
+      C(state_of_members) has that of the other members' parts in O(directory).
+  returned: with O(state=listed)
+  type: list
+  elements: dict
+hosts:
+  description: If O(source) has no backups, the inventory names that have some.
+  returned: with O(state=listed)
+  type: list
+  elements: str
+now:
+  description: The Unix time on the node.
+  returned: with O(state=listed)
+  type: float
 file_system:
   description: Identifies the file system of O(directory) among all nodes.
   returned: with O(state=inspected)
@@ -177,7 +200,7 @@ reason:
   type: str
 """
 
-from ..module_utils._backup import listing, location, writing
+from ..module_utils._backup import listing, location, overview, writing
 from ..module_utils._backup.contents import Contents, Size, measure
 from ..module_utils._backup.job import Job, bounded, patience_for
 from ..module_utils._backup.meter import Meter
@@ -195,10 +218,11 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ARGUMENTS = {
-    "state": {"type": "str", "choices": ["copied", "finished", "absent", "inspected"], "required": True},
+    "state": {"type": "str", "choices": ["copied", "finished", "absent", "inspected", "listed"], "required": True},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "directory": {"type": "path"},
     "host": {"type": "str"},
+    "source": {"type": "str"},
     "name": {"type": "str"},
     "product": {"type": "str", "choices": ["influxdb", "influxdb2", "influxdb_enterprise", "couchdb"]},
     "version": {"type": "str"},
@@ -216,6 +240,7 @@ ARGUMENTS = {
 REQUIRED_IF = [
     ("state", "copied", ["directory", "host", "name", "product", "version", "data"]),
     ("state", "inspected", ["directory", "host"]),
+    ("state", "listed", ["directory", "host"]),
     ("state", "finished", ["directory", "host", "name"]),
 ]
 COPY_DATA = {
@@ -274,6 +299,16 @@ def _copy_container(container, options, check_mode):
     return _follow(options, copy)
 
 
+def _list_all(options):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    directory = options["directory"]
+    host = options["host"]
+    source = options["source"] or host
+    return bounded(
+        lambda: overview.list_all(directory, source, host, FIND_LOSSES), directory, overview.RESPONSE_SECONDS
+    )
+
+
 def back_up(options, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     """Bring the backup into the requested state, or return the progress toward it."""
@@ -282,6 +317,8 @@ def back_up(options, check_mode):
         return bounded(
             lambda: listing.inspect(directory, options["host"], options["state_dir"], FIND_LOSSES), directory
         )
+    if options["state"] == "listed":
+        return _list_all(options)
     if options["state"] == "absent":
         state_dir = os_path(options["state_dir"])
         if check_mode:

@@ -88,6 +88,9 @@ class CopiedBackup(ModuleResult, total=False):
     free_bytes: int
     shares_disk: bool
     backups: list[FinishedBackup]
+    listed: list[Facts]
+    hosts: list[str]
+    now: float
     file_system: str
     shares_state_disk: bool
     state_free_bytes: int

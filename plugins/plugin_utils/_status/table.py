@@ -7,15 +7,21 @@
 from __future__ import annotations
 
 import textwrap
+from collections import Counter
 from collections.abc import Sequence
 
 from ...module_utils._cleanup import former_formats
 from ...module_utils._errors import name_list
 from ...module_utils._runtime.health import HEALTHY, STARTING
-from .._report.formatting import columns, size
+from ...module_utils._text import plural
+from .._report.formatting import columns, seconds, size
+from .backups import Backup, ServerBackups
 from .node import Status
 
 _HEADER = ("NODE", "CLUSTER", "PRODUCT", "VERSION", "HEALTH", "RESTART", "UNFINISHED", "ROLLBACK", "SPACE", "ROUTE")
+_BACKUP_HEADER = ("NODE", "PRODUCT", "BACKUPS", "NEWEST WHOLE", "AGE", "VERSION", "SIZE", "WRITTEN BY")
+_OTHERS_HEADER = ("NODE", "PRODUCT", "STATE", "OTHER BACKUP", "AGE", "VERSION", "SIZE", "WRITTEN BY")
+_DAY = 24 * 3600
 _NOTE_WIDTH = 120
 # By survives_restart.
 _RESTART_LABELS = {True: "ok", False: "at risk", None: "?"}
@@ -33,10 +39,12 @@ def table(nodes: Sequence[Status]) -> str:
         for note, products in _products_by_note(servers).items():
             name = host if len(products) == len(servers) else f"{host} ({', '.join(products)})"
             names_by_note.setdefault(note, []).append(name)
+    return "\n".join(lines + _note_lines(names_by_note))
+
+
+def _note_lines(names_by_note: dict[str, list[str]]) -> list[str]:
     wrapper = textwrap.TextWrapper(_NOTE_WIDTH, subsequent_indent="  ", break_on_hyphens=False)
-    for note, names in names_by_note.items():
-        lines.append(wrapper.fill(f"{name_list(names)}: {note}"))
-    return "\n".join(lines)
+    return [wrapper.fill(f"{name_list(names)}: {note}") for note, names in names_by_note.items()]
 
 
 def _products_by_note(servers: Sequence[Status]) -> dict[str, list[str]]:
@@ -117,3 +125,65 @@ def _route(node: Status) -> str:
     if node["route"]:
         return " > ".join(hop["version"] for hop in node["route"])
     return "none" if node["route_detail"] else "up to date"
+
+
+def backup_table(servers: Sequence[ServerBackups], shows_all: bool) -> str:
+    """Return each server's newest whole backup, the others if shows_all, and each distinct explanation."""
+    rows = [_backup_row(server, server["verdict"], server["newest_whole"]) for server in servers]
+    lines = [*columns([_BACKUP_HEADER, *rows]), ""]
+    others = []
+    for server in servers:
+        others += [_backup_row(server, backup["state"], backup) for backup in server["others"]]
+    if shows_all and others:
+        lines += [*columns([_OTHERS_HEADER, *others]), ""]
+
+    servers_per_host = Counter(server["name"] for server in servers)
+    names_by_note: dict[str, list[str]] = {}
+    for server in servers:
+        name = server["name"]
+        if servers_per_host[name] > 1:
+            name += f" ({server['product']})"
+        for note in _backup_notes(server, shows_all):
+            names_by_note.setdefault(note, []).append(name)
+    lines += _note_lines(names_by_note)
+    if others and not shows_all:
+        lines.append(f"Add -v to list {plural(len(others), 'other backup')}.")
+    return "\n".join(lines)
+
+
+def _backup_notes(server: ServerBackups, shows_all: bool) -> list[str]:
+    notes = [server["detail"]] if server["detail"] else []
+    if shows_all:
+        for backup in server["others"]:
+            if backup["detail"] and backup["name"] not in server["detail"]:
+                notes.append(f"The backup {backup['name']} is {backup['state']}. {backup['detail']}")
+    return notes
+
+
+def _backup_row(server: ServerBackups, state: str, backup: Backup | None) -> tuple[str, ...]:
+    """Return the cells below _BACKUP_HEADER or _OTHERS_HEADER."""
+    subject = (server["name"], server["product"] or "?", state)
+    if not backup:
+        return (*subject, "-", "-", "-", "-", "-")
+    return (
+        *subject,
+        backup["name"],
+        _age(backup["age_seconds"]),
+        backup["version"] or "-",
+        "-" if backup["bytes"] is None else size(backup["bytes"]),
+        _writer(backup),
+    )
+
+
+def _writer(backup: Backup) -> str:
+    if backup["is_own"] is None:
+        return "-"
+    return "this machine" if backup["is_own"] else f"another machine ({backup['hostname']})"
+
+
+def _age(age_seconds: int) -> str:
+    if age_seconds < 60:
+        return f"{age_seconds} s"
+    if age_seconds < 2 * _DAY:
+        return seconds(age_seconds - age_seconds % 60)
+    return plural(age_seconds // _DAY, "day")

@@ -16,7 +16,7 @@ from ..._records import Facts
 from ..._status.node import Status, node_status, objections
 from ..._steps.modules import NODE_STATE_INFO
 from ..absence import Found
-from . import absent_nodes, selection
+from . import absent_nodes, selection, status_backups
 from .report import artifact
 from .selection import Servers
 
@@ -29,6 +29,7 @@ def list_servers(fleet: Fleet) -> None:
     servers = Servers(fleet.host)
     servers.reset()
     Found(fleet.host).reset()
+    status_backups.Listed(fleet.host).reset()
     servers.turns = [_UNKNOWN]
     try:
         selection.find_servers(fleet)
@@ -39,6 +40,8 @@ def list_servers(fleet: Fleet) -> None:
 def read_state(fleet: Fleet) -> None:
     """Begin the status of a server: select it, and read its part of the state directory."""
     product = fleet.variables["__fleet_turn"]
+    if not Servers(fleet.host).results:  # once for the host, and before a container is selected
+        status_backups.list_backups(fleet)
     if fleet.state_info.get("unreachable") and product == _UNKNOWN:
         return
     selection.forget_previous_turn(fleet)
@@ -75,12 +78,23 @@ def report_status(fleet: Fleet) -> Facts:
         nodes += fleet.host.hostvars[name][selection.RESULTS]
     absent = absent_nodes.for_status(fleet, hosts)
     hops = as_list(fleet.variables["fleet_hops"])
-    result = fleet.host.call("fleet_status", nodes=nodes, dest=fleet.report_dir, hops=hops, out_of_service=absent)
+    result = fleet.host.call(
+        "fleet_status",
+        nodes=nodes,
+        backups=status_backups.for_status(fleet, hosts),
+        strict=fleet.status_strict,
+        dest=fleet.report_dir,
+        hops=hops,
+        out_of_service=absent,
+    )
     return {**result, **artifact("dbfleet_status", result["status"])}
 
 
 def require_healthy(fleet: Fleet) -> None:
-    """With fleet_status_strict, fail a host if the status of any of its servers has objections."""
+    """With fleet_status_strict, fail a host if the status of any of its servers has objections.
+
+    Backups are none: an inventory may set fleet_backup_dir only for upgrades, and must keep its exit code.
+    """
     if not fleet.status_strict:
         return
     statuses: list[Status] = fleet.variables[selection.RESULTS]
