@@ -92,7 +92,9 @@ def test_influxdb_moves_to_an_empty_debian_13(fleet, version):
     require_same_influxdb(new, model, metadata)
     assert not new.sh(NEW_NODE, "find /etc /var/lib/influxdb /var/log -user other -o -group other")
 
+    set_host_variables(new, NEW_NODE, fleet_backup_host=NODE)
     own = back_up(new)
+    assert "-e fleet_backup_host=\n" in new.latest.console
     assert own in blockers(new.run(**{**RESTORE, "fleet_accept": []}, fleet_backup_host=NODE))["own-backup"]
 
 

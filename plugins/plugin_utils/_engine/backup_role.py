@@ -174,7 +174,14 @@ def _after_damage(fleet: Fleet) -> list[str]:
         "fleet_backup_dir": survey["directory"],
     }
     purpose = f"To return to the newest whole backup, of {timestamp(whole[-1]['began'])}"
-    return [PlaybookCommand(given_options(), fleet.variables).restore_step(purpose, choice)]
+    return [_restore_step(fleet, purpose, choice)]
+
+
+def _restore_step(fleet: Fleet, purpose: str, choice: dict[str, str]) -> str:
+    """Return the step that restores a host's own backup, even if the inventory still names its predecessor."""
+    if any(fleet.host.hostvars[name].get("fleet_backup_host") for name in choice["fleet_hosts"].split(",")):
+        choice = {**choice, "fleet_backup_host": ""}
+    return PlaybookCommand(given_options(), fleet.variables).restore_step(purpose, choice)
 
 
 def report(fleet: Fleet) -> None:
@@ -196,7 +203,7 @@ def _how_to_restore(fleet: Fleet, entries: list[Result]) -> list[str]:
         if entry["status"] == "done":
             backup = entry["full_backup"]
             purpose = f"To return {names(backup['members'])} to this backup, if that is ever needed"
-            return [PlaybookCommand(given_options(), fleet.variables).restore_step(purpose, restore_settings(backup))]
+            return [_restore_step(fleet, purpose, restore_settings(backup))]
     return []
 
 

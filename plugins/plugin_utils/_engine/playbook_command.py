@@ -42,7 +42,7 @@ _PROMPTS = {"ask_pass": "--ask-pass", "become_ask_pass": "--ask-become-pass", "a
 _MAY_BE_SECRET = {"ssh_common_args": "--ssh-common-args", "ssh_extra_args": "--ssh-extra-args"}
 
 _REPEATED = re.compile(
-    r"fleet_(accept|bandwidth|clients_\w+|cluster|container|hold|instance|verify_level|workers)"
+    r"fleet_(accept|backup_host|bandwidth|clients_\w+|cluster|container|hold|instance|verify_level|workers)"
     r"|\w+_(dir|flavour|path|port|service|timeout|wait)"
 )
 _ENGINE_SECRETS = ("fleet_container_variables",)

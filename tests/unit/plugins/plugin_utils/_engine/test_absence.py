@@ -180,6 +180,11 @@ def test_a_run_without_the_pending_hooks_asks_for_them(tmp_path):
     assert any("fleet_hook_" in text for text in entry["omitted"])
 
 
+def test_the_command_of_a_restore_keeps_the_source_host():
+    step = PlaybookCommand({"extra_vars": ["fleet_backup_host=old"]}, {}).restore_step("To repeat", {})
+    assert step.endswith(" -e fleet_backup_host=old")
+
+
 def test_the_command_of_a_restore_has_the_runs_access_but_accepts_nothing():
     inline = "fleet_accept=restore-replaces fleet_state_dir=/state fleet_backup_dir=/old influxdb_token=secret"
     options = {"inventory": ["hosts.yml"], "ask_vault_pass": True, "extra_vars": [inline, "@vault.yml"]}
