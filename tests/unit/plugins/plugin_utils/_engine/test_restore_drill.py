@@ -1,0 +1,83 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a restore says about a copy's peers, and which drills it refuses."""
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import outlook
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._engine.test_restore_outlook import node_with
+
+SENDER = 'subscription "alerts"'
+SENDING = {"senders": [SENDER], "count": 1, "is_marked": False, "obstacle": None}
+HELD = {"is_marked": True, "gaps": []}
+DRILL = {"fleet_restore_drill": True}
+
+
+def spare(found=None, product="influxdb", is_original=False, **variables):
+    """Return a node whose server runs, and whose module returns an outlook with these fields."""
+    node = node_with({"sending": SENDING, **(found or {})}, product, **variables)
+    node.found["manifest"]["server"]["members"] = ["old"]
+    node.found.update(machine={"is_original": is_original}, current={"running": True}, unfinished={})
+    return node
+
+
+def blockers(node):
+    return {finding["kind"]: finding for finding in outlook.expected(node)}
+
+
+def test_senders_are_named_only_on_another_machine():
+    assert blockers(spare(is_original=True)) == {}
+    assert blockers(spare({"sending": {**SENDING, "senders": [], "count": 0}})) == {}
+    blocker = blockers(spare())["sending"]
+    assert SENDER in blocker["message"]
+    assert "fleet_restore_drill=true" in blocker["remedy"]
+
+
+def test_unreadable_metadata_is_no_proof_of_silence():
+    unreadable = {"sending": {"problem": "It is damaged"}}
+    assert "could not be read" in blockers(spare(unreadable))["sending"]["message"]
+    with pytest.raises(FleetError, match="No drill is possible"):
+        blockers(spare(unreadable, **DRILL))
+
+
+def test_a_drill_is_announced_in_place_of_the_warning():
+    found = blockers(spare(**DRILL))
+    assert list(found) == ["drill"]
+    assert SENDER in found["drill"]["message"]
+
+
+def test_a_drill_does_not_replace_the_running_original():
+    with pytest.raises(FleetError, match="would replace its running server"):
+        blockers(spare(is_original=True, **DRILL))
+    assert list(blockers(spare({"hold": HELD}, is_original=True, **DRILL))) == ["drill"]
+
+
+@pytest.mark.parametrize(
+    ("product", "keep", "problem"),
+    [
+        ("influxdb", "newer", "about replication peers"),
+        ("couchdb", "restored", "about replication peers"),
+        ("influxdb_enterprise", "", "running cluster"),
+    ],
+)
+def test_a_drill_that_needs_peers_is_refused(product, keep, problem):
+    with pytest.raises(FleetError, match=problem):
+        blockers(spare(product=product, fleet_restore_keep=keep, **DRILL))
+
+
+def test_the_end_of_a_drill_and_the_backup_of_one_are_blockers():
+    assert "ends the drill" in blockers(spare({"hold": HELD}, is_original=True))["sending"]["message"]
+    assert list(blockers(spare({"sending": {**SENDING, "is_marked": True}}))) == ["held-backup"]
+
+
+def test_a_backup_without_a_record_of_replications_may_have_some():
+    assert "does not record" in blockers(spare(product="couchdb"))["sending"]["message"]
+
+
+@pytest.mark.parametrize("hold", [{"problem": "It broke"}, {**HELD, "gaps": [SENDER]}])
+def test_a_drill_fails_without_proof_of_its_hold(hold):
+    with pytest.raises(FleetError, match=r"hold"):
+        outlook.follow_up(spare({"hold": hold}, **DRILL))
