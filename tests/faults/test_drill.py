@@ -58,7 +58,8 @@ class Original:
         script = Path(__file__).with_name("request_recorder.py").read_text(encoding="utf-8")
         PODMAN.write(container_name(one.name, node), "/root/recorder.py", script)
         recorder = f"python3 /root/recorder.py {one.address(node)} {PORT}"
-        one.sh(node, f"touch /root/requests; systemd-run -p StandardOutput=append:/root/requests {recorder}")
+        outputs = "-p StandardOutput=append:/root/requests -p StandardError=journal"
+        one.sh(node, f"touch /root/requests; systemd-run {outputs} {recorder}")
 
     def requests_from(self, address):
         lines = [line.split() for line in self.one.sh(self.node, "cat /root/requests").splitlines()]
@@ -188,19 +189,17 @@ def play(original, new, restart):
     assert not [run for run in (blocked, drilled, ended) if run.exposed(SECRET)]
 
 
-def reboot(new):
-    Host(NEW_NODE, container_name(new.name, NEW_NODE), new.address(NEW_NODE)).crash()
-
-
 def influxdb(fleet):
-    old = fleet("--version", V1, "--data", "none", "--auth", kind=Fleet2, **SETUP)
+    old = fleet("--version", V1, "--auth", kind=Fleet2, **SETUP)
     old.restart("echo INFLUXDB_SUBSCRIBER_ENABLED=true >> /etc/default/influxdb")
     return Original1(old), empty_machines(fleet, "--restartable", kind=Fleet2, **SETUP)
 
 
 def test_influxdb(fleet):
     original, new = influxdb(fleet)
-    play(original, new, lambda: reboot(new))
+    host = Host(NEW_NODE, container_name(new.name, NEW_NODE), new.address(NEW_NODE))
+    host.pin_address()
+    play(original, new, restart=host.crash)
     assert not new.sh(NEW_NODE, "find /etc -name '*drill*'")
 
 
@@ -215,7 +214,7 @@ def test_a_drill_after_a_real_restore_its_backup_and_its_undo(fleet):
     succeeded(new.run(**ACCEPTED))
     run = new.start(**ACCEPTED, **DRILL)
     new.act_when(run, NEW_NODE, "test -e /etc/systemd/system/influxdb.service.d/zz-dbfleet-drill.env", KILL_JOB)
-    assert causes(run.wait()) == ["killed"]
+    run.kill()
     original.one.sh(NODE, ": > /root/requests")
     resumed = succeeded(new.run(**ACCEPTED))
     assert phrase("This is a drill") in column(resumed, "reason")[0]

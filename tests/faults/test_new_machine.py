@@ -120,22 +120,23 @@ def test_couchdb_moves_to_an_empty_debian_13_with_that_systems_package(fleet):
     sign_up(old, "ann")
     state = couch_state(old.couch("db1"))
     back_up(old)
-    new = empty_machines(
-        fleet, "--product", "couchdb", *DEBIAN_13, kind=Cluster, fleet_backup_host="db1", **COUCH_LOGIN
-    )
+    given = {"fleet_package": str(package.file)}
+
+    def replacement(*options):
+        variables = {"fleet_backup_host": "db1", **COUCH_LOGIN}
+        new = empty_machines(fleet, "--product", "couchdb", *DEBIAN_13, *options, kind=Cluster, **variables)
+        carry_backups(old, "db1", new, NEW_NODE)
+        return new
+
+    refused = replacement().run(**ACCEPTED, **given)
+    assert causes(refused) == ["package"]
+    [libraries] = re.findall(r"apt-get install ([\w .+-]*\w)", column(refused, "findings")[0][0]["remedy"])
+    new = replacement("--with", ",".join(libraries.split()))  # a node cannot reach a mirror
     take_ids(old, "db1", new, "couchdb")
-    carry_backups(old, "db1", new, NEW_NODE)
     lab("down", old.name)
 
-    run = new.run(**ACCEPTED)  # with the target of an upgrade in fleet_package
-    assert causes(run) == ["package"]
-    given = {"fleet_package": str(package.file)}
-    run = new.run(**ACCEPTED, **given)
-    if run.code:
-        [command] = re.findall(r"apt-get update && apt-get install [\w .+-]+", column(run, "findings")[0][0]["remedy"])
-        new.sh(NEW_NODE, f"{command} --yes")
-        run = new.run(**ACCEPTED, **given)
-    assert step_with(succeeded(run), "Erlang name")
+    assert causes(new.run(**ACCEPTED)) == ["package"]  # with the target of an upgrade in fleet_package
+    assert step_with(succeeded(new.run(**ACCEPTED, **given)), "Erlang name")
 
     new.sh(NEW_NODE, "systemctl restart couchdb")
     wait_until("it serves its databases", lambda: couch_state(new.couch(NEW_NODE)) == state)
