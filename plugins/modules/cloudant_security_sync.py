@@ -48,12 +48,8 @@ options:
     type: dict
     version_added: 0.7.0
     suboptions:
-      views:
-        description: Whether to wait until the node has built its views in the background.
-        type: bool
-        default: false
       stall_timeout:
-        description: Seconds without progress until a wait for purges or views fails.
+        description: Seconds without progress until the wait for purges fails.
         type: int
         default: 3600
 """
@@ -99,7 +95,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-REBUILT = {"views": {"type": "bool", "default": False}, "stall_timeout": {"type": "int", "default": 3600}}
+REBUILT = {"stall_timeout": {"type": "int", "default": 3600}}
 ARGUMENTS = {
     "wait": {"type": "int", "default": 60},
     "disputed": {"type": "list", "elements": "str", "default": []},
@@ -138,8 +134,6 @@ def execute(params, check_mode):
     result = sync.run(params["wait"], time.time, time.sleep)
     updated = sorted(set(result["updated"] + member.copy_limits(check_mode)))
     if not check_mode:
-        if rebuilt["views"]:
-            member.await_views()
         member.await_purges()
     return dict(result, changed=bool(updated), updated=updated)
 

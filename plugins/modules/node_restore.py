@@ -42,9 +42,10 @@ options:
       - V(absent) abandons a restore that has replaced nothing, and starts a service that it has stopped.
         An undo can be abandoned until its start.
       - V(predicted) only reads, and returns RV(outlook) before a restore. V(reviewed) returns it after one, and logs in once.
-      - With O(rebuild), V(joined) gives the started member its peers' login settings. V(rebuilt) ends the rebuild of one that serves.
+      - With O(rebuild), V(joined) gives the started member its peers' login settings, and V(indexed) waits for its views.
+        V(rebuilt) ends the rebuild of one that serves.
     type: str
-    choices: [inspected, prepared, stopped, replaced, started, absent, predicted, reviewed, joined, rebuilt]
+    choices: [inspected, prepared, stopped, replaced, started, absent, predicted, reviewed, joined, indexed, rebuilt]
     default: inspected
   directory:
     description: The directory of all hosts' backups. Defaults to that of an unfinished restore, or C(full-backup) below O(state_dir).
@@ -309,6 +310,7 @@ STATES = [
     "predicted",
     "reviewed",
     "joined",
+    "indexed",
     "rebuilt",
 ]
 CREDENTIALS = {

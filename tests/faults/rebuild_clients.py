@@ -87,7 +87,7 @@ def purge(couch: Couch) -> None:
 
 
 def add_view(couch: Couch) -> None:
-    """Create a view, and wait until it is built. A rebuild then takes a minute longer."""
+    """Create a view, and wait until it is built."""
     design = {"_id": "_design/app", "views": {"all": {"map": "function (doc) { emit(doc._id); }"}}}
     couch.post(PRIVATE, body=design)
 

@@ -104,6 +104,7 @@ def test_a_wiped_member_is_rebuilt_under_load(fleet: Start) -> None:
     noticed_nothing(load, one.couches())
     assert column(run, "next_steps") == [[]]
     assert "[admins] former" in column(run, "reason")[0]
+    assert phrase("has not built the views") not in column(run, "reason")[0]
     assert not run.exposed(ADMIN[1], clients.secret)
 
     effects = one.effects(LOST)
@@ -165,7 +166,7 @@ def test_a_refused_rebuild_changes_nothing(fleet: Start) -> None:
     assert unfinished in str(one.run(playbook="status", fleet_hosts=LOST).status_nodes)
     recovery = one.run(playbook="recover", fleet_hosts=LOST)
     assert recovery.code != 0 and unfinished in str(recovery.nodes), recovery.text
-    upgrade = one.run(fleet_target_version=VERSION, fleet_package={})
+    upgrade = one.run(fleet_target_version=VERSION)
     assert upgrade.code != 0 and unfinished in str(upgrade.nodes[LOST]), upgrade.text
     assert one.couch(LOST).up()["status"] == MAINTENANCE
     run = one.run(**REBUILD)

@@ -34,7 +34,7 @@ from .outlook.outlook import Outlook
 from .outlook.server_files import BackupFiles
 from .preparation import Preparation
 from .products import PRODUCTS
-from .rebuild import JOINED, REBUILT, Rebuild
+from .rebuild import STATES_AFTER_START, Rebuild
 from .record import PREPARED, REPLACED, STARTED, Record
 from .restore import Restore
 from .serving import is_restored, was_restored_recently
@@ -172,9 +172,8 @@ class Call(object):
         if self._is_done(backup, record, host):
             return _describe(backup, record, host, self._is_drill)
 
-        if self.options["state"] in (JOINED, REBUILT) and not (
-            REBUILD in backup["manifest"] and record.is_unfinished()
-        ):
+        is_rebuilding = REBUILD in backup["manifest"] and record.is_unfinished()
+        if self.options["state"] in STATES_AFTER_START and not is_rebuilding:
             problem = "The state {state} needs a rebuild that has begun".format(**self.options)
             raise FleetError(problem, remedy="set rebuild, and reach the state started first", reason="unfinished")
         if not self._swap_lock.is_free():

@@ -6,6 +6,7 @@
 
 started   it runs empty, in maintenance mode, and closed to clients (_couchdb/config/shared_settings.py)
 joined    it has its peers' administrators and other login settings
+indexed   it has built the views of the documents that it has received
 rebuilt   the controller has seen it catch up, and has released it. Its next start is in service
 
 The maintenance flag is in its files before the service can start. Until the last state, the restore counts as
@@ -21,9 +22,11 @@ import os
 
 from .._couchdb.api.api import api_version, url_path
 from .._couchdb.api.client import connect_locally
+from .._couchdb.backup import view_builds
 from .._couchdb.config import ini, shared_settings
 from .._errors import FleetError, name_list
 from .._host import files
+from .._host.job import monotonic
 from .._host.paths import os_path
 from .._version_rules.couchdb import READS_BOTH
 from . import member_files
@@ -43,9 +46,14 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 JOINED = "joined"
+INDEXED = "indexed"
 REBUILT = "rebuilt"
+STATES_AFTER_START = (JOINED, INDEXED, REBUILT)
 REQUEST_SECONDS = 60
 LOCAL = "_local"
+UNBUILT = (
+    "The member has not built the views of {0}. Query one view of each, or queries with update=false can miss rows"
+)
 
 
 class Rebuild(Restore):
@@ -64,13 +72,15 @@ class Rebuild(Restore):
 
     def reach(self, state):
         # type: (str) -> None
-        if state not in (JOINED, REBUILT):
+        if state not in STATES_AFTER_START:
             super(Rebuild, self).reach(state)
             return
         if not self.record.has(STARTING) or not self.host.current()["running"]:
             raise FleetError("The member is not running", remedy="repeat the rebuild", reason="start")
         if state == JOINED:
             self._take_shared_settings()
+        elif state == INDEXED:
+            self._await_views()
         else:
             self._conclude()
 
@@ -180,6 +190,12 @@ class Rebuild(Restore):
                 problem.format(self.manifest["version"], name_list(admins)), remedy=remedy, reason="config"
             )
 
+    def _await_views(self):
+        # type: () -> None
+        directories = view_builds.index_dirs(map(os_path, self.manifest["data"].values()))
+        builds = view_builds.ViewBuilds(self._client(), self.manifest["server"]["node"], directories, self.meter)
+        self.record.save(unbuilt=builds.wait(monotonic, self.host.node.sleep))
+
     def _conclude(self):
         # type: () -> None
         record = self.record
@@ -191,6 +207,8 @@ class Rebuild(Restore):
                 )
             if record["differing"]:
                 record.note("These settings of the backup differ from the peers': " + name_list(record["differing"]))
+            if record.fields.get("unbuilt"):
+                record.note(UNBUILT.format(name_list(record["unbuilt"])))
             process = [self.host.current()["version"]] + self.host.process()
             record.add(STARTED, downtime=None, process=process, landmarks=landmarks(record))
         self._finish()

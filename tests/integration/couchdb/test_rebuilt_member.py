@@ -6,11 +6,15 @@
 
 import re
 import shutil
-from urllib.parse import quote
+import time
+from urllib.parse import quote, unquote
 
 import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.client import connect_locally
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.backup import view_builds
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import erlang_cookie
 from ansible_collections.dbfleet.upgrade.plugins.modules import (
     cloudant_cluster_info,
@@ -78,15 +82,9 @@ def test_a_peer_says_whether_it_accepts_a_cookie(new):
     assert new.get("/_membership")["all_nodes"] == [new.name]
 
 
-@pytest.mark.extra
-def test_an_empty_member_gets_limits_purges_and_views(three):
-    peer, _second, member = three
-    peer.put("/orders")
-    peer.put("/orders/_revs_limit", 7)
-    peer.put("/orders/_purged_infos_limit", 77)
-    peer.put("/orders/_security", {"members": {"names": ["ann"]}})
-    design = {"_id": "_design/app", "views": {"slow": {"map": SLOW_MAP}}}
-    peer.post("/orders/_bulk_docs", {"docs": [design, *({"_id": f"d{number}"} for number in range(DOCUMENTS))]})
+def start_empty(three):
+    """Replace the last member by an empty one in maintenance mode. Return the members, with that one first."""
+    member = three[-1]
     member.stop()
     shutil.rmtree(member.directory / "data")
     member.configure({"couchdb": {"maintenance_mode": True}})
@@ -96,10 +94,21 @@ def test_an_empty_member_gets_limits_purges_and_views(three):
     couchdb.wait_connected(three)
     members = [member, *three[:2]]
     assert run(cloudant_sync, members, node=member.name, wait=120)["in_sync"]
+    return members
+
+
+@pytest.mark.extra
+def test_an_empty_member_gets_limits_and_purges(three):
+    peer, _second, member = three
+    peer.put("/orders")
+    peer.put("/orders/_revs_limit", 7)
+    peer.put("/orders/_purged_infos_limit", 77)
+    peer.put("/orders/_security", {"members": {"names": ["ann"]}})
+    peer.put("/orders/d1", {})
+    members = start_empty(three)
     own = shard(member, "orders")
 
-    assert run(cloudant_security_sync, members, rebuilt={"views": True})["updated"] == ["orders"]
-    assert member.get(f"{own}/_design/app/_view/slow?update=false&limit=0")["total_rows"] == DOCUMENTS
+    assert run(cloudant_security_sync, members, rebuilt={})["updated"] == ["orders"]
     assert member.get(f"{own}/_revs_limit") == 7
     assert member.get(f"{own}/_security") == {"members": {"names": ["ann"]}}
 
@@ -111,3 +120,38 @@ def test_an_empty_member_gets_limits_purges_and_views(three):
     member.put(FLAG, "nolb")
     assert run(cloudant_security_sync, members, rebuilt={})["updated"] == ["orders"]
     assert member.get("/orders/_purged_infos_limit") == 77
+
+
+def test_the_views_that_the_indexer_has_missed_are_built(three, monkeypatch):
+    monkeypatch.setattr(view_builds, "WAKE_INTERVAL", 2)
+    peer, second, member = three
+    peer.put("/orders")
+    designs = [
+        {"_id": "_design/app", "views": {"all": {"map": SLOW_MAP}}},
+        {"_id": "_design/manual", "views": {"all": {"map": "function (doc) { emit(1); }"}}, "autoupdate": False},
+        {"_id": "_design/unused", "views": {"all": {"map": "function (doc) { emit(2); }"}}, "autoupdate": False},
+    ]
+    peer.post("/orders/_bulk_docs", {"docs": [*designs, *({"_id": f"d{number}"} for number in range(DOCUMENTS))]})
+    own = shard(peer, "orders")
+    for node in (peer, second):
+        wait_until("it has the documents", lambda node=node: node.get(own)["doc_count"] == len(designs) + DOCUMENTS)
+        node.get(f"{own}/_design/app/_view/all?limit=0")
+        node.get(f"{own}/_design/manual/_view/all?limit=0")
+    name = unquote(own.rpartition("/")[2])
+    member.configure({"ken.ignore": {name: True}})
+    start_empty(three)
+    member.delete(f"/_node/_local/_config/ken.ignore/{quote(name, safe='')}")
+    changes = member.get(f"{own}/_changes")["results"]
+
+    def indexed():
+        return member.get(f"{own}/_design/app/_view/all?update=false&limit=0")["total_rows"]
+
+    assert indexed() == 0
+    login = {"username": member.user, "password": member.password}
+    address = {"host": couchdb.HOST, "port": member.port, "ssl": False, "validate_certs": True, "ca_path": None}
+    client = connect_locally({**address, **login, "timeout": 60})
+    directories = view_builds.index_dirs([str(member.directory / "data")])
+    builds = view_builds.ViewBuilds(client, member.name, directories, Meter())
+    assert builds.wait(time.monotonic, time.sleep) == ["orders/_design/manual"]
+    assert indexed() == DOCUMENTS
+    assert member.get(f"{own}/_changes")["results"] == changes

@@ -2,10 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads the last header of a .couch file, at which CouchDB would open it.
+"""Reads the last header of a .couch or .view file, at which CouchDB would open it.
 
 The file has blocks of 4096 bytes. One whose first byte is 1 begins with a header: its length, a checksum and an Erlang
-term (couch_file.erl). The term is the record db_header (couch_bt_engine_header.erl). The checksum is not verified.
+term (couch_file.erl). The term is the record db_header (couch_bt_engine_header.erl), or an index's signature and its
+record mrheader (couch_mrview.hrl). The checksum is not verified.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -18,7 +19,7 @@ import os
 import struct
 
 try:
-    from typing import Any, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -46,7 +47,19 @@ Header = collections.namedtuple("Header", ["uuid", "updates", "documents"])
 
 def read(path):
     # type: (str) -> Optional[Header]
-    """Return the header, or None if the file has none."""
+    """Return the header of a database file, or None if it has none."""
+    found = _last_header(path, _header)  # type: Optional[Header]
+    return found
+
+
+def indexed_sequence(path):
+    # type: (str) -> int
+    """Return the sequence of its shard up to which an index file is built."""
+    return _last_header(path, _indexed_sequence) or 0
+
+
+def _last_header(path, parse):
+    # type: (str, Callable[[Any], Any]) -> Any
     size = os.path.getsize(path)
     with io.open(path, "rb") as stream:
         for block in range(size // BLOCK_BYTES, -1, -1):
@@ -58,7 +71,7 @@ def read(path):
                 if stream.tell() + length > size:
                     continue
                 stream.seek(block * BLOCK_BYTES + TERM_START)
-                return _header(io.BytesIO(stream.read(BLOCK_BYTES - TERM_START)))
+                return parse(io.BytesIO(stream.read(BLOCK_BYTES - TERM_START)))
             except (ValueError, TypeError, LookupError, struct.error):  # it was being written
                 continue
     return None
@@ -66,9 +79,7 @@ def read(path):
 
 def _header(stream):
     # type: (Any) -> Header
-    if _number(stream, ">B") != SMALL_TUPLE:
-        raise ValueError("no record")
-    length = _number(stream, ">B")
+    length = _enter_tuple(stream)
     fields = [_term(stream) for _position in range(min(length, UUID + 1))]
     if fields[0] != b"db_header":
         raise ValueError("another record")
@@ -78,6 +89,24 @@ def _header(stream):
         documents = reduction[0] + reduction[1]
     uuid = fields[UUID] if length > UUID else b""
     return Header(uuid, fields[UPDATE_SEQ], documents)
+
+
+def _indexed_sequence(stream):
+    # type: (Any) -> int
+    _enter_tuple(stream)
+    _term(stream)  # the signature
+    _enter_tuple(stream)
+    if _term(stream) != b"mrheader":
+        raise ValueError("another record")
+    return int(_term(stream))
+
+
+def _enter_tuple(stream):
+    # type: (Any) -> int
+    """Return the length of the tuple that follows."""
+    if _number(stream, ">B") != SMALL_TUPLE:
+        raise ValueError("no tuple")
+    return _number(stream, ">B")
 
 
 def _number(stream, layout):

@@ -2,22 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Give a member that has started empty what the sync checkpoints do not cover, apart from _security.
+"""Give a member that has started empty what the sync checkpoints do not cover, apart from _security and its views.
 
 - _revs_limit and _purged_infos_limit are not replicated. The latter has no request for one shard, so it is set for the
   whole database again, which CouchDB allows only outside maintenance mode.
 - A purge is replicated with checkpoints of its own. Until it arrives, the member has the document.
-- CouchDB builds the views in the background. A query with update=false would get the rows that they have so far.
-
-In maintenance mode, an index can be neither queried nor built on request, unless its shard has the design document. So only
-the member's tasks show the builds. An index with autoupdate=false is not built, and search indexes are not awaited.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import collections
 import functools
 
 from ..._errors import FleetError, name_list
@@ -32,14 +27,6 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 INTERVAL = 0.2
-INDEX_INTERVAL = 1
-INDEXER_DELAY = 62
-"""The background indexer ignores a shard for 60 seconds if that has changed during a build (ken_server.erl)."""
-LARGE_BUILD = 1000
-"""Changes from which a build may keep others waiting, as in [ken] max_incremental_updates."""
-
-Build = collections.namedtuple("Build", ["index_name", "id", "done", "total"])
-"""A running update of one shard's views. done and total count changes."""
 
 
 class RebuiltMember(object):
@@ -162,49 +149,3 @@ class RebuiltMember(object):
             return lag
 
         return self._peer.unless_deleted(database, read) or 0
-
-    # Views
-
-    def await_views(self):
-        # type: () -> None
-        """Wait until the member has indexed what it had received before this call.
-
-        For each index, that takes the build that is running, and the next one. Later ones follow the clients' writes.
-        """
-        if not any(self._peer.unless_deleted(database, self._has_views) for database in self._peer.all_dbs()):
-            return
-        earlier = {build.id for build in self._builds()}
-        next_builds = {}  # type: Dict[str, str]
-        progress = None  # type: Optional[List[Build]]
-        quiet_since = progressed_at = self._clock()
-        while True:
-            awaited = []
-            for build in self._builds():
-                if build.id in earlier or next_builds.setdefault(build.index_name, build.id) == build.id:
-                    awaited.append(build)
-            now = self._clock()
-            if any(build.id in earlier or build.total >= LARGE_BUILD for build in awaited):
-                quiet_since = now
-            if not awaited and now - quiet_since > INDEXER_DELAY:
-                return
-            if awaited != progress:
-                progress = awaited
-                progressed_at = now
-            if awaited and now - progressed_at > self._patience:
-                problem = "The member's views make no progress: " + name_list([build.index_name for build in awaited])
-                raise FleetError(problem, remedy="see its log, and run again", reason="behind")
-            self._sleep(INDEX_INTERVAL)
-
-    def _has_views(self, database):
-        # type: (str) -> bool
-        return any(design.get("views") for design in self._peer.designs(database).values())
-
-    def _builds(self):
-        # type: () -> List[Build]
-        builds = []
-        for task in self._peer.request("GET", "/_active_tasks"):
-            if task["node"] == self._node and task["type"] == "indexer":
-                index_name = u"{design_document} in {database}".format(**task)
-                build_id = u"{pid} {started_on}".format(**task)
-                builds.append(Build(index_name, build_id, task["changes_done"], task["total_changes"]))
-        return sorted(builds)

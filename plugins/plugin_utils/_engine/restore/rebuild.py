@@ -17,7 +17,6 @@ from contextlib import suppress
 
 from ....module_utils._errors import FleetError, error_in, name_list
 from ....module_utils._text import plural
-from ..._ansible import console
 from ..._node.gates import fail_on, poll
 from ..._records import Facts
 from ..steps.locks import lost_lock
@@ -101,14 +100,12 @@ def fill(node: Restore) -> None:
     """Wait for the documents, the purges and the views, and copy _security and _revs_limit."""
     cluster = RebuiltCluster(node)
     cluster.sync()
-    console.show(
-        f"{node.host.name}  rebuild: copying _security and _revs_limit, and waiting for the views, if any, for at least a minute"
-    )
-    _repair(cluster, with_views=True)
+    _repair(cluster)
+    node.reach("indexed")
 
 
-def _repair(cluster: RebuiltCluster, with_views: bool = False) -> None:
-    if differences := cluster.repair(with_views)["differences"]:
+def _repair(cluster: RebuiltCluster) -> None:
+    if differences := cluster.repair()["differences"]:
         databases = name_list([difference["database"] for difference in differences])
         raise FleetError(
             f"The replicas disagree on the _security of {databases}",

@@ -108,8 +108,8 @@ class RebuiltCluster:
             options = {"node": self.name, "interval": INTERVAL, "stall_timeout": stall_timeout or self._sync_limit}
             self._client.call("cloudant_sync", nodes=self._members, **options, **self._options)
 
-    def repair(self, with_views: bool = False) -> Result:
+    def repair(self) -> Result:
         """Give the member what the sync does not cover."""
-        rebuilt = {"views": with_views, "stall_timeout": self._sync_limit}
+        rebuilt = {"stall_timeout": self._sync_limit}
         options = {"nodes": self._members, "wait": self.wait, "rebuilt": rebuilt}
         return self._client.call("cloudant_security_sync", **options, **self._options)

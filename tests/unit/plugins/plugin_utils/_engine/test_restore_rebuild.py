@@ -110,7 +110,7 @@ def test_it_is_released_only_after_the_sync_and_the_repair(member):
     assert member.run() == "done"
     caught_up = ["joined", "sync", "repair"]
     released = ["nolb", "sync", "repair", "disabled", "rebuilt"]
-    assert member.events == ["prepared", "started", "enabled", *caught_up, *caught_up, *released]
+    assert member.events == ["prepared", "started", "enabled", *caught_up, "indexed", *caught_up, *released]
 
 
 def test_the_blocker_is_that_of_a_rebuild(member):

@@ -1,0 +1,89 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The limits of the wait for a rebuilt member's views. integration/couchdb/test_rebuilt_member.py has a real indexer."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import struct
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.backup import view_builds
+
+SHARD = "shards/00000000-ffffffff/orders.1"
+GOAL = 10
+
+
+class Member:
+    """Its indexer handles one change in so many seconds, or none."""
+
+    def __init__(self, tmpdir, seconds_per_change=None):
+        self.index = tmpdir.ensure("views", "." + SHARD + "_design", "mrview", "abc.view")
+        self.directories = view_builds.index_dirs([str(tmpdir)])
+        self.seconds_per_change = seconds_per_change
+        self.design_documents = {"_design/app": {"views": {"all": {}}}}
+        self.now = 0
+        self.woken_at = []
+
+    def wait(self):
+        return view_builds.ViewBuilds(self, "member", self.directories, Meter()).wait(lambda: self.now, self.sleep)
+
+    def sleep(self, seconds):
+        self.now += seconds
+        if self.seconds_per_change:
+            sequence = struct.pack(">B", self.now // self.seconds_per_change)
+            term = b"\x83h\x02m\0\0\0\x01s" + b"h\x06w\x08mrheadera" + sequence
+            self.index.write_binary(b"\1" + struct.pack(">I", 16 + len(term)) + b"\0" * 16 + term)
+
+    # The client
+
+    def shard_maps(self):
+        return {"orders": {"00000000-ffffffff": (SHARD, ["member", "peer"])}}
+
+    def unless_deleted(self, database, read):
+        return read(database)
+
+    def designs(self, _database):
+        return self.design_documents
+
+    def shard_last_seq(self, _node, _shard):
+        return GOAL
+
+    def node_local(self, _method, _node, _segments, body):
+        assert list(body.values()) == [[]]
+        self.woken_at.append(self.now)
+
+    def request(self, _method, _path):
+        return {"view_index": {"signature": "abc", "update_seq": GOAL}}
+
+
+def test_a_slow_build_is_awaited_while_it_makes_progress(tmpdir):
+    member = Member(tmpdir, seconds_per_change=60)
+    assert member.wait() == []
+    assert member.now == 60 * GOAL
+    assert member.woken_at == []
+
+
+def test_a_build_without_progress_is_woken_and_then_named(tmpdir):
+    member = Member(tmpdir)
+    assert member.wait() == ["orders/_design/app"]
+    assert member.now == view_builds.PATIENCE
+    assert len(member.woken_at) == 2
+
+
+def test_a_design_document_that_is_deleted_meanwhile_is_not_named(tmpdir):
+    member = Member(tmpdir)
+
+    def delete(_seconds):
+        member.design_documents = {}
+        member.now += view_builds.PATIENCE
+
+    member.sleep = delete
+    assert member.wait() == []
+
+
+def test_the_index_directory_may_be_the_parent_of_the_data(tmpdir):
+    assert view_builds.index_dirs([str(tmpdir.join(".shards"))]) == [str(tmpdir)]
