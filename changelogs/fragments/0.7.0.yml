@@ -13,6 +13,13 @@ minor_changes:
   - restore - works on a machine with other names, other user ids and a newer system. ``fleet_backup_host`` names the host whose backup is
     restored, and ``fleet_package`` can take the place of a package that does not install there. The blocker lists the settings that name
     the old machine. A machine that runs another server is refused.
+  - restore - on another machine, the blocker names the subscriptions, replications, scrapers and tasks that would contact others.
+    ``fleet_restore_drill=true`` starts the copy with them held.
+  - restore - a member of a CouchDB 3 cluster that is selected alone is rebuilt from its peers, which keep serving.
+    ``cloudant_cluster_info`` has the option ``lost`` for that, and ``cloudant_security_sync`` has ``rebuilt``.
+  - status - with ``fleet_backup_dir``, shows each server's newest whole backup and its age, also in ``status.json``. ``-v`` lists the others.
+  - The manual has a walkthrough of backup and restore, and recipes to get one database back, to delete old backups, to move to new hardware,
+    and to restore a CouchDB cluster at new addresses.
   - influxdb_data_check - the option ``files_only`` checks a server that is down or refuses the login.
   - A full backup includes the small files that the server's settings name, such as CA certificates and collectd's ``typesdb``,
     and the directories of its logs. Its result and manifest name any such file that it lacks.

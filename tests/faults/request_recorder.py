@@ -15,9 +15,12 @@ class Handler(BaseHTTPRequestHandler):
         sys.stdout.flush()
         if self.path.startswith("/slow"):  # so that a backup catches the run of a task
             time.sleep(600)
-        self.send_error(503)  # so that a replication keeps its queue
+        if self.path.endswith("/_session"):  # so that CouchDB goes on with basic authentication
+            self.send_error(404)
+        else:
+            self.send_error(503)  # so that a replication keeps its queue
 
-    do_GET = do_HEAD = do_POST = do_PUT = respond  # noqa: N815 (the names of the standard library)
+    do_GET = do_HEAD = do_POST = do_PUT = respond
 
 
 if __name__ == "__main__":

@@ -80,7 +80,7 @@ def test_influxdb_moves_to_an_empty_debian_13(fleet, version):
     for unknown in ({}, {"fleet_backup_host": "influx2"}):
         run = new.run(**ACCEPTED, **unknown)
         assert causes(run) == ["directory"]
-        assert phrase(f"It has backups of {NODE}") in column(run, "reason")[0]
+        assert phrase("It has backups of") + f" {NODE}" in column(run, "reason")[0]
     assert NODE in blockers(new.run(**{**RESTORE, "fleet_accept": []}, fleet_backup_host=NODE))["machine"]
     succeeded(new.run("--check", **ACCEPTED, fleet_backup_host=NODE))
     assert new.effects(NEW_NODE) == effects
@@ -94,7 +94,7 @@ def test_influxdb_moves_to_an_empty_debian_13(fleet, version):
 
     set_host_variables(new, NEW_NODE, fleet_backup_host=NODE)
     own = back_up(new)
-    assert "-e fleet_backup_host=\n" in new.latest.console
+    assert "-e fleet_backup_host=\n" in new.latest.console  # the command that restores this backup
     assert own in blockers(new.run(**{**RESTORE, "fleet_accept": []}, fleet_backup_host=NODE))["own-backup"]
 
 
@@ -129,7 +129,7 @@ def test_couchdb_moves_to_an_empty_debian_13_with_that_systems_package(fleet):
         return new
 
     refused = replacement().run(**ACCEPTED, **given)
-    assert causes(refused) == ["package"]
+    assert causes(refused) == ["package-needs"]
     [libraries] = re.findall(r"apt-get install ([\w .+-]*\w)", column(refused, "findings")[0][0]["remedy"])
     new = replacement("--with", ",".join(libraries.split()))  # a node cannot reach a mirror
     take_ids(old, "db1", new, "couchdb")
@@ -159,7 +159,7 @@ def test_a_given_package_takes_the_place_of_one_that_does_not_install(fleet):
     effects = new.effects(NEW_NODE)
     run = new.run(**ACCEPTED)
     assert causes(run) == ["package"]
-    assert phrase("because it is influxdb 1.4.3") in column(run, "reason")[0]
+    assert phrase("cannot take its place, because it is") + " influxdb 1.4.3" in column(run, "reason")[0]
     succeeded(new.run("--check", **ACCEPTED, **given))
     assert new.effects(NEW_NODE) == effects
 

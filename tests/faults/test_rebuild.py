@@ -212,17 +212,17 @@ def test_a_member_is_rebuilt_on_another_machine(fleet: Start) -> None:
     hosts["new1"] = {**hosts[LOST], **new.hosts["new1"], "fleet_backup_host": LOST}
     hosts["new1"]["fleet_cluster"] = hosts[LOST]["fleet_cluster"]
     one.inventory.write_text(yaml.safe_dump(inventory), encoding="utf-8")
-    accepted = {**ACCEPTED, "fleet_hosts": "new1"}
+    on_new = {**ACCEPTED, "fleet_hosts": "new1"}
 
     effects = new.effects("new1")
-    refused = one.run(**accepted)
+    refused = one.run(**on_new)
     assert causes(refused) == ["member-unknown"]
     assert new.effects("new1") == effects
 
     [line] = re.findall(r'"([^"]+)"', column(refused, "reason")[0])
     for machines, node in ((one, "db1"), (one, "db2"), (new, "new1")):
         machines.sh(node, f"kept=$(grep -v ' {LOST}' /etc/hosts); printf '%s\\n' \"$kept\" '{line}' > /etc/hosts")
-    run = one.run(**accepted)
+    run = one.run(**on_new)
     assert run.code == 0, run.text
     require_equal_shards(one.couch("db1"), new.couch("new1"))
     require_logins(new.couch("new1"), cookie)

@@ -21,6 +21,7 @@ ROOT = Path(__file__).resolve().parents[2]
 FAULTS = ROOT / "tests" / "faults"
 
 CONSOLE_IS_THE_SUBJECT = {
+    "test_new_machine.py::test_influxdb_moves_to_an_empty_debian_13",
     "test_restored_peers.py::Sites",
     "test_interruptions.py::require_headline",
     "runs.py",

@@ -162,6 +162,9 @@ class Restore(object):
         paths = []  # type: List[str]
         for destination in self.record["destinations"]:
             paths += with_further(destination)
+        configuration = self.record.base + self.record["suffix"]
+        if configuration in paths and not any(names for _top, _directories, names in os.walk(configuration)):
+            paths.remove(configuration)  # the machine had none
         return [path_text(path) for path in paths]
 
     # Forward

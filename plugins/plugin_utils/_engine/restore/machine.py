@@ -48,7 +48,9 @@ def expected(node: Restore) -> Iterator[Finding]:
     subjects = [node.found["name"]]
     if _has_other_names(node):
         manifest = node.found["manifest"]
-        message = f"The backup is of another machine: {manifest['host']}, with the host name {manifest['hostname']}"
+        message = f"The backup is of another machine: {manifest['host']}"
+        if manifest["hostname"] != manifest["host"]:
+            message += f", with the host name {manifest['hostname']}"
         remedy = "if that machine may come back, keep its server from starting, unless this is a drill"
         yield finding("restore-replaces", "blocker", message, remedy, subjects=subjects, kind="machine")
     if own_backup := node.found.get("own_backup"):

@@ -146,7 +146,7 @@ def _losses(node: Restore) -> list[Finding]:
     cluster = node.found_by_member
     about_backup = choice.blockers(node.host.name, cluster, is_named=bool(node.full_backup_name))
     return [
-        wording.loss(node.host.name, cluster, node.is_online),
+        wording.loss(node.host.name, cluster, node.is_online, node.wants_drill),
         *about_backup,
         *machine.expected(node),
         *undo.obstacles(node),

@@ -15,12 +15,13 @@ from .choice import Cluster
 REPLACES = "restore-replaces"
 
 
-def loss(member: str, cluster: Cluster, is_online: bool) -> Finding:
+def loss(member: str, cluster: Cluster, is_online: bool, is_drill: bool) -> Finding:
     """Return the blocker. Members that are alike get the same text, which the verdict prints once."""
     found = cluster[member]
     began = min(one["manifest"]["began"] for one in cluster.values())
     product = LABELS[product_of(found["manifest"]["server"]["role"])]
-    sentences = [f"Restoring {found['name']} loses the writes and other changes of {product} since {timestamp(began)}"]
+    subject = f"A copy from {found['name']} lacks" if is_drill else f"Restoring {found['name']} loses"
+    sentences = [f"{subject} the writes and other changes of {product} since {timestamp(began)}"]
     if is_online:
         sentences.append("influxd-ctl replaces the metadata and _internal, and does not restore subscriptions")
     else:
