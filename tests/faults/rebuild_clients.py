@@ -74,7 +74,13 @@ def change_logins(members: Sequence[Couch], between: Callable[[], object]) -> st
     for couch in members:
         couch.delete(*config, "admins", FORMER[0])
         couch.put(*config, "admins", LATER[0], body=password_hash(LATER[1], "salt"))
+        couch.put(*config, "chttpd_auth", "timeout", body="1")  # 3.4 and later honor a former secret for so long
+    for couch in members:
         couch.put(*config, "chttpd_auth", "secret", body=NEW_SECRET)
+    time.sleep(1)
+    for couch in members:
+        couch.put(*config, "chttpd_auth", "timeout", body="7200")
+    wait_until("the cookie is invalid", lambda: all(send(one, cookie, f"/{PRIVATE}")[0] != 200 for one in members))
     return cookie
 
 

@@ -166,7 +166,7 @@ def test_a_refused_rebuild_changes_nothing(fleet: Start) -> None:
     assert unfinished in str(one.run(playbook="status", fleet_hosts=LOST).status_nodes)
     recovery = one.run(playbook="recover", fleet_hosts=LOST)
     assert recovery.code != 0 and unfinished in str(recovery.nodes), recovery.text
-    upgrade = one.run(fleet_target_version=VERSION)
+    upgrade = one.run(fleet_target_version=VERSION, fleet_package=package(VERSION))
     assert upgrade.code != 0 and unfinished in str(upgrade.nodes[LOST]), upgrade.text
     assert one.couch(LOST).up()["status"] == MAINTENANCE
     run = one.run(**REBUILD)

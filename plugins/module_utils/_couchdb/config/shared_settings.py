@@ -109,9 +109,9 @@ def _hashed(password):
 def of_peers(peers, version):
     # type: (List[Settings], Tuple[int, ...]) -> Settings
     """Return the shared settings for a member: what most peers have, or else the first."""
-    names = {name for settings in peers for name in settings if is_shared(name)}
+    names = {name for settings in peers for name in settings}
     chosen = {}
-    for name in names:
+    for name in filter(is_shared, names):
         values = [settings.get(name) for settings in peers]
         value = max(values, key=values.count)
         if value and name[0] == ADMINS and not READS_BOTH.applies_to(version):

@@ -60,8 +60,10 @@ def _without(name, node):
     """Return a peer's state as if the cluster lacked the member."""
     if not node["reached"]:
         return node
-    others = {key: [member for member in node[key] if member != name] for key in ("all_nodes", "cluster_nodes")}
-    return dict(node, **others)
+    reduced = dict(node)
+    for key in ("all_nodes", "cluster_nodes"):
+        reduced[key] = [member for member in node[key] if member != name]
+    return reduced
 
 
 def _has_new_hashes(client):
@@ -83,12 +85,14 @@ def _survey_shards(clients, name, sleep):
         sleep(SECOND_READING)
         maps = first.shard_maps()
         faults = _faults(clients, name, {database: maps[database] for database in faults if database in maps})
-    own = [shard for ranges in maps.values() for shard, nodes in ranges.values() if name in nodes]
-    return {
-        "shards": len(own),
-        "sole": [shard for database in sorted(faults) for shard in faults[database]["sole"]],
-        "disputed": [database for database in sorted(faults) if faults[database]["is_disputed"]],
-    }
+    survey = {"shards": 0, "sole": [], "disputed": []}  # type: Json
+    for ranges in maps.values():
+        survey["shards"] += sum(name in nodes for _shard, nodes in ranges.values())
+    for database, fault in sorted(faults.items()):
+        survey["sole"] += fault["sole"]
+        if fault["is_disputed"]:
+            survey["disputed"].append(database)
+    return survey
 
 
 def _faults(clients, name, maps):

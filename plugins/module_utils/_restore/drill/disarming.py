@@ -104,7 +104,8 @@ def _require_accepted(sender, response):
 
 def _require_disarmed(due, found):
     # type: (List[senders.Sender], List[senders.Sender]) -> None
-    missing = {sender.name for sender in due} - {sender.name for sender in found if sender.is_disarmed}
+    disarmed = {sender.name for sender in found if sender.is_disarmed}
+    missing = {sender.name for sender in due} - disarmed
     if missing:
         raise FleetError("The temporary server has not stored the change of the " + name_list(sorted(missing)))
 
