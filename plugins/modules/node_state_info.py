@@ -55,6 +55,11 @@ lock_target:
   description: The target version of the run that holds the node's lock; empty if there is none.
   returned: success
   type: str
+is_drill:
+  description: Whether the server's last restore was a drill.
+  returned: success
+  type: bool
+  version_added: 0.7.0
 staged:
   description: The C(name) and C(version) of each staged package.
   returned: success

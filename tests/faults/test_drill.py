@@ -134,7 +134,7 @@ class Original2(Original1):
 
 
 class OriginalCouch(Original):
-    paths = ("/pushed", "/filtered/_design/only", "/own")
+    paths = ("/pushed", "/filtered", "/own")
     named = ('replication "_replicator/push"', 'replication "_replicator/pull"', "1 replication within one server")
     quiet_seconds = 20
 
@@ -182,10 +182,14 @@ def play(original, new, restart):
     restart()
     original.require_silence(address)
 
-    assert "fleet_restore_drill=false" in step_with(drilled, phrase("real server"))
+    assert [entry["is_drill"] for entry in new.run(playbook="status").status_nodes] == [True]
+    ending = step_with(drilled, phrase("real server"))
+    assert "fleet_restore_drill=false" in ending
+    assert "fleet_backup_name" not in ending  # the original may have newer backups by then
     ended = succeeded(new.run(**ACCEPTED))
     assert phrase("ends the drill") in blockers(ended)["sending"]
     original.await_all(address)
+    assert [entry["is_drill"] for entry in new.run(playbook="status").status_nodes] == [False]
     assert not [run for run in (blocked, drilled, ended) if run.exposed(SECRET)]
 
 

@@ -11,7 +11,7 @@ __metaclass__ = type
 import os
 
 from .. import _product_names
-from .._host import lock, outstanding
+from .._host import lock, outstanding, run_state
 from .._host.command import run_command
 from .._host.paths import os_path
 from .._host.store import read_json
@@ -41,6 +41,7 @@ def summarize(state_dir, accept, product=""):
         "unfinished": unfinished,
         "lock_target": current_lock.get("target") or "",
         "left_out": outstanding.left_out(state_dir, product),
+        "is_drill": run_state.is_drill(state_dir, product),
         "staged": staged,
         "space": space,
         "footprint": footprint.find(state_dir, run_command),

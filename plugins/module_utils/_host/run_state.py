@@ -115,6 +115,13 @@ def undoable_restores(state_dir, product):
     return offers
 
 
+def is_drill(state_dir, product):
+    # type: (str, str) -> bool
+    """Return whether the latest restore has started a drill copy."""
+    record = latest.restore(state_dir, product).read()
+    return bool(record.get("is_drill")) and "started" in record.get("done", ())
+
+
 def container(state_dir, product):
     # type: (str, str) -> Optional[str]
     """Return the name of the product's container that the directory belongs to."""

@@ -148,6 +148,7 @@ class StateInfo(ModuleResult, total=False):
     unfinished: list[str]
     left_out: list[str]
     lock_target: str
+    is_drill: bool
     staged: list[StagedName]
     footprint: list[Leftover]
     space: StateSpace | None

@@ -72,6 +72,7 @@ class Status(TypedDict):
     owners: list[str]
     unchecked_update: str
     buckets: list[str]
+    is_drill: bool
 
 
 class _Rollback(NamedTuple):
@@ -146,6 +147,7 @@ def node_status(facts: Facts, state: StateInfo, failure: Facts) -> Status:
         owners=owner_names(node),
         unchecked_update=_unchecked_version(node),
         buckets=_buckets(node, node_state),
+        is_drill=state.get("is_drill", False),
     )
 
 

@@ -65,6 +65,10 @@ def _notes(node: Status) -> list[str]:
         notes.append(node["health_detail"])
     if node.get("container_health") in (HEALTHY, STARTING):  # an unhealthy one has a finding
         notes.append(f"The engine reports the container as {node['container_health']}")
+    if node.get("is_drill"):
+        notes.append(
+            "Its last restore was a drill, which holds subscriptions, replications and tasks. See docs/drill.md"
+        )
     notes += node["unfinished"]
     notes += [f"{finding['id']}: {finding['message']}. What to do: {finding['remedy']}" for finding in drift]
     notes += node.get("not_checked", ())

@@ -101,12 +101,19 @@ def default_backup(cluster: Cluster) -> str:
         raise FleetError(problem, remedy="choose one with -e fleet_backup_name=NAME", reason="unfinished")
     if begun:
         return str(begun.pop())
-    finished = [name for name in cluster[min(cluster)]["backups"] if not _members_without(name, cluster)]
-    whole = [name for name in finished if not _damage_by_member(name, cluster)]
-    if finished:
-        return str((whole or finished)[-1])
+    if candidates := _whole(cluster) or _finished(cluster):
+        return candidates[-1]
     problem = f"No backup is finished on all of {names(sorted(cluster))}"
     raise FleetError(problem, remedy="check fleet_backup_dir on each of them", reason="unfinished")
+
+
+def _finished(cluster: Cluster) -> list[str]:
+    """Return the backups that every member has, oldest first."""
+    return [name for name in cluster[min(cluster)]["backups"] if not _members_without(name, cluster)]
+
+
+def _whole(cluster: Cluster) -> list[str]:
+    return [name for name in _finished(cluster) if not _damage_by_member(name, cluster)]
 
 
 def _has_unfinished_restore(found: Facts) -> bool:
@@ -150,6 +157,10 @@ def blockers(member: str, cluster: Cluster, is_named: bool) -> list[Finding]:
     if not is_named and (newer := passed_over(chosen, cluster, with_cause=True)):
         message = f"{chosen} is not the newest backup. Passed over: {names(newer, PASSED_OVER_SHOWN)}"
         remedy = "to restore another backup, pass -e fleet_backup_name=NAME. A damaged one also needs data-damaged in fleet_accept"
+        findings.append(finding("restore-replaces", "blocker", message, remedy, subjects=[chosen]))
+    if is_named and (newer := [name for name in _whole(cluster) if name > chosen]):
+        message = f"{chosen} is not the newest whole backup. That is {newer[-1]}"
+        remedy = "to restore that one, leave out fleet_backup_name"
         findings.append(finding("restore-replaces", "blocker", message, remedy, subjects=[chosen]))
     if causes := found.get("damaged", {}).get(chosen):
         message = f"The backup {chosen} is not whole: {'. '.join(causes)}"

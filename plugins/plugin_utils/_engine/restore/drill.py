@@ -184,14 +184,16 @@ def _ending(node: Restore) -> str:
     choice = {
         "fleet_hosts": node.host.name,
         "fleet_product": node.backup_product,
-        "fleet_backup_name": node.found["name"],
         "fleet_restore_drill": "false",
     }
     if node.source != node.host.name:
         choice["fleet_backup_host"] = node.source
     if node.keep:
         choice["fleet_restore_keep"] = node.keep
-    purpose = "To turn the copy into the real server, stop the original, and restore again without the drill"
+    purpose = "To turn the copy into the real server, take a last backup of the original if you can, and stop it."
+    purpose += " Then restore its newest backup without the drill"
+    if node.given_package:
+        purpose += ", and with the same fleet_package"
     return PlaybookCommand(given_options(), node.variables).restore_step(purpose, choice)
 
 

@@ -36,21 +36,50 @@ def require_fit(node: Restore) -> None:
         raise _refusal(node, misfits, resolved)
 
 
-def require_own_fit(node: Restore) -> None:
-    """Require that the Erlang name of a member which is rebuilt leads to its machine. Its peers have not moved."""
+def require_own_fit(node: Restore, peers: Sequence[Facts]) -> None:
+    """Require that a rebuilt member's Erlang name leads to its machine, and that it finds its peers, which have not moved.
+
+    peers: the Erlang name and the host of each.
+    """
     if _is_unmoved(node.found.get("machine")):
         return
+    problems = []
+    remedies = []
     host = _host_part(node.found)
     addresses = look_up(node, [host])[host]
-    if _fits(node, node.host.name, addresses):
-        return
-    destination = f"leads to {names(addresses)}" if addresses else "does not resolve"
-    problem = f"The member's Erlang name {node.server['node']} {destination}, but it is rebuilt on {node.host.name}"
-    line = f"{_peer_address(node, node.host.name)} {host}"
-    remedy = f'point that name at this machine in DNS, or in /etc/hosts of this machine and of each peer: "{line}"'
+    if not _fits(node, node.host.name, addresses):
+        destination = f"leads to {names(addresses)}" if addresses else "does not resolve"
+        name = node.server["node"]
+        problems.append(f"The member's Erlang name {name} {destination}, but it is rebuilt on {node.host.name}")
+        remedies.append(_remedy_for_own(node, host))
+    if lines := _lines_for_unknown(node, peers):
+        problems.append(f"The Erlang names of its peers do not resolve on {node.host.name}")
+        remedies.append(f"add the peers to this machine's DNS, or to its /etc/hosts: {', '.join(lines)}")
+    if problems:
+        raise FleetError(". ".join(problems), remedy="; and ".join(remedies), reason="member-unknown")
+
+
+def _remedy_for_own(node: Restore, host: str) -> str:
     if _is_address(host):
-        remedy = f"give this machine the address {host}; or add it as a new member, as CouchDB's manual describes"
-    raise FleetError(problem, remedy=remedy, reason="member-unknown")
+        return f"give this machine the address {host}, or add it as a new member, as CouchDB's manual describes"
+    line = f"{_peer_address(node, node.host.name)} {host}"
+    return (
+        "point that name at this machine in DNS, or in /etc/hosts of this machine and of each peer,"
+        f' in place of any old line: "{line}"'
+    )
+
+
+def _lines_for_unknown(node: Restore, peers: Sequence[Facts]) -> list[str]:
+    """Return a line of /etc/hosts for each peer whose Erlang name this machine cannot resolve."""
+    if node.server.get("container"):  # its network may have names that the host lacks
+        return []
+    lines = []
+    for peer in peers:
+        host = peer["name"].partition("@")[2]
+        if not look_up(node, [host])[host]:
+            addresses = resolve(peer["host"]) or ["ADDRESS"]
+            lines.append(f'"{addresses[0]} {host}"')
+    return lines
 
 
 def _is_unmoved(machine: Facts | None) -> bool:

@@ -61,7 +61,7 @@ def _substitute(node: Restore, refusal: FleetError) -> PackageInfo:
         return package
     if package:
         problem += f". fleet_package cannot take its place, because it is {package['name']} {package['version']}"
-    remedy = f"{refusal.remedy}; or pass -e fleet_package=FILE with a package of {name} {version} for this system"
+    remedy = f"{refusal.remedy}; or, on a newer system, pass -e fleet_package=FILE with its package of {name} {version}"
     raise FleetError(problem, remedy=remedy, reason="package")
 
 

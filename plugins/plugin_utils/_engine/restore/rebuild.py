@@ -139,16 +139,25 @@ def finish(node: Restore) -> str:
     if node.result["unfinished"]:
         node.result = node.reach("rebuilt")
     node.notes += node.result["notes"]
-    cluster = RebuiltCluster(node)
-    if cluster.balancers:
-        try:
-            cluster.set_mode("disabled", with_balancers=True)
-        except FleetError as error:
-            node.next_steps += [f"Check the member's address and state in the load balancers. {error.problem}."]
+    node.next_steps += _about_balancers(node)
     node.next_steps += [*machine.follow_up(node), *files.follow_up(node.found), *_next_steps(node)]
     version = node.found["manifest"]["version"]
     shards = plural(node.of_peers["shards"], "shard")
     return f"{version} serves again, with {shards} rebuilt from its peers.{wording.moved_aside(node.result)}"
+
+
+def _about_balancers(node: Restore) -> list[str]:
+    """Wait until the load balancers have taken the member back, or else return the step that is left."""
+    if outdated := node.of_peers["outdated_servers"]:
+        return [f"Give the load balancers this machine's address: {name_list(outdated)}."]
+    cluster = RebuiltCluster(node)
+    if not cluster.balancers:
+        return []
+    try:
+        cluster.set_mode("disabled", with_balancers=True)
+    except FleetError:
+        return ["Check the member's address and state in the load balancers, which do not show it as up."]
+    return []
 
 
 def _next_steps(node: Restore) -> list[str]:

@@ -62,22 +62,28 @@ def findings(node: Restore) -> list[Finding]:
     if not cluster.peers:
         remedy = f"add the other members to the inventory, with the fleet_cluster of {node.host.name}"
         raise FleetError("The inventory has none of the member's peers", remedy=remedy, reason="member-missing")
-    erlang_names.require_own_fit(node)
     survey = cluster.survey_peers()
     _require_healthy(node, survey)
+    erlang_names.require_own_fit(node, survey["nodes"])
     _require_no_twin(node, cluster, survey["lost"])
-    _require_balancers(node, cluster)
+    outdated = _check_balancers(node, cluster)
     other_version = _other_version(node, survey)
     node.of_peers = {
         "shards": survey["lost"]["shards"],
         "is_connected": survey["lost"]["is_connected"],
         "versions": sorted(survey["versions"], key=release),
+        "outdated_servers": outdated,
     }
     if node.found["unfinished"].get(REBUILD):  # its loss was accepted, and a new database may have a shard only here
         return []
     _require_shards(node, survey["lost"])
     about_backup = [*other_version, *_other_cookie(node, survey), *files.expected(node.found)]
-    return [_replacement(node, cluster), *about_backup, *machine.expected(node)]
+    blockers = [_replacement(node, cluster), *about_backup, *machine.expected(node)]
+    if outdated:
+        message = f"The load balancers still have the old machine's address: {names(outdated)}"
+        remedy = "change it to this machine's, now or after the rebuild"
+        blockers.append(finding("restore-replaces", "blocker", message, remedy, subjects=outdated, kind="balancer"))
+    return blockers
 
 
 def _require_healthy(node: Restore, survey: Facts) -> None:
@@ -102,8 +108,13 @@ def _require_no_twin(node: Restore, cluster: RebuiltCluster, lost: Facts) -> Non
         )
 
 
-def _require_balancers(node: Restore, cluster: RebuiltCluster) -> None:
-    """Require that each load balancer knows the member, and would keep clients from it in maintenance mode."""
+def _check_balancers(node: Restore, cluster: RebuiltCluster) -> list[str]:
+    """Require that each load balancer knows the member, and would keep clients from it in maintenance mode.
+
+    Return the servers that have an address of the old machine.
+    """
+    lost_addresses = node.found.get("machine", {}).get("lost_addresses", ())
+    outdated = []
     for balancer in cluster.balancers:
         url = without_login(balancer["stats_url"])
         try:
@@ -124,6 +135,9 @@ def _require_balancers(node: Restore, cluster: RebuiltCluster) -> None:
                 " and 'check' for the server",
                 reason="balancer-check",
             )
+        if (own["addr"] or "").rpartition(":")[0].strip("[]") in lost_addresses:
+            outdated.append(f"the server {own['svname']} at {own['addr']} in {url}")
+    return outdated
 
 
 def _other_version(node: Restore, survey: Facts) -> list[Finding]:

@@ -7,8 +7,8 @@
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import rebuild, steps
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore.scope import CAUSE, Restore
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import erlang_names, rebuild, steps
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore.scope import CAUSE, NEXT_STEPS, Restore
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._engine.test_restore_role import (
     BEFORE,
@@ -198,3 +198,31 @@ def test_it_is_resumed_without_a_decision_and_not_repeated(member):
     member.events.clear()
     assert member.run() == "nothing"
     assert member.events == []
+
+
+def move(member, monkeypatch, dns):
+    """Put the member on a new machine. dns: what that resolves."""
+    addresses = {"addresses": ["192.0.2.9"], "lost_addresses": ["192.0.2.1"]}
+    member.found["machine"] = {"has_names": True, "is_original": False, **addresses}
+    member.found["manifest"].update(hostname="old")
+    member.found["manifest"]["server"]["node"] = "couchdb@a.test"
+    member.survey["nodes"] = [{"name": "couchdb@b.test", "host": "192.0.2.2"}]
+    monkeypatch.setattr(erlang_names, "resolve", lambda host: [host] if host[0].isdigit() else [])
+    monkeypatch.setattr(erlang_names, "_addresses_of", lambda _node, host: dns.get(host, []))
+
+
+def test_a_new_machine_must_find_itself_and_its_peers(member, monkeypatch):
+    move(member, monkeypatch, {"a.test": ["192.0.2.1"]})
+    assert member.run() == "member-unknown"
+    assert '"192.0.2.9 a.test"' in member.reason
+    assert '"192.0.2.2 b.test"' in member.reason
+    assert member.events == []
+
+
+def test_a_load_balancer_with_the_old_address_is_named_and_not_awaited(member, monkeypatch):
+    move(member, monkeypatch, {"a.test": ["192.0.2.9"], "b.test": ["192.0.2.2"]})
+    member.check["address"] = "192.0.2.1:5984"
+    assert member.run(cloudant_db_balancers=[BALANCER]) == "done"
+    assert "the server a at 192.0.2.1:5984" in member.messages[-1]
+    assert "the server a at 192.0.2.1:5984" in member.facts[NEXT_STEPS][0]
+    assert member.events[-1] == "rebuilt"

@@ -145,6 +145,14 @@ def test_the_newest_backup_of_all_members_is_chosen(cluster):
     assert "r2 (not finished on b)" in cluster.reason()
 
 
+@pytest.mark.parametrize(("damaged", "is_named"), [({}, True), ({"b": {"r2": ["Its shard map is lost"]}}, False)])
+def test_the_choice_of_an_older_backup_names_a_newer_whole_one(cluster, damaged, is_named):
+    cluster.damaged = damaged
+    cluster.run(fleet_backup_name="r1", fleet_accept=[])
+    messages = [finding["message"] for finding in cluster.facts["a"]["fleet_findings"]]
+    assert ("r1 is not the newest whole backup. That is r2" in messages) is is_named
+
+
 def test_the_newest_backup_that_is_whole_on_all_members_is_chosen(cluster):
     cluster.damaged = {"b": {"r2": ["Its shard map is lost"]}}
     assert cluster.run(fleet_accept=[]) == ["restore-replaces"] * 3
