@@ -186,7 +186,8 @@ def play(original, new, restart):
     ending = step_with(drilled, phrase("real server"))
     assert "fleet_restore_drill=false" in ending
     assert "fleet_backup_name" not in ending  # the original may have newer backups by then
-    ended = succeeded(new.run(**ACCEPTED))
+    assert causes(new.run(**ACCEPTED)) == ["drill"]
+    ended = succeeded(new.run(**ACCEPTED, fleet_restore_drill=False))
     assert phrase("ends the drill") in blockers(ended)["sending"]
     original.await_all(address)
     assert [entry["is_drill"] for entry in new.run(playbook="status").status_nodes] == [False]
@@ -225,7 +226,7 @@ def test_a_drill_after_a_real_restore_its_backup_and_its_undo(fleet):
     original.require_silence(address)
 
     back_up(new)
-    assert "held-backup" in blockers(new.run(**RESTORE, fleet_backup_host=NEW_NODE))
+    assert "held-backup" in blockers(new.run(**RESTORE, fleet_backup_host=NEW_NODE, fleet_restore_drill=False))
     succeeded(new.run(**ACCEPTED, fleet_backup_name="undo"))
     original.await_all(address)
     assert not new.sh(NEW_NODE, "find /etc -name '*drill*'")

@@ -54,7 +54,7 @@ from .._records.packages import (
 from .._records.plan import PlanEntry, PlanFinding, Planning, PlanRecord
 from .._records.run import BatchInfo, CheckedPeer, HostSettings, Peer, RunInfo, RunSettings, RunStart, WaveTiming
 from .._steps.modules import NODE_COPIES
-from .._steps.scope import Fact, LargeFact, Scope, Setting, flag, raw, text
+from .._steps.scope import Fact, LargeFact, Scope, Setting, flag, optional_flag, raw, text
 from .._versions import is_ahead
 
 STATE_DIR = "/var/lib/dbfleet"
@@ -133,7 +133,7 @@ class Fleet(Scope):
     full_backup_name = Setting(backup_name, "fleet_backup_name", "")
     full_backup_host = Setting(backup_host, "fleet_backup_host", "")
     keep = Setting(restore_keep, "fleet_restore_keep", "")
-    is_drill = Setting(flag, "fleet_restore_drill", False)
+    is_drill = Setting(optional_flag, "fleet_restore_drill", None)
     cache_dir = Setting(text)
     report_dir = Setting(text)
     verify_level = Setting(text)

@@ -22,6 +22,7 @@ class Replications(TypedDict):
 
     jobs: list[dict[str, str]]
     job_count: int
+    internal_count: int
     own_ids: list[str]
     peer_ids: list[str]
     databases: dict[str, list[str]]

@@ -35,6 +35,13 @@ def flag(value: Any) -> bool:
     return bool(boolean(value))
 
 
+def optional_flag(value: Any) -> bool | None:
+    """Return None if the user has not decided."""
+    if value is None:
+        return None
+    return flag(value)
+
+
 def raw(value: Any) -> Any:
     return value
 

@@ -32,7 +32,7 @@ fleet_backup_dir: ""
 fleet_backup_name: ""
 fleet_backup_host: ""
 fleet_restore_keep: ""
-fleet_restore_drill: false
+fleet_restore_drill: null
 fleet_verify_level: points
 fleet_workers: 0
 fleet_bandwidth: 0

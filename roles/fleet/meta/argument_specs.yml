@@ -188,8 +188,8 @@ argument_specs:
         description:
           - Makes the playbook C(restore) start the server with its subscriptions, replications, scrapers and tasks held.
           - Such a copy sends nothing to the peers of the original.
+          - By default, a restore is no drill. One that replaces a drill copy needs V(true) or V(false).
         type: bool
-        default: false
       fleet_restore_keep:
         description:
           - What the playbook C(restore) keeps where the restored data would not stay as it is.

@@ -4,12 +4,13 @@
 
 """Describes the replications of a server, in a record of limited size and without secrets. A backup stores it.
 
-    jobs        the server's own jobs with other servers: name, source and target
-    job_count   their number, also of those that are not listed
-    own_ids     the ids of all its jobs, shortened
-    peer_ids    those of other CouchDB jobs that have left a checkpoint. They run elsewhere, or have ended
-    databases   by name, the kinds of its replications: job, couchdb and pouchdb
-    unchecked   the number of databases for which there was no time or no room
+    jobs            the server's own jobs with other servers: name, source and target
+    job_count       their number, also of those that are not listed
+    internal_count  the number of its jobs whose source and target are on one server
+    own_ids         the ids of all its jobs, shortened
+    peer_ids        those of other CouchDB jobs that have left a checkpoint. They run elsewhere, or have ended
+    databases       by name, the kinds of its replications: job, couchdb and pouchdb
+    unchecked       the number of databases for which there was no time or no room
 
 A job without checkpoints on this server, and a program that reads _changes, leave no trace.
 """
@@ -82,6 +83,7 @@ def summary(own_jobs, found, databases, former_ids):
     return {
         "jobs": [job.describe() for job in external[:MAX_JOBS]],
         "job_count": len(external),
+        "internal_count": len(own_jobs) - len(external),
         "own_ids": sorted(own_ids)[:MAX_OWN_IDS],
         "peer_ids": sorted(peer_ids)[:MAX_PEER_IDS],
         "databases": {database: sorted(kinds[database]) for database in kinds},

@@ -74,7 +74,7 @@ class CouchDBHold(object):
         known = self._files.manifest["server"].get("replications")
         if self._editable or not known:
             return False
-        return not known["job_count"] and not known["own_ids"]
+        return not (known["job_count"] or known.get("internal_count") or known["own_ids"])
 
     def require_possible(self):
         # type: () -> None

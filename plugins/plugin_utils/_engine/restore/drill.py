@@ -61,6 +61,16 @@ def require_possible(node: Restore, prediction: Facts) -> None:
         )
 
 
+def require_decision(node: Restore, prediction: Facts) -> None:
+    """Refuse to end a drill only because its variable was left out. The original may still run."""
+    if _is_drill_copy(prediction) and node.is_drill is None:
+        raise FleetError(
+            "This server is a drill copy, and the restore would let it contact the original's peers",
+            remedy=f"add {DRILL} for another drill; or stop the original, and add -e fleet_restore_drill=false",
+            reason="drill",
+        )
+
+
 def _sending(prediction: Facts) -> Facts:
     """Return the forecast. If the module has failed, the prediction has only the problem."""
     sending: Facts = prediction.get("sending", prediction)
@@ -91,7 +101,7 @@ def warnings(node: Restore, prediction: Facts) -> Iterator[tuple[str, str, str]]
     sending = _sending(prediction)
     ends_drill = _is_drill_copy(prediction)
     if node.wants_drill:
-        yield "drill", _announcement(node, sending, ends_drill), "unset fleet_restore_drill to restore a real server"
+        yield "drill", _announcement(node, sending, ends_drill), "for a real server, set fleet_restore_drill to false"
     elif sending.get("is_marked"):
         message = f"This is the backup of a drill copy, so the restored server's {_held(node)} stay held"
         yield "held-backup", message, f"restore a backup of the original, or release the hold as {MANUAL} says"
@@ -151,8 +161,7 @@ def _replications(node: Restore) -> str:
     jobs = [f'replication "{job["name"]}" from {job["source"]} to {job["target"]}' for job in known["jobs"]]
     parts = [_listed(jobs, known["job_count"])] if jobs else []
     # The record does not list these, and their URLs can have the original's name.
-    internal = len(known["own_ids"]) - known["job_count"]
-    if internal > 0:
+    if internal := known.get("internal_count"):
         parts.append(f"{plural(internal, 'replication')} within one server, which may be the original")
     return "; ".join(parts)
 

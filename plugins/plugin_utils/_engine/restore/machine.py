@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from urllib.parse import urlsplit
 
 from ....module_utils._errors import FleetError
 from ....module_utils._restore.old_settings import remedy_for
@@ -25,6 +26,20 @@ def _has_other_names(node: Restore) -> bool:
 def _settings(node: Restore, is_fatal: bool) -> list[Facts]:
     settings = node.found.get("files", {}).get("old_settings", ())
     return [setting for setting in settings if setting["is_fatal"] == is_fatal]
+
+
+def _stale_jobs(node: Restore) -> str:
+    """List CouchDB's replications whose URL has a name or an address that only the old machine had."""
+    machine = node.found.get("machine", {})
+    old = set(machine.get("lost_addresses", ()))
+    hostname = node.found["manifest"].get("hostname", "")
+    if hostname and hostname != machine.get("hostname", hostname):
+        old.add(hostname.lower())
+    stale = []
+    for job in (node.server.get("replications") or {}).get("jobs", ()):
+        if old & {urlsplit(job["source"]).hostname, urlsplit(job["target"]).hostname}:
+            stale.append(job["name"])
+    return names(stale, SETTINGS_SHOWN) if stale else ""
 
 
 def _places(settings: list[Facts]) -> str:
@@ -61,6 +76,10 @@ def expected(node: Restore) -> Iterator[Finding]:
         message = f"These settings name the old machine, and are restored unchanged: {_places(settings)}"
         remedy = "review them after the restore"
         yield finding("restore-replaces", "blocker", message, remedy, subjects=subjects, kind="settings")
+    if jobs := _stale_jobs(node):
+        message = f"These replications have the old machine as their source or target: {jobs}"
+        remedy = "change their URLs after the restore"
+        yield finding("restore-replaces", "blocker", message, remedy, subjects=subjects, kind="replications")
     if fatal := _settings(node, is_fatal=True):
         yield _unstartable(node, fatal)
 
@@ -79,12 +98,21 @@ def follow_up(node: Restore) -> list[str]:
     steps = []
     if settings := _settings(node, is_fatal=False):
         steps.append(f"Review the settings that name the old machine: {_places(settings)}.")
-    if not _has_other_names(node) or node.is_drill:
+    if node.wants_drill:
+        return steps
+    if jobs := _stale_jobs(node):
+        steps.append(f"Replace the old machine in the URLs of these replications: {jobs}.")
+    if not _has_other_names(node):
         return steps
     erlang_name = node.server.get("node", "")
     if node.found["manifest"]["hostname"].partition(".")[0] in erlang_name:
         steps.append(f"Keep the Erlang name {erlang_name}. Under another, the server does not find its databases.")
-    step = "Point the clients at this machine, and take a backup."
+    if not node.is_rebuild:
+        step = "Point the clients at this machine, and take a backup."
+    elif node.source != node.host.name:
+        step = f"Remove {node.source} from the inventory, and take a backup of the whole cluster."
+    else:
+        step = "Take a backup of the whole cluster."
     if node.full_backup_host:
         step += " Then unset fleet_backup_host."
     return [*steps, step]

@@ -22,6 +22,8 @@ def expected(node: Restore) -> list[Finding]:
     prediction = _query(node, "predicted")
     if node.wants_drill:
         drill.require_possible(node, prediction)
+    else:
+        drill.require_decision(node, prediction)
     if "problem" in prediction:
         message = f"The backup's {_subjects(node)} could not be read: {prediction['problem']}"
         warnings = [("unknown", message, "check them as soon as the server has started")]

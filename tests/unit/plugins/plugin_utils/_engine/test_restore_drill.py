@@ -68,8 +68,13 @@ def test_a_drill_that_needs_peers_is_refused(product, keep, problem):
         blockers(spare(product=product, fleet_restore_keep=keep, **DRILL))
 
 
-def test_the_end_of_a_drill_and_the_backup_of_one_are_blockers():
-    assert "ends the drill" in blockers(spare({"hold": HELD}, is_original=True))["sending"]["message"]
+def test_a_drill_ends_only_by_a_decision():
+    with pytest.raises(FleetError, match="is a drill copy"):
+        blockers(spare({"hold": HELD}))
+    assert "ends the drill" in blockers(spare({"hold": HELD}, fleet_restore_drill="false"))["sending"]["message"]
+
+
+def test_the_backup_of_a_drill_copy_is_a_blocker():
     assert list(blockers(spare({"sending": {**SENDING, "is_marked": True}}))) == ["held-backup"]
 
 

@@ -8,7 +8,11 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import choice, erlang_names, machine
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._engine.test_restore_role import HOSTS, Cluster
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._engine.test_restore_role import (
+    HOSTS,
+    NO_REPLICATIONS,
+    Cluster,
+)
 
 ADDRESSES = {"a": "192.0.2.1", "b": "192.0.2.2", "c": "192.0.2.3"}
 OLD_ADDRESS = "198.51.100.2"
@@ -102,6 +106,15 @@ def test_the_blocker_names_the_old_machine_and_its_settings(moved):
     assert "r9" in found["own-backup"]["message"]
     assert found["settings"]["message"].endswith(": one")
     assert "Then change it, and run again" in found["start"]["remedy"]
+
+
+@pytest.mark.parametrize(("host", "is_stale"), [(OLD_ADDRESS, True), ("old-a", True), ("127.0.0.1", False)])
+def test_a_replication_with_the_old_machine_is_named(moved, monkeypatch, host, is_stale):
+    job = {"name": "_replicator/pull", "source": "http://peer:5984/db", "target": f"http://{host}:5984/db"}
+    monkeypatch.setitem(NO_REPLICATIONS, "jobs", [job])
+    moved.machine["hostname"] = "new-a"
+    moved.run(fleet_accept=[])
+    assert ("replications" in moved.kinds()) is is_stale
 
 
 def test_a_missing_user_cannot_be_accepted(moved):

@@ -226,3 +226,12 @@ def test_a_load_balancer_with_the_old_address_is_named_and_not_awaited(member, m
     assert "the server a at 192.0.2.1:5984" in member.messages[-1]
     assert "the server a at 192.0.2.1:5984" in member.facts[NEXT_STEPS][0]
     assert member.events[-1] == "rebuilt"
+
+
+def test_a_member_under_a_new_name_takes_the_old_ones_place(member, monkeypatch):
+    move(member, monkeypatch, {"a.test": ["192.0.2.9"], "b.test": ["192.0.2.2"]})
+    member.found["machine"]["has_names"] = False
+    member.found["manifest"]["host"] = "dead"
+    member.found["manifest"]["server"]["members"] = ["dead", "b", "c"]
+    member.run()
+    assert member.facts[NEXT_STEPS] == ["Remove dead from the inventory, and take a backup of the whole cluster."]
