@@ -281,9 +281,9 @@ def test_old_backups_are_deleted_but_no_last_whole_one(fleet):
 # Moving to new hardware
 
 
-def move(old, old_node, new, on_old_before, on_old_after=""):
+def move(old, old_node, new, on_old_before, on_old_after):
     """Follow the recipe's steps 1 to 3, with a product's commands before and after the last backup."""
-    _stop, _block, take_backup, _stop_couchdb, restore = blocks(PAGE, "Moving to new hardware")
+    _stop, _block, take_backup, _disable, _stop_couchdb, restore = blocks(PAGE, "Moving to new hardware")
     controller = Controller({"old.example.com": (old, old_node), "new.example.com": (new, NEW_NODE)})
     as_root(old, old_node, on_old_before)
     controller.run(take_backup)
@@ -302,22 +302,23 @@ def move(old, old_node, new, on_old_before, on_old_after=""):
 def test_influxdb_moves_without_losing_a_write(fleet, server):
     old = fleet(*server, "--tidy", kind=Fleet2)
     new = empty_machines(fleet, "--tidy", kind=Fleet2)
-    stop, *_others = blocks(PAGE, "Moving to new hardware")
+    stop, _block, _take_backup, disable, *_others = blocks(PAGE, "Moving to new hardware")
     login = (ADMIN[0], TOKEN) if OLD in server else ADMIN
 
     with Writer(old.address(NODE), user=login[0], password=login[1]) as writer:
         wait_until("the old server acknowledges writes", lambda: len(writer.acknowledged) > 20, 60)
-        move(old, NODE, new, stop)
+        move(old, NODE, new, stop, disable)
 
     writer.host = new.address(NEW_NODE)
     assert writer.lost() == []
     assert old.sh(NODE, "systemctl is-enabled influxdb || true") == "disabled"
+    assert new.sh(NEW_NODE, "systemctl is-enabled influxdb || true") == "enabled"
 
 
 def test_couchdb_moves_without_losing_a_write(fleet):
     old = fleet(*COUCHDB, "--tidy", "--net-admin", kind=Cluster)
     new = empty_machines(fleet, "--product", "couchdb", "--tidy", kind=Cluster, **COUCH_LOGIN)
-    _stop, block, _take_backup, stop, _restore = blocks(PAGE, "Moving to new hardware")
+    _stop, block, _take_backup, _disable, stop, _restore = blocks(PAGE, "Moving to new hardware")
 
     with Load(old.couch("db1"), writers=1) as load:
         wait_until("the old server acknowledges writes", lambda: load.writes > 20, 60)

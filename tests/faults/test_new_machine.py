@@ -210,8 +210,9 @@ def test_another_server_is_refused_until_it_is_stopped_and_an_undo_brings_it_bac
     assert causes(one.run(**onto_second)) == ["other-server"]
     assert one.effects("influx2") == effects
 
-    one.sh("influx2", "systemctl stop influxdb")
+    one.sh("influx2", "systemctl disable --now influxdb")
     run = succeeded(one.run(**onto_second))
+    assert one.sh("influx2", "systemctl is-enabled influxdb || true") == "enabled"
     assert databases() == ["of_influx1"]
     assert "fleet_hosts=influx2" in step_with(run, "undo")
 

@@ -45,7 +45,7 @@ TLS_FAILURES = (
     TlsFailure(
         pattern=r"doesn't match|mismatch",
         problem="its certificate is for another host name",
-        remedy="set host to a name that is in the certificate",
+        remedy="give the server a certificate for this name, or set host (in a role, such as influxdb_api_host) to one of its names",
     ),
     TlsFailure(
         pattern=r"has expired",

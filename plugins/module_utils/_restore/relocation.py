@@ -81,6 +81,13 @@ def is_elsewhere(host):
     return not any(addresses.is_local(address) for address in addresses.resolve(host))
 
 
+def is_other_machine(manifest):
+    # type: (Dict[str, Any]) -> bool
+    """Return whether it is known that another machine has written the backup of an adapted manifest."""
+    compared = manifest.get(MACHINE, {})
+    return compared.get("is_original") is False or not compared.get("has_names", True)
+
+
 def has_lost_address(manifest, host):
     # type: (Dict[str, Any], str) -> bool
     """Return whether the backup's server can no longer listen on a name or an address."""

@@ -31,7 +31,7 @@ from .._host.error_output import with_logged_error
 from .._host.paths import os_path, path_text
 from .._host.store import make_dir
 from .._swap.places import free_suffix, require_mounted, with_further
-from . import history, listing, old_settings
+from . import history, listing, old_settings, relocation
 from .configuration import Configuration
 from .moved_files import keep_point
 from .outlook.outlook import Outlook
@@ -328,7 +328,10 @@ class Restore(object):
     def _configure_service(self):
         # type: () -> None
         self.host.product.configure_service(self.record.note)
-        self.host.restore_service(self.record["former"])
+        former = self.record["former"]
+        if not former.get("enabled") and relocation.is_other_machine(self.manifest):
+            former = dict(former, enabled=None)  # whatever was disabled here, it was not this server
+        self.host.restore_service(former)
 
     def _start(self, probe, activity):
         # type: (Any, str) -> float

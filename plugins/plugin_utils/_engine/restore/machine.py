@@ -66,7 +66,9 @@ def expected(node: Restore) -> Iterator[Finding]:
         message = f"The backup is of another machine: {manifest['host']}"
         if manifest["hostname"] != manifest["host"]:
             message += f", with the host name {manifest['hostname']}"
-        remedy = "if that machine may come back, keep its server from starting, unless this is a drill"
+        remedy = "if that machine may come back, keep its server from starting"
+        if len(node.server["members"]) == 1:
+            remedy += ", unless this is a drill"
         yield finding("restore-replaces", "blocker", message, remedy, subjects=subjects, kind="machine")
     if own_backup := node.found.get("own_backup"):
         message = f"This host has a newer backup of its own, {own_backup}"

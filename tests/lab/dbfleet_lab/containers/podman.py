@@ -49,6 +49,8 @@ class Podman:
 
     def address(self, container: str) -> str:
         networks = json.loads(self.run("inspect", "--format", "{{json .NetworkSettings.Networks}}", container).stdout)
+        if not networks:  # it is being created or removed
+            return ""
         return str(networks[NETWORK]["IPAddress"])
 
     def write(self, container: str, path: str, content: str, append: bool = False) -> None:
