@@ -23,6 +23,7 @@ from dbfleet_lab.clients.couch_load import FAILED
 DATABASES = 10
 BATCH = 2000
 TARGET = 1.5
+POLL_LIMIT = 300
 RESTORE_FILES = """
 set -e
 backup=$(ls -d {directory}/{node}/*)
@@ -44,13 +45,15 @@ def add_documents(couch, count):
 
 
 def poll(condition):
-    while True:
+    deadline = time.monotonic() + POLL_LIMIT
+    while time.monotonic() < deadline:
         try:
             if condition():
                 return
         except FAILED:
             pass
         time.sleep(0.5)
+    raise TimeoutError(f"A condition did not hold within {POLL_LIMIT} s")
 
 
 def counts(couch):
@@ -64,7 +67,8 @@ def by_hand(one):
     peer, member = one.couch("db1"), one.couch(LOST)
     wanted = counts(peer)
     one.sh(LOST, RESTORE_FILES.format(directory=DIRECTORY, node=LOST))
-    poll(lambda: len(peer.get("_all_dbs")) == len(member.get("_all_dbs")))
+    shard_maps = ("_node", "_local", "_dbs")  # /_all_dbs fails in maintenance mode
+    poll(lambda: member.get(*shard_maps)["doc_count"] == peer.get(*shard_maps)["doc_count"])
     for database in peer.get("_all_dbs"):
         peer.post(database, "_sync_shards", body={})
     poll(lambda: counts(member) == wanted)
