@@ -34,11 +34,20 @@ def survey(client: Host, connection: Facts) -> Replications:
 
 def merged(records: Iterable[Replications]) -> Replications:
     """Return what any of the records has."""
-    whole: Replications = {"jobs": [], "job_count": 0, "own_ids": [], "peer_ids": [], "databases": {}, "unchecked": 0}
+    whole: Replications = {
+        "jobs": [],
+        "job_count": 0,
+        "internal_count": 0,
+        "own_ids": [],
+        "peer_ids": [],
+        "databases": {},
+        "unchecked": 0,
+    }
     for record in records:
         listed = {job["name"] for job in whole["jobs"]}
         whole["jobs"] += [job for job in record["jobs"] if job["name"] not in listed]
         whole["job_count"] = max(whole["job_count"], record["job_count"], len(whole["jobs"]))
+        whole["internal_count"] = max(whole["internal_count"], record.get("internal_count", 0))
         whole["own_ids"] = sorted({*whole["own_ids"], *record["own_ids"]})
         whole["peer_ids"] = sorted({*whole["peer_ids"], *record["peer_ids"]})
         whole["unchecked"] = max(whole["unchecked"], record["unchecked"])
