@@ -196,6 +196,7 @@ def _replacement(node: Restore, cluster: RebuiltCluster) -> Finding:
         wording.version_change(found),
         "The member starts empty, gets the peers' data and logins, and stays in maintenance mode until it has caught up",
         "Its _local documents, such as the checkpoints of replications, do not return",
+        "A shard whose views CouchDB does not build gets an empty purge, which raises its purge_seq on all members",
     ]
     if data := [path for path in found["current"]["paths"] if path in found["manifest"]["data"].values()]:
         sentences.append(f"Whatever is in {names(data, len(data))} moves aside, and is not deleted")

@@ -118,6 +118,7 @@ def test_the_blocker_is_that_of_a_rebuild(member):
     [message] = member.messages
     assert "This is a rebuild of a from its peers b" in message
     assert "_local" in message
+    assert "empty purge" in message
     assert "moves aside" not in message
     member.found["current"]["paths"] = ["/data"]
     assert member.run(check_mode=True) == "planned"
