@@ -52,7 +52,8 @@ STATES_AFTER_START = (JOINED, INDEXED, REBUILT)
 REQUEST_SECONDS = 60
 LOCAL = "_local"
 UNBUILT = (
-    "The member has not built the views of {0}. Query one view of each, or queries with update=false can miss rows"
+    "The member has not built the views of {0}, or they could not be checked."
+    " Query one view of each, or queries with update=false can miss rows"
 )
 
 

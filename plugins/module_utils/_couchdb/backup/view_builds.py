@@ -26,7 +26,7 @@ from ..api.database_api import document_path
 from . import header
 
 try:
-    from typing import Any, Callable, Dict, Iterable, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401 (read by type comments)
 
     from ..._backup.meter import Meter  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
@@ -66,10 +66,11 @@ class ViewBuilds(object):
         self._node = node
         self._directories = directories
         self._meter = meter
+        self._unreadable = set()  # type: Set[str]
 
     def wait(self, clock, sleep):
         # type: (Callable[[], float], Callable[[float], Any]) -> List[str]
-        """Wait for the indexes of what the member has now. Return the design documents whose views stay behind."""
+        """Wait for the indexes of what the member has now. Return the design documents not seen to be built."""
         indexes = self._indexes()
         lags = self._lags([index for index in indexes if index.is_automatic])
         progressed_at = clock()
@@ -84,7 +85,7 @@ class ViewBuilds(object):
             lags = self._lags(earlier)
             if lags != earlier:
                 progressed_at = clock()
-        return self._names_behind(indexes)
+        return sorted(self._unreadable.union(self._names_behind(indexes)))
 
     def _names_behind(self, indexes):
         # type: (List[Index]) -> List[str]
@@ -126,13 +127,16 @@ class ViewBuilds(object):
 
     def _signature(self, database, design):
         # type: (str, str) -> str
-        """Return the name of a design document's index files, or "" if the peers have not built it either."""
+        """Return the name of a design document's index files, or "" if there are none to wait for."""
         try:
             info = self._client.request("GET", document_path(database, design, "_info"))["view_index"]
         except FleetError as error:
-            if error.facts["reason"] not in ("not-found", "server"):  # it was deleted, or CouchDB cannot use it
+            if error.facts["reason"] == "server":  # as after a timeout, which says nothing about the member's files
+                self._unreadable.add(u"{0}/{1}".format(database, design))
+            elif error.facts["reason"] != "not-found":
                 raise
             return ""
+        # Without a sequence, the peers have not built it either.
         return str(info["signature"]) if info["update_seq"] else ""
 
     def _lags(self, indexes):

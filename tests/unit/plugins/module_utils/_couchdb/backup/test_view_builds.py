@@ -12,6 +12,7 @@ import struct
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.backup import view_builds
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
 SHARD = "shards/00000000-ffffffff/orders.1"
 GOAL = 10
@@ -83,6 +84,16 @@ def test_a_design_document_that_is_deleted_meanwhile_is_not_named(tmpdir):
 
     member.sleep = delete
     assert member.wait() == []
+
+
+def test_a_design_document_whose_index_cannot_be_queried_is_named(tmpdir):
+    member = Member(tmpdir)
+
+    def time_out(_method, _path):
+        raise FleetError("It timed out", reason="server")
+
+    member.request = time_out
+    assert member.wait() == ["orders/_design/app"]
 
 
 def test_the_index_directory_may_be_the_parent_of_the_data(tmpdir):
