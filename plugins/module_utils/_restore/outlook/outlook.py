@@ -30,8 +30,10 @@ import time
 
 from ..._backup.job import bounded
 from ..._errors import FleetError, problem_of
+from ..._host import run_state
 from ..._host.paths import os_path
 from ..._influxdb.trial import raw_request
+from ..._product_names import product_of
 from ..drill import drill, variables
 from . import couchdb_state, durations, influxdb_state, logins, retention, server_files, temporary_server
 
@@ -129,7 +131,7 @@ class Outlook(object):
     def predict(self, credentials):
         # type: (Dict[str, Any]) -> Dict[str, Any]
         """Return the result outlook of state=predicted."""
-        about_drill = {"sending": _attempt(self._forecast_sending), "hold": _attempt(self._inspect_hold)}
+        about_drill = {"sending": _attempt(self._forecast_sending), "hold": self._former_hold()}
         restored = _attempt(self._read_backup)
         if "problem" in restored:
             return dict(restored, **about_drill)
@@ -151,6 +153,14 @@ class Outlook(object):
             return _attempt(lambda: drill.forecast(server_files.BackupFiles(self._manifest, path), self._host, path))
 
         return bounded(read, self._backup["directory"])
+
+    def _former_hold(self):
+        # type: () -> Dict[str, Any]
+        """Return the hold of the files that the restore replaces. If they are damaged, the last restore's record tells."""
+        hold = _attempt(self._inspect_hold)
+        if "problem" in hold:
+            hold["is_marked"] = run_state.is_drill(self._record.state_dir, product_of(self._manifest["product"]))
+        return hold
 
     def _inspect_hold(self):
         # type: () -> Dict[str, Any]

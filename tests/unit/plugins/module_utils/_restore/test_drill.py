@@ -16,6 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.drill imp
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.drill.couchdb_hold import CouchDBHold
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.drill.influxdb_hold import InfluxDBHold
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.drill.variables import OfUnit
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook import outlook
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook.server_files import ServerFiles
 
 SUBSCRIPTION = 'subscription "alerts" on "db"."rp"'
@@ -176,3 +177,17 @@ def test_couchdb_without_a_file_to_edit_needs_a_record_of_no_jobs(tmpdir):
 def test_couchdb_without_a_scheduler_is_refused(tmpdir):
     with pytest.raises(FleetError, match="no setting that holds"):
         couchdb(tmpdir, version="2.0.0").require_possible()
+
+
+@pytest.mark.parametrize("was_drill", [False, True])
+def test_a_drill_copy_with_damaged_files_is_known_by_its_record(tmpdir, monkeypatch, was_drill):
+    def damaged(_self):
+        raise FleetError("meta.db is damaged")
+
+    record = Record()
+    record.state_dir = str(tmpdir)
+    monkeypatch.setattr(outlook.Outlook, "_node_files", damaged)
+    monkeypatch.setattr(outlook.run_state, "is_drill", lambda _state_dir, product: was_drill and product == "influxdb")
+    backup = {"manifest": {"product": "influxdb2"}, "path": str(tmpdir), "directory": str(tmpdir)}
+    hold = outlook.Outlook(backup, record, Host(None)).predict({})["hold"]
+    assert hold == {"problem": "meta.db is damaged", "is_marked": was_drill}
