@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from contextlib import suppress
 
-from ....module_utils._errors import FleetError, error_in, name_list
+from ....module_utils._errors import FleetError, error_in, name_list, problem_of
 from ....module_utils._text import plural
 from ..._node.gates import fail_on, poll
 from ..._records import Facts
@@ -155,8 +155,8 @@ def _about_balancers(node: Restore) -> list[str]:
         return []
     try:
         cluster.set_mode("disabled", with_balancers=True)
-    except FleetError:
-        return ["Check the member's address and state in the load balancers, which do not show it as up."]
+    except FleetError as error:
+        return [f"Check the member's address and state in the load balancers: {problem_of(error)}."]
     return []
 
 

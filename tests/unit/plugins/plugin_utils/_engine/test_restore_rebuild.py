@@ -229,6 +229,19 @@ def test_a_load_balancer_with_the_old_address_is_named_and_not_awaited(member, m
     assert member.events[-1] == "rebuilt"
 
 
+def test_a_failed_wait_for_the_load_balancers_names_its_cause(member, monkeypatch):
+    set_mode = rebuild.RebuiltCluster.set_mode
+
+    def without_statistics(cluster, mode, **options):
+        if mode == "disabled" and options.get("with_balancers"):
+            raise FleetError("http://lb/stats does not respond")
+        return set_mode(cluster, mode, **options)
+
+    monkeypatch.setattr(rebuild.RebuiltCluster, "set_mode", without_statistics)
+    assert member.run(cloudant_db_balancers=[BALANCER]) == "done"
+    assert "http://lb/stats does not respond" in member.facts[NEXT_STEPS][0]
+
+
 def test_a_member_under_a_new_name_takes_the_old_ones_place(member, monkeypatch):
     move(member, monkeypatch, {"a.test": ["192.0.2.9"], "b.test": ["192.0.2.2"]})
     member.found["machine"]["has_names"] = False
