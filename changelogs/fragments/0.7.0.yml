@@ -20,6 +20,10 @@ minor_changes:
   - status - with ``fleet_backup_dir``, shows each server's newest whole backup and its age, also in ``status.json``. ``-v`` lists the others.
   - The manual has a walkthrough of backup and restore, and recipes to get one database back, to delete old backups, to move to new hardware,
     and to restore a CouchDB cluster at new addresses.
+  - The checks of an InfluxDB with many shards are faster, and cost the live server much less CPU and memory, above all with tsi1 and InfluxDB 2.
+    The samples of all shards share one budget, and the trial server looks up the other series in its index. This also applies to rollbacks,
+    rehearsals and backups. The report's notes say what was sampled.
+  - influxdb_data_check - the option ``only`` limits a second check to what a trial has not passed.
   - influxdb_data_check - the option ``files_only`` checks a server that is down or refuses the login.
   - A full backup includes the small files that the server's settings name, such as CA certificates and collectd's ``typesdb``,
     and the directories of its logs. Its result and manifest name any such file that it lacks.

@@ -32,17 +32,23 @@ extends_documentation_fragment:
 options:
   query_all:
     description:
-      - Query each series in every shard. By default, a large inmem shard gets a sample if the server reports all of its series.
+      - Query each series in every shard. By default, a large shard gets a sample if its index accounts for the other series.
     type: bool
     default: false
   trial_follows:
     description:
       - Take only a sample of a large tsi1 shard, and leave its other series and its tags to M(dbfleet.upgrade.influxdb_trial).
-      - Unless the trial passes all of RV(deferred), check again with O(query_all).
+      - Unless the trial passes all of RV(deferred), check the rest again with O(only).
         Otherwise the verification blames the change for earlier problems.
     type: bool
     version_added: 0.4.0
     default: false
+  only:
+    description:
+      - Check only these shards and retention policies, as RV(deferred) names them. RV(baseline) then covers no others.
+    type: list
+    elements: str
+    version_added: 0.7.0
   files_only:
     description:
       - Send no request, as for a server that is down. Only RV(damage), RV(damage_subjects) and RV(progress) are returned.

@@ -17,7 +17,7 @@ description:
   - Compares the snapshots that M(dbfleet.upgrade.node_swap) took with the files that the server had when it began to accept connections.
     A shard either has the same files, by checksum, or what differs is compared value by value.
   - Queries the series and fields of each shard within the server's query limits, and the tags of a tsi1 index whose series file changed.
-    A large shard gets a sample if the server reports all of its series, and a tsi1 index has also passed a trial.
+    A large shard gets a sample if its index accounts for the other series. The notes of the result say so.
   - What clients, compactions and retention change after the start is not a difference.
   - Differences do not fail the task. Runs on the node at low I/O priority and needs only Python there.
 author:

@@ -95,7 +95,7 @@ options:
     default: {}
     version_added: 0.4.0
   deferred_shards:
-    description: The shards whose series a data check has left to the trial. Each series is queried, also if the shard is counted.
+    description: The shards whose series a data check has left to the trial. Each series is looked up, also if the shard is counted.
     type: list
     elements: str
     default: []
@@ -209,7 +209,7 @@ probes_passed:
   elements: str
   version_added: 0.4.0
 tags_passed:
-  description: The O(deferred_policies) whose tags selected only their own series on the trial server.
+  description: The deferred retention policies whose tags selected only their own series on the trial server.
   returned: unless in check mode
   type: list
   elements: str

@@ -45,9 +45,9 @@ class LiveChecks:
         defaults = {name: spec.get("default") for name, spec in arguments.items()}
         return defaults | self.options | options
 
-    def data_check(self):
-        """Query every series, as the verification does at most."""
-        return Check(self.params(job.ARGUMENTS, query_all=True)).run()
+    def data_check(self, query_all=True):
+        """Query every series, as the verification does at most; or only look them up, as without a trial."""
+        return Check(self.params(job.ARGUMENTS, query_all=query_all)).run()
 
     def trial(self, **options):
         params = self.params(control.ARGUMENTS, run_id="live", verify_files=False, **options)

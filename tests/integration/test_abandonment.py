@@ -25,6 +25,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.continuous import query_jobs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.outages import Account
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.tasks import TaskServer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import sampling
 from dbfleet_lab.clients import influxdb2_api
 from dbfleet_lab.datasets import influxdb2_fixture, telegraf
 from dbfleet_lab.loopback.influxd import Influxd
@@ -36,6 +37,7 @@ PANEL = {"database": telegraf.DATABASE, "query": "SELECT max(*) FROM /^m[0-3]$/ 
 SHARED_KINDS = {"metadata", "names", "series", "values", "counts"}
 KINDS_OF_V1 = SHARED_KINDS | {"syntax", "statistics", "plan", "backfill", "definition", "values by pattern"}
 KINDS_OF_V2 = SHARED_KINDS | {"status", "objects", "flux", "script", "resumed run"}
+KIND_OF_TSI1 = "blocks"
 TASK = 'option task = {name: "t", every: 1h} from(bucket: "telegraf/autogen") |> range(start: -1h) |> limit(n: 1)'
 
 
@@ -161,6 +163,8 @@ def test_the_process_stays_the_same_whatever_request_is_cut_off(version, index, 
         with pytest.MonkeyPatch.context() as patch:
             record_requests(patch, server.port, recording)
             checks.data_check()
+            patch.setattr(sampling, "SMALL_INDEX", 0)
+            checks.data_check(query_all=False)
             trial = checks.trial(queries=[PANEL])
             checks.service_baseline()
             if checks.is_v2:
@@ -182,11 +186,12 @@ def test_the_process_stays_the_same_whatever_request_is_cut_off(version, index, 
 
     kinds = set().union(*(kinds_of(request) for _seconds, request in slowest_by_shape.values()))
     assert kinds >= (KINDS_OF_V2 if checks.is_v2 else KINDS_OF_V1)
+    assert (KIND_OF_TSI1 in kinds) == (index == "tsi1")
 
 
 def test_every_kind_of_request_is_cut_off():
     listed = {kind.name for kind in (live.SYNTAX, live.BACKFILL, *live.STATEMENTS, *live.PATHS)}
-    assert listed == KINDS_OF_V1 | KINDS_OF_V2
+    assert listed == KINDS_OF_V1 | KINDS_OF_V2 | {KIND_OF_TSI1}
 
 
 def test_a_limit_of_the_server_does_not_let_a_count_crash_it(tmp_path):

@@ -5,12 +5,14 @@
 """The node code for InfluxDB 2 against the simulator, or against the real binaries in $DBFLEET_BINARIES."""
 
 import getpass
+import json
 import os
 import shutil
 from contextlib import closing
 
 import pytest
 from change import Change
+from live_checks import LiveChecks
 from trial import lose_wal_in_new_version
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
@@ -21,7 +23,12 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.protobuf import encode
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import control, shards_to_count
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import api2, settings, store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import job, tag_control
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import (
+    deferral,
+    job,
+    sampling,
+    tag_control,
+)
 from dbfleet_lab.clients import influxdb2_api as api
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.datasets import influxdb2_fixture as fixture
@@ -404,3 +411,68 @@ def test_the_check_names_a_database_with_several_policies(server2, change2):
         for database, policy in (("plain", "week"), ("tiered", "week"), ("tiered", "year")):
             api.create_policy(client, bucket["orgID"], database, policy)
     assert change2.check()["affected"] == {"drop-measurement-policies": ['"tiered"']}
+
+
+@pytest.fixture
+def wide_shard(server2, monkeypatch):
+    """The path of a large, cold shard."""
+    monkeypatch.setattr(sampling, "SMALL_INDEX", 10000)
+    with closing(server2.client()) as client:
+        client.write(fixture.BUCKET, "", [f"m,host=h{host:04} a=1 {DAY}" for host in range(2000)])
+    server2.flush()
+    [directory] = shards_of(server2, fixture.BUCKET)
+    return str(directory.relative_to(server2.data_dir))
+
+
+def try_deferred(server, change, directory):
+    """Check before a trial, run that, and save the baseline as the role does. Return what is still deferred."""
+    checked = change.check(trial_follows=True)
+    deferred = checked["deferred"]
+    options = {"deferred_shards": deferred["shards"], "deferred_policies": list(deferred["policies"])}
+    tried = LiveChecks(server, directory).trial(served_shards=checked["baseline"]["served_shards"], **options)
+    baseline, rest = deferral.after_trial(checked["baseline"], deferred, tried["probes_passed"], tried["tags_passed"])
+    (change.backup_dir / "checked.json").write_text(json.dumps(baseline))
+    return deferral.paths_of(rest)
+
+
+def hide_a_series(server):
+    for segment in server.data_dir.glob("*/_series/*/0000"):
+        with segment.open("r+b") as stream:
+            position = stream.read().find(b"h1777")
+            if position >= 0:
+                os.pwrite(stream.fileno(), b"x", position)
+
+
+@pytest.mark.skipif(not os.environ.get(VARIABLE), reason="needs real servers in DBFLEET_BINARIES")
+@pytest.mark.parametrize("hidden", ["never", "before", "by the change"])
+def test_the_live_server_gets_only_a_sample_unless_a_series_is_hidden(
+    server2, change2, wide_shard, tmp_path, monkeypatch, hidden
+):
+    if hidden == "before":
+        server2.stop()
+        hide_a_series(server2)
+        server2.start()
+    rest = try_deferred(server2, change2, tmp_path)
+    if hidden == "before":
+        assert rest == [wide_shard]
+        assert 'series "m,host=h1777"' in change2.check(only=rest)["unserved"][0]
+        return
+
+    assert rest == []
+    if hidden == "never":
+        monkeypatch.setattr(sampling, "IndexCoverage", lambda *_: pytest.fail("every series was looked up again"))
+        change2.restart()
+        assert change2.verify(workers=1)["differences"] == []
+    else:
+        change2.restart(lambda: hide_a_series(server2))
+        assert 'series "m,host=h1777"' in change2.verify()["differences"][0]
+
+
+@pytest.mark.skipif(not os.environ.get(VARIABLE), reason="needs real servers in DBFLEET_BINARIES")
+@pytest.mark.parametrize("version", [OLD, NEW])
+def test_the_metrics_have_the_series_of_a_shard_after_their_first_renewal(server2, change2, wide_shard, version):
+    server2.restart(version)
+    client = api2.connect(change2.params())
+    shard_id = os.path.basename(wide_shard)
+    assert client.shard_sizes("series")[shard_id] == 0
+    wait_until("the metric is renewed", lambda: client.shard_sizes("series")[shard_id] == 2000)

@@ -17,6 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import served
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import sampling, serving, tag_index, task
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.check import Check
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.index_coverage import IndexCoverage
 
 HOSTS, SAMPLE, WEEK = 3000, 40, 7 * 86400 * 10**9
 ODD = "m,host=1500\\ ü"
@@ -51,6 +52,26 @@ def queried(monkeypatch, tmp_path):
         return pairs
 
     monkeypatch.setattr(serving.ShardQueries, "query", logged)
+    return take
+
+
+@pytest.fixture
+def looked_up(monkeypatch, tmp_path):
+    """A function that returns who had all series of a shard looked up since its last call: "live" or "clone"."""
+    unconfirmed, log = IndexCoverage.unconfirmed, tmp_path / "looked-up"
+
+    def logged(self, files):
+        with log.open("a") as stream:
+            stream.write("clone\n" if self._api.is_clone else "live\n")
+        return unconfirmed(self, files)
+
+    def take():
+        log.touch()
+        servers = log.read_text().split()
+        log.unlink()
+        return servers
+
+    monkeypatch.setattr(IndexCoverage, "unconfirmed", logged)
     return take
 
 
@@ -147,17 +168,36 @@ def check_and_try(change, **changed):
 
 
 @tsi1
-def test_a_tsi1_index_that_has_passed_the_trial_gets_a_sample(change, queried):
+def test_a_tsi1_index_that_has_passed_the_trial_gets_a_sample(change, queried, looked_up):
     check_and_try(change)
-    assert len(queried()) > HOSTS
+    assert looked_up() == ["live"]
     change.restart()
-    assert verified(change)
+    record = change.verify()
+    assert (record["differences"], record["skipped"], looked_up()) == ([], [], [])
     assert len(queried()) < SAMPLE
+    assert "In 1 shard, a sample of the series was queried" in " ".join(record["notes"])
+
+
+@tsi1
+@pytest.mark.parametrize("is_compacted", [False, True])
+def test_without_a_reported_number_the_trial_vouches_only_for_the_same_files(
+    change, looked_up, monkeypatch, is_compacted
+):
+    monkeypatch.setattr(Api, "shard_sizes", lambda _api, _name: {})
+    check_and_try(change)
+    if is_compacted:  # a log that the check has seen is gone
+        baseline = json.loads((change.backup_dir / "checked.json").read_text())
+        baseline["served_shards"][SHARD]["index_files"]["index"]["0/L0-00000000.tsl"] = [9, 1]
+        (change.backup_dir / "checked.json").write_text(json.dumps(baseline))
+    change.restart()
+    looked_up()
+    assert verified(change)
+    assert looked_up() == (["live"] if is_compacted else [])
 
 
 @tsi1
 @pytest.mark.parametrize("cause", ["no trial", "new series", "fewer in the index", "rollback"])
-def test_a_tsi1_index_is_queried_in_full_where_the_trial_does_not_vouch(server, change, queried, cause):
+def test_a_tsi1_index_is_covered_in_full_where_the_trial_does_not_vouch(server, change, queried, looked_up, cause):
     if cause == "fewer in the index":
         check_and_try(change, indexed=HOSTS + 2)
     else:
@@ -169,8 +209,12 @@ def test_a_tsi1_index_is_queried_in_full_where_the_trial_does_not_vouch(server, 
         change.conclude()
         change.restart(rollback=True)
     queried()
+    looked_up()
     assert verified(change)
-    assert len(queried()) > HOSTS
+    if cause == "new series":  # the shard has a WAL
+        assert len(queried()) > HOSTS
+    else:
+        assert looked_up() == ["live"]
 
 
 def rename_a_series(server):
@@ -244,12 +288,6 @@ def test_the_tags_are_queried_again_only_if_the_series_file_has_changed(server, 
 
 
 @tsi1
-def test_a_tsi1_shard_gets_no_note_unless_the_server_reports_its_series(change, monkeypatch):
-    monkeypatch.setattr(Api, "shard_sizes", lambda _api, _name: {})
-    assert change.check()["baseline"]["served_shards"] == {}
-
-
-@tsi1
 def test_a_shard_with_unserved_data_gets_no_note(server, change):
     server.stop()
     rename_a_series(server)
@@ -305,16 +343,57 @@ def test_before_a_trial_the_live_server_gets_a_sample_and_no_tag_queries(change,
 
 
 @tsi1
-@pytest.mark.parametrize("cause", ["small", "query_all", "no count"])
-def test_no_series_are_deferred_without_need_or_evidence(change, queried, monkeypatch, cause):
+@pytest.mark.parametrize("cause", ["small", "query_all"])
+def test_no_series_are_deferred_without_need(change, queried, monkeypatch, cause):
     if cause == "small":
         monkeypatch.setattr(sampling, "SMALL_INDEX", 1 << 20)
-    if cause == "no count":
-        monkeypatch.setattr(Api, "shard_sizes", lambda _api, _name: {})
     deferred = change.check(trial_follows=True, query_all=cause == "query_all")["deferred"]
     assert len(queried()) > HOSTS
-    assert deferred["shards"] == []
-    assert bool(deferred["policies"]) == (cause == "no count")
+    assert deferred == {"shards": [], "policies": {}}
+
+
+@tsi1
+@pytest.mark.parametrize(("reported", "deferred"), [({}, [SHARD]), ({"1": HOSTS}, [])], ids=["none", "one too few"])
+def test_a_shard_is_deferred_unless_its_index_lacks_series(change, looked_up, monkeypatch, reported, deferred):
+    monkeypatch.setattr(Api, "shard_sizes", lambda _api, _name: reported)
+    assert change.check(trial_follows=True)["deferred"]["shards"] == deferred
+    assert looked_up() == ([] if deferred else ["live"])
+
+
+@tsi1
+def test_a_second_check_queries_only_what_it_is_told(server, change, queried, monkeypatch):
+    server.write("db", f"other,host=a a=1 {WEEK}")
+    monkeypatch.setattr(tag_index, "wrong_selections", lambda *_: pytest.fail("the tags were queried"))
+    change.check(only=["db/autogen/2"])
+    assert queried() == {("other,host=a", "a")}
+
+
+@tsi1
+@pytest.mark.parametrize("is_hidden", [False, True], ids=["whole", "hidden before"])
+def test_a_rehearsal_leaves_the_complete_pass_to_its_clone(server, looked_up, tmp_path, is_hidden):
+    if is_hidden:
+        server.stop()
+        rename_a_series(server)
+        server.start()
+    trial = Trial(server, tmp_path / "state")
+    try:
+        result = trial.run(verify_files=True)
+    finally:
+        trial.call(state="absent")
+    assert (result["problem"], result["comparison"]["differences"]) == ("", [])
+    assert looked_up() == (["clone", "live", "clone"] if is_hidden else ["clone"])
+
+
+def test_many_small_shards_share_one_budget(server, change, queried, monkeypatch):
+    """Each of them alone would be queried in full, and then with a dense sample."""
+    shards, hosts = 40, 400
+    for week in range(1, shards):
+        server.write("db", [f"w{week},host={host:04} a=1 {week * WEEK}" for host in range(hosts)])
+    server.flush()
+    assert change.check()["unserved"] == []
+    pairs = queried()
+    assert {(f"w{week},host=0000", "a") for week in range(1, shards)} <= pairs
+    assert len(pairs) < 4 * shards
 
 
 def test_inmem_defers_nothing(change):

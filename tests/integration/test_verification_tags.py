@@ -5,6 +5,7 @@
 """The check of a tag index passes only with evidence from the server."""
 
 import shutil
+from collections import Counter
 
 import pytest
 from trial import Trial
@@ -167,3 +168,18 @@ def test_measurements_of_one_series_share_a_statement_for_each_type(server, chan
     monkeypatch.setattr(serving.ShardQueries, "_rows", lambda shard, sent: statements.extend(sent) or rows(shard, sent))
     assert change.check()["unserved"] == []
     assert len(statements) == len(values) + 1  # one is for the end of the file
+
+
+@pytest.mark.parametrize("is_large", [False, True])
+def test_a_tag_with_many_values_is_sampled_only_in_a_large_policy(server, change, monkeypatch, is_large):
+    server.write("db", [f"m,env=e{host % 20},host=h{host} v=1 1" for host in range(300)])
+    server.flush()
+    if is_large:
+        monkeypatch.setattr(tag_index, "SMALL_POLICY", 1000)
+    judged = set()
+    monkeypatch.setattr(tag_index, "_meets", lambda series, tag_key, _pattern: not judged.add((tag_key, series)))
+    change.check(workers=1)
+    series_by_tag = Counter(tag_key for tag_key, _series in judged)
+    assert series_by_tag == {"env": 300, "host": tag_index.NAMED_VALUES if is_large else 300}
+    change.restart()
+    assert any("only a sample was checked" in note for note in change.verify()["notes"]) == is_large

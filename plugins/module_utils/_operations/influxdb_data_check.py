@@ -21,6 +21,7 @@ ARGUMENTS = dict(
     job.ARGUMENTS,
     query_all={"type": "bool", "default": False},
     trial_follows={"type": "bool", "default": False},
+    only={"type": "list", "elements": "str"},
     files_only={"type": "bool", "default": False},
     survey={"type": "dict"},
 )

@@ -100,6 +100,12 @@ STATEMENTS = (
         FINISHES,
     ),
     Kind(
+        "blocks",
+        r"EXPLAIN SELECT {fields} FROM {name} {in_range}".format(**_PARTS),
+        "the series of one measurement, which its sender has counted, in two shards; no values are read",
+        FINISHES,
+    ),
+    Kind(
         "definition",
         r"(CREATE|ALTER|GRANT|REVOKE|SET PASSWORD|DROP CONTINUOUS QUERY|DROP RETENTION POLICY dbfleet_placeholder) ",
         "one change of the metastore; no check sends it",

@@ -57,6 +57,7 @@ class Layout(object):
     """The form of some consecutive keys of one series. Raises ValueError if it is not a valid one.
 
     fields: the field of each key. names: the same, each followed by the byte for its type.
+    block_counts: the number of blocks of each key.
     count: the number of keys. size: the bytes that they take in the index.
 
     The other attributes are structs, which unpack these from the position of a series:
@@ -82,10 +83,12 @@ class Layout(object):
         prefix_formats = []
         tail_formats = []
         expected_tails = []  # type: List[Any]
+        self.block_counts = []  # type: List[int]
         for tail, field in zip(tails, self.fields):
             value_type, block_count = RECORD.unpack_from(tail, len(field))
             if value_type > UNSIGNED or block_count == 0:
                 raise ValueError("a record is malformed")
+            self.block_counts.append(block_count)
             key_length = prefix_length + len(field)
             entry_bytes = ENTRY.size * block_count
             if not pair_formats:

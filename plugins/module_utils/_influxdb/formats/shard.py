@@ -15,6 +15,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import contextlib
 import os
 import re
 
@@ -108,6 +109,20 @@ def storage_files(dirs, path):
 def wal_bytes(dirs, path):
     # type: (Dict[str, str], str) -> int
     return sum(info.st_size for file_path, info in storage_files(dirs, path) if file_path.endswith(wal.SUFFIX))
+
+
+def index_bytes(dirs, path):
+    # type: (Dict[str, str], str) -> Optional[int]
+    """Return the size of the indexes in a shard's TSM files, or None if a file cannot be read."""
+    directory = os.path.join(dirs["data"], path)
+    total = 0
+    try:
+        for name in names(directory, tsm_file.SUFFIX):
+            with contextlib.closing(tsm_file.TsmFile(os.path.join(directory, name))) as source:
+                total += source.index_bytes()
+    except (Damaged, EnvironmentError):
+        return None
+    return total
 
 
 class Shard(object):

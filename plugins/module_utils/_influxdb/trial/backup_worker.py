@@ -96,7 +96,7 @@ class BackupWorker(Worker):
 
     def _note_known_problems(self):
         # type: () -> None
-        self._check_live_files()
+        self._check_live_files(trial_follows=False)
         path = os.path.join(self._workspace.storage, snapshot.CHECKED)
         baseline = read_json(path)
         write_json(path, {name: baseline[name] for name in KNOWN_PROBLEMS})

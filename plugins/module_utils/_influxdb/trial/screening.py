@@ -42,7 +42,7 @@ class Screening(Job):
         # type: (Dict[str, Any], Iterable[str]) -> None
         super(Screening, self).__init__(params)
         self._live_path_by_id = {os.path.basename(shard): shard for shard in shards}
-        self._sampling = Sampling(self.api, self.dirs, self.index_files, params["served_shards"])
+        self._sampling = Sampling(self, params["served_shards"])
         self.pause = 0
 
     def shards(self):
@@ -91,10 +91,14 @@ class Screening(Job):
     def policy(self, task):
         # type: (Any) -> Dict[str, Any]
         """Query the tags of a retention policy if the check has deferred that."""
-        if task.path not in self.params["deferred_policies"]:
+        probed_shard = next(path for path in self.planned_shards() if os.path.dirname(path) == task.path)
+        live_policy = os.path.dirname(self._live_path(probed_shard))
+        if live_policy not in self.params["deferred_policies"]:
             return {}
         wrong = self.wrong_tags(task)
-        return {"has_right_tags": not wrong["tags"] and not wrong["skipped"]}
+        if wrong["tags"] or wrong["skipped"]:
+            return {}
+        return {"with_right_tags": live_policy}
 
     def end(self):
         # type: () -> Dict[str, Any]
@@ -105,4 +109,5 @@ class Screening(Job):
         passed_ids = {os.path.basename(path) for path in self.results("passed")}
         failed = [shard for shard_id, shard in self._live_path_by_id.items() if shard_id not in passed_ids]
         served = [self._live_path(path) for path in self.results("served")]
-        return {"failed": failed, "served": sorted(served), "tags_passed": sorted(self.results("has_right_tags"))}
+        tags_passed = self.results("with_right_tags").values()
+        return {"failed": failed, "served": sorted(served), "tags_passed": sorted(tags_passed)}

@@ -37,7 +37,7 @@ from ..api.timestamps import BILLION, parse_time
 from ..formats import tombstones, tsm_file, wal
 from ..formats.errors import Damaged
 from ..formats.outline import Outline
-from ..formats.shard import is_tsi1, names, storage_files
+from ..formats.shard import index_bytes, is_tsi1, names, storage_files
 from ..storage import field_index
 from ..verify import rounds
 from .count import parse_key
@@ -128,24 +128,10 @@ def _count_seconds(dirs, shard):
     # type: (Dict[str, str], str) -> float
     """Return an estimate of the time to count a shard on both servers."""
     stored = _stored_bytes(dirs, shard)
-    indexes = index_bytes(dirs, shard)
+    indexes = index_bytes(dirs, os_path(shard))
     if indexes is None:
         indexes = stored
     return SHARD_SECONDS + indexes / INDEX_RATE + stored / BYTE_RATE
-
-
-def index_bytes(dirs, shard):
-    # type: (Dict[str, str], str) -> Optional[int]
-    """Return the size of the indexes in a shard's TSM files, or None if a file cannot be read."""
-    directory = _directory(dirs, shard)
-    total = 0
-    try:
-        for name in names(directory, tsm_file.SUFFIX):
-            with contextlib.closing(tsm_file.TsmFile(os.path.join(directory, name))) as source:
-                total += source.index_bytes()
-    except (Damaged, EnvironmentError):
-        return None
-    return total
 
 
 def _directory(dirs, shard, part="data"):

@@ -28,7 +28,7 @@ from ..._errors import FleetError, name_list
 from ..._host import execution
 from ..._host.files import remove_entry
 from ..._host.paths import path_text
-from ..._host.store import replace, write_json
+from ..._host.store import read_json, replace, write_json
 from ..._http.ready import Probe
 from ..._packages import staging
 from ..._runtime.current import runtime
@@ -36,7 +36,7 @@ from ..._text import plural
 from ..server.rehearsal import Exited
 from ..snapshot import snapshot
 from ..v2.api2 import connect
-from ..verify import job, start
+from ..verify import deferral, job, start
 from ..verify.check import Check
 from ..verify.verify import Verification
 from . import logins, queries, running_binary, service_limits
@@ -91,6 +91,7 @@ class Worker(object):
         self._logged_queries = LoggedQueries()
         self._status = {}  # type: Dict[str, Any]
         self._file_comparison = {}  # type: Dict[str, Any]
+        self._deferred = {}  # type: Dict[str, Any]  # by this worker's own data check
 
     def run(self):
         # type: () -> None
@@ -111,7 +112,7 @@ class Worker(object):
         # type: (str) -> None
         self._logged_queries.read(self._params["usage"])
         if self._params["verify_files"]:
-            self._check_live_files()
+            self._check_live_files(trial_follows=True)
         self._live = connect(self._params)
         self._read_service_limits()
         try:
@@ -334,10 +335,10 @@ class Worker(object):
         os.rename(packaged, binary)
         return binary
 
-    def _check_live_files(self):
-        # type: () -> None
+    def _check_live_files(self, trial_follows):
+        # type: (bool) -> None
         """Run the data check of an upgrade, and keep its baseline for the later steps."""
-        checked = self._complete("data check", Check(self._params))
+        checked = self._complete("data check", Check(dict(self._params, trial_follows=trial_follows)))
         if checked["damage"] and not self._params["accept_damage"]:
             raise FleetError(
                 "Production's files are damaged: " + name_list(checked["damage"], 3),
@@ -349,6 +350,22 @@ class Worker(object):
         self._params["exclude"] = self._params["exclude"] + baseline["damaged"]
         self._params["unserved"] = baseline["unserved"]
         self._params["served_shards"] = baseline["served_shards"]
+        self._deferred = checked["deferred"]
+        self._params["deferred_shards"] = self._params["deferred_shards"] + self._deferred["shards"]
+        self._params["deferred_policies"] = self._params["deferred_policies"] + list(self._deferred["policies"])
+
+    def _settle_deferred(self):
+        # type: () -> None
+        """Add to the baseline what the probes have shown, and send what they have not passed to the live server."""
+        path = os.path.join(self._workspace.storage, snapshot.CHECKED)
+        passed_shards = self._status.get("probes_passed", [])
+        passed_policies = self._status.get("tags_passed", [])
+        baseline, remaining = deferral.after_trial(read_json(path), self._deferred, passed_shards, passed_policies)
+        remaining_paths = deferral.paths_of(remaining)
+        if remaining_paths:
+            checked = self._complete("data check", Check(dict(self._params, only=remaining_paths)))
+            baseline = deferral.with_problems(baseline, checked["baseline"])
+        write_json(path, baseline)
 
     def _snapshot(self, cloned, checks_files=True):
         # type: (Prepared, bool) -> None
@@ -383,6 +400,7 @@ class Worker(object):
             failed = [shard for shard in probed["failed"] if shard in served.uncounted]
             served.count_too(failed + caches.differing())
         if params["verify_files"]:
+            self._settle_deferred()
             self._file_comparison = self._complete("verification", Verification(params))["comparison"]
         return trial
 

@@ -57,7 +57,11 @@ DETAILS = {
     store.V1_USERS: ("status", "permissions"),
 }
 """The fields that are kept besides the id and the name."""
-SIZE_METRICS = {"cache": "storage_cache_inuse_bytes", "files": "storage_tsm_files_disk_bytes"}
+SIZE_METRICS = {
+    "cache": "storage_cache_inuse_bytes",
+    "files": "storage_tsm_files_disk_bytes",
+    "series": "storage_shard_series",
+}
 EMPTY = "InfluxDB at {0} is empty: it has no organization, and lets anyone set it up"
 
 
@@ -154,7 +158,7 @@ class Api2(Api):
 
     def shard_sizes(self, name):
         # type: (str) -> Dict[str, int]
-        """Return by shard id the bytes in the "cache" or in TSM "files", or {} if the server shows no metrics."""
+        """Like that of Api, but from the metrics. The number of "series" is up to 30 seconds old."""
         try:
             metrics = to_native(b"".join(self._request("GET", "/metrics")))
         except FleetError:  # metrics-disabled

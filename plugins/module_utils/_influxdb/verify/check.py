@@ -38,7 +38,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SIZES = ("index_bytes", "inmem_index_bytes", "wal_values", "series")
+SIZES = ("index_bytes", "inmem_index_bytes", "wal_values", "series", "cold_series")
 
 
 class Check(job.Job):
@@ -48,14 +48,9 @@ class Check(job.Job):
         # type: (Dict[str, Any]) -> None
         super(Check, self).__init__(params)
         self._sampling = Sampling(
-            self.api,
-            self.dirs,
-            self.index_files,
-            notes={},
-            trial_follows=bool(params.get("trial_follows")),
-            query_all=bool(params.get("query_all")),
-            is_data_node=params["cluster"],
+            self, notes={}, trial_follows=bool(params.get("trial_follows")), query_all=bool(params.get("query_all"))
         )
+        self._only = frozenset(params.get("only") or ())
 
     def shards(self):
         # type: () -> List[str]
@@ -77,10 +72,16 @@ class Check(job.Job):
         counts, names, unqueried, is_deferred: those of the search (unserved.py).
         """
         result = {}  # type: Dict[str, Any]
+        if self._is_left_out(task):
+            return result
         truncations = set()  # type: Set[str]
         damage = rounds.lasting_damage(lambda: self._check_shard(task, result, truncations), self.pause)
         result.update(damage=sentences_of(damage), subjects=subjects_of(damage))
         return result
+
+    def _is_left_out(self, task):
+        # type: (Task) -> bool
+        return bool(self._only) and task.path not in self._only
 
     def _check_shard(self, task, result, truncations):
         # type: (Task, Dict[str, Any], Set[str]) -> None
@@ -104,7 +105,7 @@ class Check(job.Job):
                 search = self._sampling.search(task, outline, self.pause)
             outline.count_series()  # reads what the search has left out, which may hold a field in two types
             result["conflict"] = self._type_conflict(task.path, outline)
-            result["size"] = _sizes_of(outline)
+            result["size"] = _sizes_of(outline, self._sampling.is_large(outline))
             result["long_strings"] = _long_strings(task, outline)
             if search and is_served(search) and not self.params["cluster"]:
                 result["note"] = self._sampling.note(task, outline)
@@ -161,7 +162,7 @@ class Check(job.Job):
         The result has the digests of the series file: as series_file if the tags are right, and as deferred_series_file
         if they were not queried. Wrong tags are counts and unserved, as in the result of a shard.
         """
-        if self.params["level"] == "metadata":
+        if self.params["level"] == "metadata" or self._is_left_out(task):
             return {}
         if "series_file" not in task.memo:  # before the queries, so that their result vouches for no later content
             task.memo["series_file"] = self.index_files.series_digests(task.path)
@@ -323,13 +324,17 @@ def _long_strings(task, outline):
     return ['{0} in "{1}"'.format(field, database) for field in sorted(fields)]
 
 
-def _sizes_of(outline):
-    # type: (Outline) -> Dict[str, int]
-    """Return the SIZES of a shard, on which the time of a start and of the queries depends."""
+def _sizes_of(outline, is_large):
+    # type: (Outline, bool) -> Dict[str, int]
+    """Return the SIZES of a shard, on which the time of a start and of the queries depends.
+
+    cold_series are those that need no query each, even in a tsi1 index that no trial has seen (index_coverage.py).
+    """
     index_bytes = sum(source.index_bytes() for source in outline.files)
     return {
         "index_bytes": index_bytes,
         "inmem_index_bytes": 0 if shards.is_tsi1(outline.data_dir) else index_bytes,
         "wal_values": outline.logged,
         "series": outline.count_series(),
+        "cold_series": outline.count_series() if is_large and outline.is_immutable() else 0,
     }

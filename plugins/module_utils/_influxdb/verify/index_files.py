@@ -20,7 +20,7 @@ import json
 import os
 import zlib
 
-from ..._host.paths import list_dir, os_path, unless_removed
+from ..._host.paths import list_dir, os_path, status, unless_removed
 from ..formats import series_file
 from ..formats.shard import INDEX_DIRECTORY
 from ..formats.tsm_file import CHUNK, chunks
@@ -56,17 +56,29 @@ class IndexFiles(object):
             self._series_digests[directory] = _digests(directory)
         return self._series_digests[directory]
 
-    def are_unchanged(self, shard, digests):
-        # type: (str, Dict[str, Dict[str, List[int]]]) -> bool
-        """Return whether nothing but new series and compactions has changed a shard's index and series file."""
+    def is_index_unchanged(self, shard, digests):
+        # type: (str, Dict[str, List[int]]) -> bool
+        """Return whether nothing but compactions has changed a shard's own index."""
         for name, digest in _digests(self._index(shard)).items():
             length, _crc = digest
-            if name in digests["index"]:
-                if digest != digests["index"][name]:
+            if name in digests:
+                if digest != digests[name]:
                     return False
             elif name.endswith(LOG) and length > 0:  # a compaction writes a .tsi file, and begins an empty log
                 return False
-        return self.is_series_file_unchanged(shard, digests["series"])
+        return True
+
+    def is_index_identical(self, shard, digests):
+        # type: (str, Dict[str, List[int]]) -> bool
+        """Return whether not even a compaction has changed a shard's own index. Empty files do not count."""
+        return _with_content(_digests(self._index(shard))) == _with_content(digests)
+
+    def last_write(self, shard):
+        # type: (str) -> float
+        """Return when a file of a shard's own index was last written, or 0."""
+        directory = self._index(shard)
+        statuses = [status(os.path.join(directory, name), True) for name in _file_names(directory)]
+        return max([0.0] + [info.st_mtime for info in statuses if info])
 
     def is_series_file_unchanged(self, path, digests):
         # type: (str, Dict[str, List[int]]) -> bool
@@ -89,6 +101,11 @@ class IndexFiles(object):
         # type: (str) -> str
         database = os_path(path).split(os.sep)[0]
         return os.path.join(self._data_dir, database, series_file.SERIES)
+
+
+def _with_content(digests):
+    # type: (Dict[str, List[int]]) -> Dict[str, List[int]]
+    return {name: [length, checksum] for name, (length, checksum) in digests.items() if length}
 
 
 def _has_only_gained_series(directory, digests):

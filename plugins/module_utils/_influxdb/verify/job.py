@@ -67,9 +67,9 @@ ARGUMENTS.update(FILE_OPTIONS)
 
 EARLIER_RUN = "checkpoint:"
 """Begins the option resume if an interrupted run left that state."""
-STATE_FORMAT = 3
+STATE_FORMAT = 4
 """Raise it when the memos or results change, so that the checkpoint of an earlier release is not continued."""
-SUBJECT_OPTIONS = ("level", "timeout", "backup_dir", "data_dir", "wal_dir", "query_all", "trial_follows")
+SUBJECT_OPTIONS = ("level", "timeout", "backup_dir", "data_dir", "wal_dir", "query_all", "trial_follows", "only")
 CHECKPOINT_LIFETIME = 24 * 3600
 ALLOCATIONS_PER_COLLECTION = 200000
 """A batch of probes is many objects without cycles, which the garbage collector would visit again and again."""
@@ -226,6 +226,11 @@ class Job(object):
         # type: () -> List[str]
         """Return the paths of the shards that are tasks, in the order of work."""
         return [task.path for task in self._planned_tasks() if task.size is not None]
+
+    def planned_policies(self):
+        # type: () -> List[str]
+        """Return the paths of the retention policies that are tasks."""
+        return [task.path for task in self._planned_tasks() if task.size is None]
 
     def _adopt_checkpoint(self, packed):
         # type: (str) -> None

@@ -36,8 +36,9 @@ values: {field: value} at that time. is_first: it is the first point of these fi
 SYSTEM_FIELDS = frozenset([u"_fieldKey", u"_name", u"_seriesKey", u"_tagKey", u"_tagValue", u"time"])
 """A query for a field with such a name returns a column of the server's own. 1.12 and 2.9 can store a field "time"."""
 STORED_SYSTEM_FIELDS = frozenset(name.encode("ascii") for name in SYSTEM_FIELDS)
-SAMPLED = frozenset(int(1.4**power) for power in range(60))
-"""The places of the series that a sample has: 1, 2, 3, 5, 7, 10, 14 and so on, which makes 41 of a million."""
+SPACING = 1.4
+"""A full sample has the series at the powers of this: 1, 2, 3, 5, 7, 10, 14 and so on, which makes 41 of a million."""
+POWERS = 60
 REMEMBERED_SHAPES = 10000
 """Forgetting a shape only adds probes."""
 
@@ -62,7 +63,7 @@ class Probes(object):
         chosen = {}  # type: Dict[Tuple[int, bool], Dict[bytes, Any]]
 
         # This loop runs for every key. It reads a block only for a key that covers something new.
-        for key, parts in self.shard.columns():
+        for key, parts in self._columns():
             if key < first_key:
                 continue
             series, _separator, field = key.partition(keys.SEPARATOR)
@@ -101,6 +102,11 @@ class Probes(object):
 
         for probe in self._probes_of(current_series, chosen):
             yield probe
+
+    def _columns(self):
+        # type: () -> Iterator[Tuple[bytes, List[Any]]]
+        columns = self.shard.columns()  # type: Iterator[Tuple[bytes, List[Any]]]
+        return columns
 
     def _needs_series(self, series):
         # type: (bytes) -> bool
@@ -162,12 +168,13 @@ def _measurement_and_tags(series, series_text):
 class SampleProbes(Probes):
     """The probes for every field and file, but only for some series of each shape (keys.shape_of).
 
-    These are the first few, and then ever more distant ones.
+    These are the first, and then ever more distant ones. thinning: only one in so many of a full sample is taken.
     """
 
-    def __init__(self, shard):
-        # type: (Any) -> None
+    def __init__(self, shard, thinning):
+        # type: (Any, int) -> None
         super(SampleProbes, self).__init__(shard)
+        self._places = {int(SPACING**power) for power in range(0, POWERS, thinning)}
         self._series_count_by_shape = {}  # type: Dict[Any, int]
 
     def _needs_series(self, series):
@@ -177,4 +184,20 @@ class SampleProbes(Probes):
         shape = keys.shape_of(series)
         place = self._series_count_by_shape.get(shape, 0) + 1
         self._series_count_by_shape[shape] = place
-        return place in SAMPLED
+        return place in self._places
+
+
+class MeasurementProbes(Probes):
+    """The probes of some measurements, which are named with their escapes."""
+
+    def __init__(self, shard, measurements):
+        # type: (Any, Set[bytes]) -> None
+        super(MeasurementProbes, self).__init__(shard)
+        self._measurements = measurements
+
+    def _columns(self):
+        # type: () -> Iterator[Tuple[bytes, List[Any]]]
+        for key, parts in self.shard.columns():
+            series = key.partition(keys.SEPARATOR)[0]
+            if keys.measurement_of(series) in self._measurements:
+                yield key, parts

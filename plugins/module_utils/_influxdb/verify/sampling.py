@@ -4,20 +4,22 @@
 
 """Decides whether a sample of queries shows that the server serves a shard, or every series must be queried.
 
-A server that has opened a shard's files fails to return one of their series for one of three reasons. A sample counts
-only with evidence against each:
+A server that has opened a shard's files fails to return one of their series because of its name, or because of the
+index. The sample has every field and file, and every shape of a series (probes.py). It counts only with evidence for
+the index:
 
-    its name             the sample has every field and file, and every shape of a series (probes.py)
-    the index lacks it   the server reports at least as many series in the shard as the files have
-    the index misleads   it is inmem, which each start builds from the files; or it is tsi1, a trial server has returned
-                         every one of these series, and nothing has damaged the index since (index_files.py)
+    inmem   Each start builds it from the files, and the server reports at least as many series as those have.
+    tsi1    A trial server has found every series in it, and nothing has damaged it since (index_files.py). If it was
+            compacted, the server must also report as many series as before.
+    tsi1    Or it leads to the blocks of every series (index_coverage.py).
 
 The live server cannot vouch for a tsi1 index, because it also serves from files that were deleted under it. If a trial
-follows, the check therefore takes only a sample there, and defers the other series to the trial server.
+follows, the check therefore takes only the sample there, and defers the rest to the trial server.
 
 Every series is queried without that evidence, after any failure in the sample, in a small shard, on a data node, and
-where a field has two types. A sample cannot see that an index lacks a series if clients have added another one since
-the files were read. It also trusts the server's own compaction of a tsi1 index.
+where a field has two types. What counts as small, and how dense a sample is, depends on the number of shards, so that
+their queries together stay within a budget. A reported number cannot show that an index lacks a series if clients have
+added another one since the files were read. It also trusts the server's own compaction of a tsi1 index.
 
 The check leaves a note for each large shard that it found fully served, from which later passes take what they would
 read again:
@@ -25,7 +27,7 @@ read again:
     series        the number of series in the files
     file, ranges  the only TSM file, and its excerpt
     index_files   for tsi1, the digests of the index
-    indexed       for tsi1, the number of series that the server reported
+    indexed       for tsi1, the number of series that the server reported, if it did
     is_tried      added by the caller if a trial server has served the shard too
 """
 
@@ -36,13 +38,15 @@ __metaclass__ = type
 import os
 
 from ..._host.paths import os_path
-from ..._version_rules.influxdb import CURRENT_SERIES_COUNTS, SERIES_FILES
+from ..._version_rules.influxdb import SERIES_FILES
 from ..formats.errors import Damaged
 from ..formats.outline import Outline
 from ..formats.shard import is_tsi1
 from ..snapshot.snapshot import is_same_file
+from .index_coverage import IndexCoverage
 from .index_files import IndexFiles  # noqa: F401 (read by type comments)
-from .probes import Probes, SampleProbes
+from .probes import MeasurementProbes, Probes, SampleProbes
+from .series_counts import SeriesCounts
 from .task import Task  # noqa: F401 (read by type comments)
 from .unserved import Search, every_failure
 
@@ -54,50 +58,80 @@ except ImportError:  # Python 2.7 on the node has no typing
 # Up to these bytes of TSM indexes and values in the WAL, querying every series of a shard takes less than a second.
 SMALL_INDEX = 1 << 20
 SMALL_WAL = 20000
+SHARES = 4
+"""The budget of a server is about so many small shards, and so many full samples."""
+TINY_INDEX = 8000
+"""Up to these bytes, a sample would save nothing."""
 
 
 class Sampling(object):
     """Searches the shards of one server for unserved data.
 
-    notes: those of the check, by shard. query_all: take no sample, and defer nothing to a trial.
+    job: has the server's api, dirs and index_files, and the planned shards. notes: those of the check, by shard.
+    query_all: take no sample, and defer nothing to a trial.
     """
 
-    def __init__(self, api, dirs, index_files, notes, trial_follows=False, query_all=False, is_data_node=False):
-        # type: (Any, Dict[str, str], IndexFiles, Dict[str, Dict[str, Any]], bool, bool, bool) -> None
-        self._queries_all = query_all or is_data_node  # a data node may answer from another replica
+    def __init__(self, job, notes, trial_follows=False, query_all=False):
+        # type: (Any, Dict[str, Dict[str, Any]], bool, bool) -> None
+        self._queries_all = query_all or job.params["cluster"]  # a data node may answer from another replica
         self._trial_follows = trial_follows and not self._queries_all
-        self._api = api
-        self._dirs = dirs
+        self._job = job
+        self._api = job.api
+        self._dirs = job.dirs
         self._notes = notes
-        self._index_files = index_files
-        self._reported_by_id = {}  # type: Dict[str, int]
+        self._index_files = job.index_files  # type: IndexFiles
+        self._counts = SeriesCounts(job.api, job.index_files)
+        self._shard_count = None  # type: Optional[int]
 
     def search(self, task, outline, pause, relevant=every_failure):
         # type: (Task, Any, float, Callable[[Any], Any]) -> Dict[str, Any]
         """Return the result of a Search: for a sample if that suffices, otherwise for every series.
 
-        is_deferred is added if the sample suffices only because a trial follows.
+        For a sample, is_sampled is added; and is_deferred, if it suffices only because a trial follows.
         """
         has_begun_in_full = "search" in task.memo
         if not has_begun_in_full and self._may_sample(task.path, outline):
-            outline.excerpt = self._excerpt(task, outline)
-            result = Search(self._api, self._dirs, task, pause, "sample").run(SampleProbes(outline))
-            stored_series = outline.count_series()
-            if is_served(result) and not outline.mixed and self._index_has_all(task.path, stored_series):
-                is_deferred = self._trial_follows and self._is_tsi1(task.path)
-                return dict(result, is_deferred=is_deferred)
-            outline.excerpt = None
+            result = self._search_sample(task, outline, pause, relevant)
+            if result:
+                return dict(result, is_sampled=True)
         return Search(self._api, self._dirs, task, pause).run(Probes(outline), relevant)
+
+    def _search_sample(self, task, outline, pause, relevant):
+        # type: (Task, Any, float, Callable[[Any], Any]) -> Optional[Dict[str, Any]]
+        """Query a sample, and seek evidence for the index. Return None if every series must be queried after all."""
+        outline.excerpt = self._excerpt(task, outline)
+        sample = Search(self._api, self._dirs, task, pause, "sample")
+        result = sample.run(SampleProbes(outline, self._thinning()))
+        stored_series = outline.count_series()
+        outline.excerpt = None
+        if not is_served(result) or outline.mixed:
+            return None
+
+        if not self._is_tsi1(task.path):
+            return result if self._inmem_has_all(task.path, stored_series) else None
+        if self._trial_follows and not self._reports_fewer(task.path, stored_series):
+            return dict(result, is_deferred=True)
+        if self._trial_vouches(task.path, stored_series):
+            return result
+
+        bounds = sample.shard_bounds()
+        if not bounds or not outline.is_immutable():
+            return None
+        unconfirmed = IndexCoverage(self._api, task, bounds).unconfirmed(outline)
+        if not unconfirmed:
+            return result
+        rest = Search(self._api, self._dirs, task, pause, "rest").run(MeasurementProbes(outline, unconfirmed), relevant)
+        return dict(rest, unqueryable=rest["unqueryable"] or result["unqueryable"])
 
     def defers_tags(self, shards):
         # type: (Iterable[str]) -> bool
         """Return whether the trial server is to get the tag queries of a retention policy with these shards."""
-        if not self._trial_follows or not self._has_counts():
+        if not self._trial_follows:
             return False
         for path in shards:
             try:
                 with Outline(self._dirs, os_path(path), reads_wal=False) as outline:
-                    if _is_large(outline):
+                    if self.is_large(outline):
                         return True
             except Damaged:  # the check of that shard reports it
                 return False
@@ -106,23 +140,24 @@ class Sampling(object):
     def begin_note(self, task, outline):
         # type: (Task, Any) -> None
         """Record a tsi1 index before the check queries it, so that the note vouches for no later content."""
-        if self._is_tsi1(task.path) and self._has_counts() and _is_large(outline) and "index_files" not in task.memo:
+        if "index_files" in task.memo or not self._has_series_files():
+            return
+        if self._is_tsi1(task.path) and self.is_large(outline):
             task.memo["index_files"] = self._index_files.digests(task.path)
 
     def note(self, task, outline):
         # type: (Task, Any) -> Dict[str, Any]
         """Return the note for a shard that the check found fully served; empty if later passes cannot sample it."""
-        if not _is_large(outline):
+        if not self.is_large(outline):
             return {}
         note = {"series": outline.count_series()}  # type: Dict[str, Any]
         if self._is_tsi1(task.path):
             if "index_files" not in task.memo:
                 return {}
             note["index_files"] = task.memo["index_files"]
-            note["indexed"] = self._reported_series(task.path, note["series"])
-            # The server did not say, so later passes have no number to compare with.
-            if note["indexed"] < note["series"]:
-                return {}
+            indexed = self._counts.of(task.path, note["series"])
+            if indexed is not None and indexed >= note["series"]:
+                note["indexed"] = indexed
         excerpt = self._excerpt(task, outline)
         if excerpt:
             source = outline.files[0]
@@ -130,44 +165,63 @@ class Sampling(object):
             note["ranges"] = excerpt["ranges"]
         return note
 
+    def is_large(self, outline):
+        # type: (Any) -> bool
+        """Return whether querying every series of a shard would exceed its share of the budget."""
+        index_bytes = sum(source.index_bytes() for source in outline.files)
+        small_index = max(SMALL_INDEX // self._thinning(), min(SMALL_INDEX, TINY_INDEX))
+        return bool(index_bytes > small_index or outline.logged > SMALL_WAL)
+
+    def _thinning(self):
+        # type: () -> int
+        """Return how many shards divide one share of the budget among them."""
+        if self._shard_count is None:  # the job plans its tasks after it has created this object
+            self._shard_count = len(self._job.planned_shards())
+        return max(1, self._shard_count // SHARES)
+
     def _may_sample(self, path, outline):
         # type: (str, Any) -> bool
         """Return whether a sample of a shard can suffice, as far as that is known before it is taken."""
-        if self._queries_all or not _is_large(outline):
+        if self._queries_all or not self.is_large(outline):
             return False
         if not self._is_tsi1(path):
-            return self._has_counts() or not SERIES_FILES.applies_to(self._api.version)
-        if not self._has_counts():
-            return False
-        if self._trial_follows:
             return True
+        if not self._has_series_files():
+            return False
+        # Only a query for each series shows every kind of damage to an index that has changed.
+        digests = self._notes.get(path, {}).get("index_files")
+        return not digests or self._index_files.is_index_unchanged(path, digests["index"])
+
+    def _inmem_has_all(self, path, stored_series):
+        # type: (str, int) -> bool
+        if not self._has_series_files():
+            return True
+        return (self._counts.of(path, stored_series) or 0) >= stored_series
+
+    def _reports_fewer(self, path, expected):
+        # type: (str, int) -> bool
+        reported = self._counts.of(path, expected)
+        return reported is not None and reported < expected
+
+    def _trial_vouches(self, path, stored_series):
+        # type: (str, int) -> bool
+        """Return whether a shard's tsi1 index still has the series that a trial server has found in it."""
         note = self._notes.get(path, {})
         if not note.get("is_tried") or "index_files" not in note:
             return False
-        return self._index_files.are_unchanged(path, note["index_files"])
+        if stored_series > note["series"]:  # nothing has queried the new ones
+            return False
+        if not self._index_files.is_series_file_unchanged(path, note["index_files"]["series"]):
+            return False
 
-    def _index_has_all(self, path, stored_series):
-        # type: (str, int) -> bool
-        """Return whether there is evidence that a shard's index has all of its stored series."""
-        if not SERIES_FILES.applies_to(self._api.version):
+        # A rejected write leaves a series without values in the index, which must not make up for a lost one.
+        expected = max(stored_series, note.get("indexed", 0))
+        reported = self._counts.of(path, expected)
+        if reported is not None and reported < expected:
+            return False
+        if reported is not None and "indexed" in note:
             return True
-        expected = stored_series
-        if self._is_tsi1(path) and not self._trial_follows:
-            note = self._notes[path]
-            if stored_series > note["series"]:  # nothing has queried the new ones
-                return False
-            # A rejected write leaves a series without values in the index, which must not make up for a lost one.
-            expected = max(stored_series, note["indexed"])
-        return self._reported_series(path, expected) >= expected
-
-    def _reported_series(self, path, expected):
-        # type: (str, int) -> int
-        """Return the number of series that the server reports for a shard, or 0."""
-        shard_id = os.path.basename(path)
-        # One response has all shards. It is requested again only if the last one had fewer series than expected.
-        if self._reported_by_id.get(shard_id, 0) < expected:
-            self._reported_by_id = self._api.shard_sizes("series")
-        return self._reported_by_id.get(shard_id, 0)
+        return self._index_files.is_index_identical(path, note["index_files"]["index"])
 
     def _excerpt(self, task, outline):
         # type: (Task, Any) -> Optional[Dict[str, Any]]
@@ -181,10 +235,9 @@ class Sampling(object):
             return {"series": note["series"], "ranges": note["ranges"]}
         return task.excerpt(source)
 
-    def _has_counts(self):
+    def _has_series_files(self):
         # type: () -> bool
-        """Return whether the server's version reports the current number of series in each shard."""
-        return SERIES_FILES.applies_to(self._api.version) and CURRENT_SERIES_COUNTS.applies_to(self._api.version)
+        return SERIES_FILES.applies_to(self._api.version)
 
     def _is_tsi1(self, path):
         # type: (str) -> bool
@@ -197,9 +250,3 @@ def is_served(result):
     has_failures = result["counts"] or result["deleted"]
     is_incomplete = result["skipped"] or result.get("unqueried")
     return not has_failures and not is_incomplete
-
-
-def _is_large(outline):
-    # type: (Any) -> bool
-    index_bytes = sum(source.index_bytes() for source in outline.files)
-    return bool(index_bytes > SMALL_INDEX or outline.logged > SMALL_WAL)

@@ -9,6 +9,8 @@ series. The other direction, that each series is selected by its own tags, is co
 
 Each SHOW SERIES visits every measurement in every shard, so the values of a tag key are queried in a few groups. A
 mix-up between two values of one group goes unnoticed. So does one of a tag key that InfluxQL cannot express.
+A pattern makes the server look up every value in every shard. So in a large policy, a tag with many values is queried
+only for some of them, by name. Ids that are out of step usually show in the other tags too, or hide a series.
 tag_control.py rules out that the server passes by returning nothing.
 """
 
@@ -22,9 +24,11 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
+from ..._host.paths import os_path
 from ..._version_rules.influxdb import V2
 from ..api.query import UNQUOTABLE, literal, quote
 from ..formats import keys
+from ..formats.shard import index_bytes
 from . import tag_control
 from .serving import MEASUREMENT_NAME
 
@@ -38,6 +42,10 @@ SAMPLED_VALUES = 200
 """For 1.x, the LIMIT of the query for the values of a tag key."""
 SAMPLED_SERIES = 10000
 """For 2.x, the LIMIT of the query for the series whose tags make the sample."""
+SMALL_POLICY = 16 << 20
+"""Up to these bytes of TSM indexes, all values of every tag are queried."""
+NAMED_VALUES = 32
+"""In a larger policy, so many values are queried of a tag that has at least SAMPLED_VALUES."""
 POSITIONS = 64
 """Values are grouped by one of their first so many characters."""
 LITERAL_BACKSLASH = re.compile(r"\\(?![ ,=])")
@@ -64,12 +72,17 @@ def wrong_selections(api, task, dirs, shards):
     else:
         samples = _sample_from_tag_values(api, database, quote(policy))
 
+    is_large = is_large_policy(dirs, shards)
     examples = {}
     for tag_key, values in _with_control(samples, task.memo["control"]):
         if tag_key == MEASUREMENT_NAME:
             continue
         quotable_values = {value for value in values if not UNQUOTABLE.search(value)}
-        for group in groups(quotable_values):
+        if is_large and len(quotable_values) >= SAMPLED_VALUES:
+            tag_groups = _named_groups(quotable_values)
+        else:
+            tag_groups = groups(quotable_values)
+        for group in tag_groups:
             group_id = to_native(tag_key + group.condition)
             if group_id in passed:
                 continue
@@ -81,6 +94,12 @@ def wrong_selections(api, task, dirs, shards):
             passed[group_id] = True
             task.step()
     return examples
+
+
+def is_large_policy(dirs, shards):
+    # type: (Dict[str, str], List[str]) -> bool
+    """Return whether the tags with many values are only sampled in the retention policy with these shards."""
+    return sum(index_bytes(dirs, os_path(shard)) or 0 for shard in shards) > SMALL_POLICY
 
 
 def _find_control(api, task, database, policy, dirs, shards):
@@ -162,6 +181,18 @@ def _sample_from_series(api, database, quoted_policy):
             yield tag_key, values
 
 
+def _named_groups(sample):
+    # type: (Set[str]) -> List[Group]
+    """Return a group for each of NAMED_VALUES values, which are spread evenly over a larger sample."""
+    values = sorted(sample)
+    return [_group_of(values[place * len(values) // NAMED_VALUES]) for place in range(NAMED_VALUES)]
+
+
+def _group_of(value):
+    # type: (str) -> Group
+    return Group(u"=" + literal(value), re.escape(value) + u"$")
+
+
 def groups(sample):
     # type: (Set[str]) -> List[Group]
     """Return at most GROUPS groups for the values of a tag.
@@ -170,7 +201,7 @@ def groups(sample):
     The last group then takes all other values, also those that the sample lacks.
     """
     if len(sample) <= GROUPS:
-        return [Group(u"=" + literal(value), re.escape(value) + u"$") for value in sorted(sample)]
+        return [_group_of(value) for value in sorted(sample)]
 
     characters_by_position = [_letters_and_digits_at(position, sample) for position in range(POSITIONS)]
     characters = max(characters_by_position, key=len)

@@ -70,7 +70,7 @@ class Search(object):
         self._pause = pause
         self._query_names = api.names(*to_text(task.path).split(os.sep)[:2])
         database, policy = self._query_names or ("", "")
-        self._queries = serving.ShardQueries(api, database, policy, self._shard_bounds)
+        self._queries = serving.ShardQueries(api, database, policy, self.shard_bounds)
         empty_result = {"counts": {}, "examples": {}, "names": "", "deleted": 0, "skipped": [], "next": ""}
         self._result = task.memo.setdefault(name, empty_result)
 
@@ -107,9 +107,9 @@ class Search(object):
         self._confirm_failures(relevant, probes)
         return self._result
 
-    def _shard_bounds(self):
+    def shard_bounds(self):
         # type: () -> Any
-        """Return the first and the last timestamp of the shard, or None. Only a probe that fails needs them."""
+        """Return the first and the last timestamp of the shard, or None. They are requested on first use."""
         if "bounds" not in self._task.memo:
             self._task.memo["bounds"] = self._query_shard_bounds()
         return self._task.memo["bounds"]

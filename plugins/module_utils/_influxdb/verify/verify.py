@@ -36,7 +36,7 @@ from ..formats.outline import AS_STORED, Outline
 from ..formats.series_file import is_compacted
 from ..formats.shard import names, set_aside
 from ..snapshot import snapshot
-from . import catalog, job, rounds, serving
+from . import catalog, job, rounds, serving, tag_index
 from .activity import Period
 from .comparison import LOSSES, Comparison
 from .sampling import Sampling
@@ -86,7 +86,7 @@ class Verification(job.Job):
         self._last_check = before_rollback if self.is_rollback else self.checked
 
         notes = self._last_check.get("served_shards", {})
-        self._sampling = Sampling(self.api, self.dirs, self.index_files, notes, is_data_node=params["cluster"])
+        self._sampling = Sampling(self, notes)
         self._shards_with_removed_files = integrity.shards_with_removed_files(self.dirs)
         self._differing_shard_count = 0
 
@@ -127,7 +127,7 @@ class Verification(job.Job):
 
         differences: sentences. subjects: their keys.
         counts: those of the first snapshot's Comparison, with values and as_stored from _count_values().
-        skipped, unqueryable, unqueried, deleted, deleted_example: those of the search (unserved.py).
+        skipped, unqueryable, unqueried, deleted, deleted_example, is_sampled: those of the search (sampling.py).
         """
         problems = self._lasting_file_problems(task)
         first_comparison = task.memo["compared"].get("0", {})
@@ -251,7 +251,7 @@ class Verification(job.Job):
                 return []
             known_names = [baseline.get("unserved_names", {}).get(task.path, "") for baseline in self.baselines]
             search = self._sampling.search(task, outline, self.pause, serving.newly_unserved("".join(known_names)))
-        for name in ("skipped", "unqueryable", "unqueried", "deleted", "deleted_example"):
+        for name in ("skipped", "unqueryable", "unqueried", "deleted", "deleted_example", "is_sampled"):
             result[name] = search.get(name)
 
         measurements = [name for name, count in search["counts"].items() if self._is_worse(task.path, name, count)]
@@ -343,7 +343,7 @@ class Verification(job.Job):
         self._add_shards(record, has_metadata)
         record["differences"] += self._series_file_compactions()
         self._add_missing_snapshots(record)
-        record["notes"] += self._notes_on_unqueried_data()
+        record["notes"] += self._notes_on_samples() + self._notes_on_unqueried_data()
         _split_remarks(record)
         record["sentence"] = _summary(record)
         del record["differences"][MAX_DIFFERENCES:]
@@ -514,6 +514,27 @@ class Verification(job.Job):
         if not baseline_status or not started or not started[0]:  # nothing shows that the process is still the same
             return True
         return bool(parse_time(started[0]) > baseline_status.st_mtime * BILLION)
+
+    def _notes_on_samples(self):
+        # type: () -> List[str]
+        """Return the notes about what the queries have only sampled."""
+        notes = []
+        sampled_shards = self.results("is_sampled")
+        if sampled_shards:
+            note = "In {0}, a sample of the series was queried, and the others were accounted for in the index"
+            notes.append(note.format(plural(len(sampled_shards), "shard")))
+        policies = [path for path in self.planned_policies() if self._has_sampled_tags(path)]
+        if policies:
+            note = "Of a tag with {0} or more values, only a sample was checked for selecting other series in: {1}"
+            notes.append(note.format(tag_index.SAMPLED_VALUES, name_list(policies, NAMES_IN_NOTE)))
+        return notes
+
+    def _has_sampled_tags(self, policy):
+        # type: (str) -> bool
+        shards = self.shards_of(policy)
+        if any(self.state["results"][path].get("unqueried") for path in shards):  # another note says that
+            return False
+        return tag_index.is_large_policy(self.dirs, shards)
 
     def _notes_on_unqueried_data(self):
         # type: () -> List[str]

@@ -30,6 +30,7 @@ OPENING_RATE = 300e6  # bytes of TSM indexes that a start with tsi1 opens
 WAL_RATE = 400e3  # values of the WAL that a start replays
 QUERY_RATE = 16000  # series that are queried one by one
 CONVERTED_QUERY_RATE = 8000  # the same after a conversion to 2.x
+LOOKUP_RATE = 75000  # series of cold shards that are only looked up in a tsi1 index
 CHECK_RATE = 120e6  # bytes of TSM indexes whose blocks the check examines
 LISTING_RATE = 200e6  # bytes of TSM indexes whose series a later pass lists
 READ_RATE = 800e6  # bytes of files of which the verification takes a checksum, unless the disk is slower
@@ -76,11 +77,13 @@ def _restart_seconds(size: Facts, progress: Facts) -> float:
 
 def _query_seconds(size: Facts, sampled: int, is_conversion: bool) -> float:
     """Return the time to show that a restarted server serves the shards. sampled: the series that a sample covers."""
+    cold = size.get("cold_series", 0)
     if is_conversion:  # each shard gets an index of its own, of which the check knows nothing
-        return float(size["series"] / CONVERTED_QUERY_RATE)
-    querying = (size["series"] - sampled) / QUERY_RATE
+        return float(cold / LOOKUP_RATE + (size["series"] - cold) / CONVERTED_QUERY_RATE)
+    looked_up = max(0, cold - sampled)
+    queried = size["series"] - sampled - looked_up
     listing = size.get("listed_bytes", 0) / LISTING_RATE
-    return float(querying + listing)
+    return float(looked_up / LOOKUP_RATE + queried / QUERY_RATE + listing)
 
 
 def _read_seconds(size: Facts, progress: Facts) -> float:

@@ -15,6 +15,7 @@ change without a verdict is not renewed for its rollback, and a baseline that ca
 from __future__ import annotations
 
 from .....module_utils._errors import FleetError
+from .....module_utils._influxdb.verify import deferral
 from .....module_utils._verdict import objection
 from ...._node.changes import read_note
 from ...._node.gates import require_complete
@@ -102,42 +103,20 @@ def _has_trial_queries(db: InfluxServer) -> bool:
 
 def _must_query_all_series(db: InfluxServer) -> bool:
     # What an earlier attempt found unserved must not fail this one again.
-    if db.node["state"]["unproved"] or "data-missing" in db.fleet.accept:
-        return True
-    # InfluxDB 2 is asked for every series, so its baseline needs them all.
-    return db.fleet.role == "influxdb2"
+    return bool(db.node["state"]["unproved"] or "data-missing" in db.fleet.accept)
 
 
 def query_deferred(db: InfluxServer) -> list[Finding]:
-    """Query every series of the live server if the check has deferred some that no trial has passed.
+    """Send the live server the queries that the check has deferred, and that no trial has passed.
 
-    Add what is damaged or unserved to the baseline, which must know that from before the change. Return the findings
-    that are new.
+    Add what is damaged or unserved to the baseline. Return the findings that are new.
     """
     fleet = db.fleet
-    deferred = db.data_check.get("deferred", {})
-    if not any(deferred.values()):
+    paths = deferral.paths_of(db.data_check.get("deferred", {}))
+    if not paths:
         return []
-    check = db.host.call(
-        "influxdb_data_check", backup_dir=f"{fleet.state_dir}/backup", **_read_options(db), query_all=True
-    )
-    # Only its problems are taken, because the second check vouches for nothing: where a trial has failed, the
-    # verification still queries every series and tag.
-    first_baseline = db.data_check["baseline"]
-    second_baseline = check["baseline"]
-    # A query limit can end the second check early, so what the first one found stays.
-    unserved = dict(first_baseline["unserved"])
-    for path, counts in second_baseline["unserved"].items():
-        unserved[path] = {**unserved.get(path, {}), **counts}
-    unserved_names = dict(first_baseline["unserved_names"])
-    for path, digests in second_baseline["unserved_names"].items():
-        unserved_names[path] = unserved_names.get(path, "") + digests
-    baseline = {
-        **first_baseline,
-        "damaged": sorted({*first_baseline["damaged"], *second_baseline["damaged"]}),
-        "unserved": unserved,
-        "unserved_names": unserved_names,
-    }
+    check = db.host.call("influxdb_data_check", backup_dir=f"{fleet.state_dir}/backup", **_read_options(db), only=paths)
+    baseline = deferral.with_problems(db.data_check["baseline"], check["baseline"])
     db.data_check = {**db.data_check, "baseline": baseline, "deferred": {}}
     return [problem for problem in problem_findings(check) if problem not in fleet.findings]
 

@@ -16,6 +16,7 @@ from __future__ import annotations
 
 import posixpath
 from collections.abc import Callable
+from functools import partial
 
 from .....module_utils._evidence import unknown
 from ...._node import packages
@@ -27,17 +28,16 @@ from ...._records.packages import PackageInfo, StagedPackage
 from ..indexes import rollback_index_findings
 from ..node import has_raft
 from ..preflight import METASTORE_LOST, node_findings, with_copies
-from ..records import InfluxNode
 from ..rollback import metadata_loss_findings
 from ..scope import InfluxDB
 from ..summaries import config_summary
-from ..trial import trial_outcome, trial_refusal
+from ..trial import trial_outcome
 from ..verification import restore_findings
 from . import data, preview
 from .clients import check_clients
 from .restart import compare_edited_config
 from .service import carry_back_config, compare_unverified_change
-from .trial import note_missing_trial, plan_trial, plan_trial_later
+from .trial import check_data_and_plan_trial, note_missing_trial
 
 COPY_SEARCH_DEPTH = 6
 
@@ -108,7 +108,7 @@ def _check_upgrade(db: InfluxDB) -> None:
     record_installation()
     if node["server"] and not node["resume"]:
         if can_inspect(fleet.findings):
-            _check_data_and_plan_trial(db, node)
+            check_data_and_plan_trial(db, fleet.target_version, partial(data.check_data, db))
         check_clients(db, fleet.target_version)
 
 
@@ -119,16 +119,6 @@ def _stat_tls_files(db: InfluxDB) -> list[Facts]:
     if not http.get("https"):
         return []
     return [db.host.stat(http["certificate"], follow=True), db.host.stat(http["key"], follow=True)]
-
-
-def _check_data_and_plan_trial(db: InfluxDB, node: InfluxNode) -> None:
-    fleet = db.fleet
-    refusal = trial_refusal(node, fleet.target_version, package={}, policy=db.trial)
-    record_plan = plan_trial_later(db, fleet.target_version)
-    data.check_data(db, trial_follows=not refusal)
-    record_plan()
-    if not db.tries:  # the check may have left queries to a trial that then lacks memory or disk space
-        fleet.findings += data.query_deferred(db)
 
 
 def _check_converter(db: InfluxDB) -> None:
@@ -189,8 +179,7 @@ def _check_data_for_rollback(db: InfluxDB, change: Change) -> None:
     if has_raft(old_version):
         _check_lost_metadata(db, change)
     if db.node["server"] and not db.restores:
-        data.check_data(db)
-        plan_trial(db, old_version)
+        check_data_and_plan_trial(db, old_version, partial(data.check_data, db))
         return
     reason = "the snapshot replaces the current data" if db.restores else "the server does not respond"
     # With the policy auto, the missing trial does not stop the rollback, whatever influxdb_trial says.

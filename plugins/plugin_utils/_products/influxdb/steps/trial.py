@@ -13,11 +13,12 @@ live server afterwards, unless the node is refused anyway. The baseline then kno
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
+from collections.abc import Callable
 from functools import partial
 from typing import Any
 
 from .....module_utils._influxdb.trial import files
+from .....module_utils._influxdb.verify import deferral
 from .....module_utils._version_rules.influxdb import V2
 from ...._node.checks import blocker_messages
 from ...._records import Facts, Finding, Result
@@ -79,17 +80,22 @@ def _replaced_package(db: InfluxDB) -> str | None:
     return db.node["package"].get("name")
 
 
-def plan_trial(db: InfluxDB, version: str) -> None:
-    """Decide in the preflight whether a trial of a version will run."""
-    record_plan = plan_trial_later(db, version)
+def check_data_and_plan_trial(db: InfluxDB, version: str, check_data: Callable[[bool], None]) -> None:
+    """Run a role's data check, which is told whether a trial may follow, and decide whether one of a version will."""
+    refusal = trial_refusal(db.node, version, package={}, policy=db.trial)
+    record_plan = _plan_trial_later(db, version, refusal)
+    check_data(not refusal)
     record_plan()
+    if not db.tries:  # the check may have left queries to a trial that then lacks memory or disk space
+        problems = query_deferred(db)
+        db.fleet.findings += problems
 
 
-def plan_trial_later(db: InfluxDB, version: str) -> Callable[[], None]:
-    """The same, together with the step's next call. Return the function that records the decision."""
+def _plan_trial_later(db: InfluxDB, version: str, refusal: str) -> Callable[[], None]:
+    """Ask together with the step's next call whether a trial can run. Return the function that records the decision."""
     if errors := input_findings(db.trial_queries):
         return partial(_add_findings, db, errors)
-    if refusal := trial_refusal(db.node, version, package={}, policy=db.trial):
+    if refusal:
         return partial(_record_plan, db, version, {"msg": refusal, "reason": "unsupported"})
     planned = db.host.dry_run.attempt_later("influxdb_trial", **_options(db))
     return lambda: _record_plan(db, version, planned())
@@ -168,10 +174,8 @@ def try_restart(db: InfluxDB) -> None:
     _report_outcome(db, outcome, result)
     # A shard whose loss is accepted must not fail the verification again.
     damaged = baseline["damaged"] + outcome["lost_shards"]
-    served_shards = _mark_tried(baseline.get("served_shards", {}), result.get("probes_passed", ()))
-    db.data_check = {**db.data_check, "baseline": {**baseline, "damaged": damaged, "served_shards": served_shards}}
-    if deferred:
-        _settle_deferred(db, result)
+    db.data_check = {**db.data_check, "baseline": {**baseline, "damaged": damaged}}
+    _settle_deferred(db, result)
 
 
 def _remove_trial(db: InfluxDB, result: Result) -> None:
@@ -201,28 +205,18 @@ def _report_outcome(db: InfluxDB, outcome: Facts, result: Result) -> None:
 
 
 def _settle_deferred(db: InfluxDB, result: Result) -> None:
-    """Credit the trial with the deferred queries that it has passed, and send any others to the live server."""
-    deferred = db.data_check["deferred"]
-    baseline = db.data_check["baseline"]
-    remaining_shards = [shard for shard in deferred["shards"] if shard not in result.get("probes_passed", ())]
-    remaining_policies = dict(deferred["policies"])
-    series_files = dict(baseline["series_files"])
-    for policy in result.get("tags_passed", ()):
-        series_files[policy] = remaining_policies.pop(policy)
-    db.data_check = {
-        **db.data_check,
-        "baseline": {**baseline, "series_files": series_files},
-        "deferred": {"shards": remaining_shards, "policies": remaining_policies},
-    }
+    """Credit the trial with the queries that it has passed, and send any other deferred ones to the live server."""
+    baseline, remaining = deferral.after_trial(
+        db.data_check["baseline"],
+        db.data_check.get("deferred", {}),
+        passed_shards=result.get("probes_passed", ()),
+        passed_policies=result.get("tags_passed", ()),
+    )
+    db.data_check = {**db.data_check, "baseline": baseline, "deferred": remaining}
     if blocker_messages(db.fleet.findings, db.fleet.accept):  # the node will not change
         return
     problems = query_deferred(db)
     db.fleet.findings += problems
-
-
-def _mark_tried(notes: Facts, passed: Collection[str]) -> Facts:
-    """Return the check's notes on large shards, each with whether the trial server has served the shard too."""
-    return {shard: {**note, "is_tried": shard in passed} for shard, note in notes.items()}
 
 
 def _is_repair(db: InfluxDB, served: Facts) -> bool:

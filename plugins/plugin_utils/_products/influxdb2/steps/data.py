@@ -17,10 +17,10 @@ SPACE_REMEDY = (
 """2.x cannot be verified by query instead."""
 
 
-def check_data(db: InfluxDB2) -> None:
+def check_data(db: InfluxDB2, trial_follows: bool) -> None:
     """Check the data. An upgrade requires a snapshot, and a conversion also shards without a field conflict."""
     fleet = db.fleet
-    v1_data.check_data(db)
+    v1_data.check_data(db, trial_follows)
     _adapt_findings(db)
     if not db.is_v2:
         _estimate_conversion(db)

@@ -15,6 +15,7 @@ server that does not respond gets no check of its data or clients, and no plan o
 from __future__ import annotations
 
 import posixpath
+from functools import partial
 
 from ...._node import packages
 from ...._node.checks import of_restart
@@ -29,7 +30,7 @@ from ...influxdb.preflight import resumable, rollback_source
 from ...influxdb.steps.clients import check_clients
 from ...influxdb.steps.restart import compare_edited_config
 from ...influxdb.steps.service import compare_unverified_change
-from ...influxdb.steps.trial import note_missing_trial, plan_trial_later
+from ...influxdb.steps.trial import check_data_and_plan_trial, note_missing_trial
 from ...influxdb.summaries import config_summary
 from ...influxdb.verification import paths_of
 from .. import checks, conversion, estimates, replications
@@ -105,9 +106,7 @@ def _check_upgrade(db: InfluxDB2) -> None:
     )
     if node["server"]:
         if can_inspect(fleet.findings):
-            record_plan = plan_trial_later(db, fleet.target_version)
-            check_data(db)
-            record_plan()
+            check_data_and_plan_trial(db, fleet.target_version, partial(check_data, db))
         check_clients(db, fleet.target_version, org=db.org, buckets=change_info.get("buckets", {}))
     if change_info:
         _check_access(db, change_info)

@@ -15,6 +15,7 @@ checked". An unfinished change gets no check of its data or clients.
 from __future__ import annotations
 
 import posixpath
+from functools import partial
 
 from .....module_utils._errors import FleetError, error_in, problem_of
 from .....module_utils._evidence import not_checked, unknown
@@ -31,7 +32,7 @@ from ...influxdb.steps import preview
 from ...influxdb.steps.clients import check_clients
 from ...influxdb.steps.data import inspect_snapshots
 from ...influxdb.steps.service import service_options
-from ...influxdb.steps.trial import plan_trial
+from ...influxdb.steps.trial import check_data_and_plan_trial
 from ...influxdb.verification import restore_findings
 from .. import checks, conversion, estimates, replications
 from ..scope import InfluxDB2
@@ -123,9 +124,10 @@ def _check_finished_change(db: InfluxDB2, change: Change, edited_files: list[str
     if not node["server"]:
         fleet.findings += [not_checked("the data and the metadata before the rollback", "the server does not respond")]
     elif not db.restores and can_inspect(fleet.findings):
-        check_data(db)
-        if not db.converts:
-            plan_trial(db, old_version)
+        if db.converts:
+            check_data(db, trial_follows=False)
+        else:
+            check_data_and_plan_trial(db, old_version, partial(check_data, db))
     check_clients(db, old_version, requires_login=requires_login)
     if db.converts:
         _note_series_limits(db)

@@ -33,6 +33,8 @@ RANGE = u" WHERE time >= 1 AND time <= 2"
         u"SHOW TAG VALUES CARDINALITY WITH KEY = host",
         u"SHOW SERIES FROM m" + RANGE,
         u"EXPLAIN SELECT * FROM (SELECT mean(v) FROM m) WHERE time >= 0 AND time < 1",
+        u"EXPLAIN SELECT v FROM /.*/" + RANGE,
+        u"EXPLAIN SELECT v FROM m",
         u"SHOW USERS; KILL QUERY 1",
         u"DROP DATABASE db",
     ],

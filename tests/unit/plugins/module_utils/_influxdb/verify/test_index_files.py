@@ -47,4 +47,9 @@ def test_only_new_series_and_compactions_leave_an_index_unchanged(tmp_path, chan
     write(FILES)
     digests = IndexFiles(str(tmp_path)).digests(SHARD)
     write(changes)
-    assert IndexFiles(str(tmp_path)).are_unchanged(SHARD, digests) == is_unchanged
+    files = IndexFiles(str(tmp_path))
+    verdicts = [
+        files.is_index_unchanged(SHARD, digests["index"]),
+        files.is_series_file_unchanged(SHARD, digests["series"]),
+    ]
+    assert all(verdicts) == is_unchanged

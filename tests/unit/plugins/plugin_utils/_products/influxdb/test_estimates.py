@@ -30,6 +30,8 @@ def test_an_upgrade_is_estimated_from_the_check():
     [unsampled] = estimates.upgrade({**check, "size": {**size, "sampled_series": 0, "sampled_after_trial": 0}})
     assert "4 min of verification" in unsampled["message"]
     assert "adds 1 min" in unsampled["message"]
+    [cold] = estimates.upgrade({**check, "size": {**size, "sampled_series": 0, "cold_series": 1000000}})
+    assert "adds 40 s" in cold["message"]
     assert "Comparing queries" in estimates.upgrade({**check, "has_queries": True})[0]["message"]
     usage = {"uses": [{"endpoint": estimates.INPUTS["collectd"]}]}
     assert "30 s longer" in estimates.upgrade({**check, "usage": usage})[0]["message"]

@@ -91,7 +91,7 @@ def test_only_a_new_upgrade_of_a_responding_server_checks_the_data(record, check
 @pytest.mark.parametrize(
     ("facts", "calls", "findings"),
     [
-        (FINISHED, ["influxdb_data_check", "influxdb_trial", "influxdb_config"], []),
+        (FINISHED, ["influxdb_trial", "influxdb_data_check", "influxdb_config"], []),
         ({**FINISHED, "influxdb_node": {**NODE, "server": None}}, ["influxdb_config"], ["trial-skipped"]),
         (UNFINISHED, [], []),
     ],
@@ -175,10 +175,10 @@ def test_a_trial_that_passes_the_deferred_queries_spares_the_live_server():
     assert db.data_check["baseline"]["series_files"] == {"db/rp": DIGESTS}
 
 
-@pytest.mark.parametrize(("shards", "policies"), [([], ["db/rp"]), (["db/rp/2"], [])])
-def test_what_the_trial_does_not_pass_is_queried_on_the_live_server(shards, policies):
+@pytest.mark.parametrize(("shards", "policies", "rest"), [([], ["db/rp"], "db/rp/2"), (["db/rp/2"], [], "db/rp")])
+def test_only_what_the_trial_does_not_pass_is_queried_on_the_live_server(shards, policies, rest):
     db, modules = try_deferred(shards, policies)
-    assert modules.arguments("influxdb_data_check")[0]["query_all"]
+    assert modules.arguments("influxdb_data_check")[0]["only"] == [rest]
     assert [one["id"] for one in db.fleet.findings] == ["data-unserved"]
     baseline = db.data_check["baseline"]
     assert baseline["unserved_names"] == {"db/rp/2": "012abc", "db/rp/3": "345"}
@@ -195,7 +195,7 @@ def test_a_node_that_the_trial_refuses_is_not_checked_again():
     ("policy", "planned", "checks"),
     [
         ("auto", {"memory_limit_bytes": 1}, ["trial_follows"]),
-        ("auto", {"failed": True, "msg": "too little memory", "reason": "memory"}, ["trial_follows", "query_all"]),
+        ("auto", {"failed": True, "msg": "too little memory", "reason": "memory"}, ["trial_follows", "only"]),
         ("never", {}, [""]),
     ],
 )
@@ -204,14 +204,15 @@ def test_preflight_defers_queries_only_to_a_trial_that_will_run(policy, planned,
     db, modules = node({"influxdb_trial": planned, "influxdb_data_check": check}, influxdb_trial=policy)
     preflight.preflight(db)
     calls = modules.arguments("influxdb_data_check")
-    assert ["".join(name for name in ("trial_follows", "query_all") if call.get(name)) for call in calls] == checks
+    assert ["".join(name for name in ("trial_follows", "only") if call.get(name)) for call in calls] == checks
 
 
-@pytest.mark.parametrize(("role", "query_all"), [("influxdb", False), ("influxdb2", True)])
-def test_the_check_before_a_conversion_queries_every_series(role, query_all):
-    db, modules = node({}, fleet_role=role)
+@pytest.mark.parametrize("role", ["influxdb", "influxdb2"])
+@pytest.mark.parametrize("accepted", [[], ["data-missing"]])
+def test_the_check_queries_every_series_only_after_an_accepted_loss(role, accepted):
+    db, modules = node({}, fleet_role=role, fleet_accept=accepted)
     data.check_data(db)
-    assert modules.arguments("influxdb_data_check")[0]["query_all"] == query_all
+    assert modules.arguments("influxdb_data_check")[0]["query_all"] == bool(accepted)
 
 
 @pytest.mark.parametrize(
@@ -234,7 +235,7 @@ def test_only_a_rollback_may_bring_back_what_preflight_found_unserved(direction,
 )
 def test_queries_that_must_not_or_cannot_run_stop_the_plan(query, policy, severity):
     db, modules = node({}, influxdb_trial=policy, influxdb_trial_queries=[{"database": "db", "query": query}])
-    trial.plan_trial(db, PLAN["to"])
+    trial.check_data_and_plan_trial(db, PLAN["to"], lambda _trial_follows: None)
     assert [one["severity"] for one in db.fleet.findings if one["id"] == "trial-queries"] == [severity]
     assert not modules.arguments("influxdb_trial")
 
