@@ -21,6 +21,7 @@ from pathlib import Path
 from live_checks import LiveChecks
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.resources import process_memory
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.index_coverage import LIVE_MOST_SERIES
 from dbfleet_lab.datasets import telegraf
 from dbfleet_lab.loopback.influxd import Influxd
 
@@ -28,6 +29,7 @@ TARGET_MB = 200
 SHAPES = {
     "telegraf": telegraf.Telegraf(),
     "one_measurement": telegraf.Telegraf(hosts=20000, measurements=1),
+    "largest_lookup": telegraf.Telegraf(hosts=LIVE_MOST_SERIES, measurements=1, fields=1, points=2),
     "full_blocks": telegraf.Telegraf(hosts=10000, measurements=1, fields=1, points=1000),
 }
 
@@ -55,6 +57,7 @@ def measure(binary, shape, index, directory):
         idle = process_memory(server.process.pid) / 1e6
         checks = LiveChecks(server, directory)
         steps = {
+            "lookups": partial(checks.data_check, query_all=False),
             "data check": checks.data_check,
             "trial": partial(checks.trial, full_census=True),
             "baseline": checks.service_baseline,

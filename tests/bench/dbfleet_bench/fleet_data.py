@@ -21,7 +21,10 @@ from dataclasses import dataclass
 from http.client import HTTPException
 from pathlib import Path
 
+from dbfleet_lab.clients import influxdb2_api
+from dbfleet_lab.datasets import influxdb2_fixture
 from dbfleet_lab.loopback.influxd import Influxd
+from dbfleet_lab.loopback.influxd2 import Influxd2
 from dbfleet_lab.shell import LabError
 
 DATABASE = "fleet"
@@ -54,9 +57,11 @@ class Shape:
         rng = random.Random(f"{hosts} {week} {rounds}")
         for number, host, measurement in itertools.product(rounds, hosts, range(self.measurements)):
             fields = ",".join(
-                f"count{field}={number * 1000 + rng.randrange(1000)}i"
-                if field % 2
-                else f"usage{field}={rng.uniform(0, 100):.2f}"
+                (
+                    f"count{field}={number * 1000 + rng.randrange(1000)}i"
+                    if field % 2
+                    else f"usage{field}={rng.uniform(0, 100):.2f}"
+                )
                 for field in range(self.fields)
             )
             yield f"{_series(measurement, host)} {fields} {MONDAY + week * WEEK + number * STEP}"
@@ -86,6 +91,27 @@ def data_set(directory: Path, shape: Shape, binaries: Path, index: str) -> Path:
         command = [binaries / "influx_inspect", "buildtsi", "-datadir", path / "data", "-waldir", path / "wal"]
         subprocess.run(command, input=b"y\n", check=True, capture_output=True)
     (path / "loaded").touch()
+    return path
+
+
+def data_set2(directory: Path, shape: Shape, binary: Path) -> Path:
+    """The same for InfluxDB 2, with cold shards only. The server builds their indexes."""
+    path = directory / f"fleet-v2-{hashlib.sha256(repr((shape, binary)).encode()).hexdigest()[:8]}"
+    if (path / "loaded").exists():
+        return path
+    shutil.rmtree(path, ignore_errors=True)
+    server = Influxd2(path, binary=binary)
+    with server:
+        client = server.client()
+        influxdb2_api.create_bucket(client, influxdb2_fixture.set_up(client), DATABASE)
+        for week, rounds in enumerate(shape.cold):
+            client.write(DATABASE, "", list(shape.lines(range(ENCODED_HOSTS), week, range(rounds))))
+        server.flush()
+    for file in server.data_dir.glob("*/*/*/*.tsm"):
+        _multiply(file, file.with_name(f"{file.name[:9]}-{4:09d}.tsm"), shape)
+        shutil.rmtree(file.with_name("index"))
+    with server:
+        (path / "loaded").touch()
     return path
 
 

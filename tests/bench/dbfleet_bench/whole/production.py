@@ -27,13 +27,14 @@ from dbfleet_bench.whole.server import Server, Upgrade, server
 from dbfleet_lab.shell import LabError
 
 BASELINE_SECONDS, QUERY_PAUSE, SAMPLE_PAUSE, MEMORY_PAUSE = 10, 0.5, 0.1, 1
-BACKUP_TARGET, CPU_TARGET, MEMORY_TARGET = 10, 11.8, 150
+BACKUP_TARGET, CPU_TARGET, MEMORY_TARGET, GROWTH_TARGET = 10, 11.8, 150, 200
 
 
 @dataclass(frozen=True)
 class Measurement:
     upgrade: Upgrade
     figures: list[Figure]
+    server_cpu: float
     backup_ratio: float = 0
 
 
@@ -60,7 +61,7 @@ def sampling(read: Callable[[], Any], pause: float) -> Iterator[list[Any]]:
         thread.join()
 
 
-def _usage(pid: int) -> tuple[float, float, float]:
+def usage_of(pid: int) -> tuple[float, float, float]:
     """Return the time, the CPU seconds, and the resident MB without mapped files."""
     anonymous = Path(f"/proc/{pid}/status").read_text("utf-8").partition("RssAnon:")[2].split() or [0]
     return time.monotonic(), cpu_seconds(pid), int(anonymous[0]) * 1024 / 1e6
@@ -88,7 +89,7 @@ def collection_megabytes(init_pid: int) -> float:
 
 def upgrade_in_use(one: Server, shape: Shape) -> Measurement:
     """Upgrade a server while a dashboard queries it."""
-    usage = partial(_usage, one.pid)
+    usage = partial(usage_of, one.pid)
     query = partial(_dashboard, one, shape)
     memory = partial(collection_megabytes, one.init_pid)
     query()
@@ -106,7 +107,7 @@ def upgrade_in_use(one: Server, shape: Shape) -> Measurement:
     figures += [Figure(name.capitalize(), seconds, "s") for name, seconds in upgrade.measured.items()]
     figures.append(Figure("The collection's largest process on the node", max(megabytes), "MB", MEMORY_TARGET))
     figures += [*_server(idle, used), *_latency("before", before), *_latency("during", during), *upgrade.estimates()]
-    return Measurement(upgrade, figures)
+    return Measurement(upgrade, figures, server_cpu=used[-1][1] - used[0][1])
 
 
 def measure(bench: Bench, label: str, shape: Shape, backs_up: bool = True, writes: bool = False) -> Measurement:
@@ -117,7 +118,7 @@ def measure(bench: Bench, label: str, shape: Shape, backs_up: bool = True, write
         return measured
     ratio = measured.upgrade.seconds / backup
     figure = Figure(f"Whole run against influxd backup -portable ({backup:.1f} s)", ratio, "times", BACKUP_TARGET)
-    return Measurement(measured.upgrade, [*measured.figures, figure], ratio)
+    return replace(measured, figures=[*measured.figures, figure], backup_ratio=ratio)
 
 
 def _backup(one: Server) -> float:
@@ -132,8 +133,13 @@ def _server(idle: list[tuple[float, float, float]], used: list[tuple[float, floa
     )
     yield Figure("Live server's CPU before its stop", cpu, "s", CPU_TARGET)
     yield Figure("The clients' share, at the rate before the run", seconds * idle_cpu / idle_seconds, "s")
-    yield Figure("Live server's memory before the run", used[0][2], "MB")
-    yield Figure("Live server's peak memory", max(one[2] for one in used), "MB")
+    yield from memory_growth(used)
+
+
+def memory_growth(used: list[tuple[float, float, float]]) -> Iterator[Figure]:
+    before = used[0][2]
+    peak = max(megabytes for _time, _cpu, megabytes in used)
+    yield Figure(f"Live server's memory grows from {before:.0f} MB by", peak - before, "MB", GROWTH_TARGET)
 
 
 def _latency(when: str, samples: list[float]) -> Iterator[Figure]:

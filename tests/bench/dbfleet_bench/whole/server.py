@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A lab node with real InfluxDB 1.8.10, and its upgrade to 1.12.4 with default variables and without pipelining."""
+"""Lab nodes with real InfluxDB 1.8.10 or 2.7.12, and their upgrades with default variables and without pipelining."""
 
 import json
 import re
@@ -23,9 +23,11 @@ from dbfleet_bench.whole.figure import DATA, Figure
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.containers.podman import Podman
+from dbfleet_lab.datasets import influxdb2_fixture
 from dbfleet_lab.packaging import vendor_packages
 
 OLD, NEW = "1.8.10", "1.12.4"
+OLD2, NEW2 = "2.7.12", "2.9.1"
 STORAGE = "/var/lib/influxdb"
 START_TIMEOUT = 600
 RUN_LIMIT = 3600
@@ -52,7 +54,7 @@ class Upgrade:
 class Server(Fleet):
     name: ClassVar[str] = "whole"
     new: ClassVar[str] = NEW
-    releases: ClassVar[Mapping[str, Sequence[str]]] = {OLD: ("--data", "none")}
+    releases: ClassVar[Mapping[str, Sequence[str]]] = {OLD: ("--data", "none"), NEW: ("--data", "none")}
 
     @property
     def client(self) -> Influx:
@@ -69,15 +71,21 @@ class Server(Fleet):
 
     def load(self, shape: fleet_data.Shape) -> None:
         """Restart on a copy of the data. Its files count as just written, so the hot shard is not compacted as cold."""
-        unpacked = DATA / f"influxdb-{OLD}"
-        unpacked.mkdir(parents=True, exist_ok=True)
-        subprocess.run(["dpkg-deb", "--extract", self.package(OLD), unpacked], check=True)
-        data = fleet_data.data_set(DATA, shape, unpacked / "usr" / "bin", self.bench.index)
-        storage = f"/proc/{self.init_pid}/root{STORAGE}"
-        self.ssh(f"systemctl stop influxdb && cd {STORAGE} && rm -rf meta data wal")
-        subprocess.run(["cp", "-r", data / "meta", data / "data", data / "wal", storage], check=True)
+        data = fleet_data.data_set(DATA, shape, self._binaries(OLD), self.bench.index)
         if self.bench.index != "inmem":
             self.ssh(f"""sed -i '/^\\[data\\]/a index-version = "{self.bench.index}"' /etc/influxdb/influxdb.conf""")
+        self._restart_on(data, ["meta", "data", "wal"])
+
+    def _binaries(self, version: str) -> Path:
+        unpacked = DATA / f"influxdb-{version}"
+        unpacked.mkdir(parents=True, exist_ok=True)
+        subprocess.run(["dpkg-deb", "--extract", self.package(version), unpacked], check=True)
+        return unpacked / "usr" / "bin"
+
+    def _restart_on(self, data: Path, parts: Sequence[str]) -> None:
+        storage = f"/proc/{self.init_pid}/root{STORAGE}"
+        self.ssh(f"systemctl stop influxdb && cd {STORAGE} && rm -rf {' '.join(parts)}")
+        subprocess.run(["cp", "-r", *(data / part for part in parts), storage], check=True)
         self.ssh(f"chown -R influxdb: {STORAGE} && find {STORAGE} -exec touch {{}} + && sync")
         self.ssh("systemctl start influxdb")
         self.client.wait(START_TIMEOUT)
@@ -112,6 +120,24 @@ class Server(Fleet):
         return Upgrade(seconds, measured, {name: _seconds(words, estimate) for name, words in ESTIMATES.items()})
 
 
+@dataclass(frozen=True)
+class Server2(Server):
+    product: ClassVar[str] = "influxdb2"
+    new: ClassVar[str] = NEW2
+    releases: ClassVar[Mapping[str, Sequence[str]]] = {OLD2: ("--data", "none")}
+
+    @property
+    def client(self) -> Influx:
+        return Influx(self.addresses[0], token=influxdb2_fixture.TOKEN)
+
+    def package(self, version: str) -> Path:
+        return self.bench.packages / f"influxdb2_{version}-1_amd64.deb"
+
+    def load(self, shape: fleet_data.Shape) -> None:
+        data = fleet_data.data_set2(DATA, shape, self._binaries(OLD2) / "influxd")
+        self._restart_on(data, ["engine", "influxd.bolt", "influxd.sqlite"])
+
+
 def _seconds(words: str, text: str) -> float:
     if not (found := re.search(words.format(DURATION), text)):
         raise ToolError(f"The report has no duration {words!r} in: {text}")
@@ -119,9 +145,18 @@ def _seconds(words: str, text: str) -> float:
 
 
 @contextmanager
-def server(bench: Bench, label: str, shape: fleet_data.Shape) -> Iterator[Server]:
+def server(bench: Bench, label: str, shape: fleet_data.Shape, version: str = OLD) -> Iterator[Server]:
     if missing := sorted({OLD, NEW} - set(vendor_packages.versions("influxdb"))):
         raise ToolError(f"{vendor_packages.VARIABLE} lacks InfluxDB {', '.join(missing)}")
-    with fleet(bench, Server, 1, f"{label}-{bench.index}", OLD) as one:
+    with fleet(bench, Server, 1, f"{label}-{bench.index}", version) as one:
+        one.load(shape)
+        yield one
+
+
+@contextmanager
+def server2(bench: Bench, label: str, shape: fleet_data.Shape) -> Iterator[Server2]:
+    if missing := sorted({OLD2, NEW2} - set(vendor_packages.versions("influxdb2"))):
+        raise ToolError(f"{vendor_packages.VARIABLE} lacks InfluxDB {', '.join(missing)}")
+    with fleet(bench, Server2, 1, label, OLD2) as one:
         one.load(shape)
         yield one

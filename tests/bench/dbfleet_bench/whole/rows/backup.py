@@ -6,6 +6,7 @@
 
 import json
 import statistics
+import time
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial
@@ -25,7 +26,7 @@ BANDWIDTH = 20
 TENTH = replace(FLEET, hosts=FLEET.hosts // 10)
 
 
-def _by_hand(one: Server) -> float:
+def by_hand_seconds(one: Server) -> float:
     """Return the median seconds of three copies, each with the package, as a backup has it."""
     sources = f"{STORAGE}/meta {STORAGE}/data {STORAGE}/wal {DIRECTORY}/*/*/package"
     work = f"cp -a {sources} /mnt/copy && find {sources} /mnt/copy -type f -exec sha256sum {{}} + > /dev/null"
@@ -37,12 +38,19 @@ def _by_hand(one: Server) -> float:
     return statistics.median(samples)
 
 
-def _back_up(one: Server, *options: str) -> tuple[float, float, float]:
-    """Return the seconds of copying and reading back, the MB of the backup, and those of the largest process."""
+def play(one: Server, *options: str) -> float:
+    """Run the playbook into an empty directory, and return its seconds."""
     one.ssh(f"rm -rf {DIRECTORY} && mkdir {DIRECTORY} && sync")
     command = [word.replace("dbfleet.upgrade.influxdb", "dbfleet.upgrade.backup") for word in map(str, one.upgrade())]
+    begun = time.monotonic()
+    one.run([*command, *SETTING, *options, "-e", "ansible_pipelining=false"], "backup")
+    return time.monotonic() - begun
+
+
+def _back_up(one: Server, *options: str) -> tuple[float, float, float]:
+    """Return the seconds of copying and reading back, the MB of the backup, and those of the largest process."""
     with production.sampling(partial(production.collection_megabytes, one.init_pid), 0.5) as megabytes:
-        one.run([*command, *SETTING, *options, "-e", "ansible_pipelining=false"], "backup")
+        play(one, *options)
     if not any(megabytes):
         raise ToolError("No process of the collection was seen on the node")
     manifest = json.loads(one.ssh(f"cat {DIRECTORY}/*/*/manifest.json"))
@@ -51,7 +59,7 @@ def _back_up(one: Server, *options: str) -> tuple[float, float, float]:
 
 def _cost(one: Server) -> Iterator[Figure]:
     seconds, size, memory = _back_up(one)
-    by_hand = _by_hand(one)
+    by_hand = by_hand_seconds(one)
     label = f"{size:.0f} MB in {seconds:.1f} s, against cp and sha256sum ({by_hand:.1f} s)"
     yield Figure(label, seconds / by_hand, "times", TIME_TARGET)
     yield Figure("The collection's largest process on the node", memory, "MB", production.MEMORY_TARGET)

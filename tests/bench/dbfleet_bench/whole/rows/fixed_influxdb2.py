@@ -4,32 +4,17 @@
 
 """The fixed cost of upgrading one empty InfluxDB 2, against an earlier release."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator
 from contextlib import AbstractContextManager
-from dataclasses import dataclass
-from pathlib import Path
-from typing import ClassVar
 
 from dbfleet_bench.fleets import Bench, Fleet, fleet
 from dbfleet_bench.whole.figure import Figure
 from dbfleet_bench.whole.fixed_cost import CPU, ELAPSED, compare
-
-OLD = "2.7.12"
-
-
-@dataclass(frozen=True)
-class Server2(Fleet):
-    name: ClassVar[str] = "whole"
-    product: ClassVar[str] = "influxdb2"
-    new: ClassVar[str] = "2.9.1"
-    releases: ClassVar[Mapping[str, Sequence[str]]] = {OLD: ("--data", "none")}
-
-    def package(self, version: str) -> Path:
-        return self.bench.packages / f"influxdb2_{version}-1_amd64.deb"
+from dbfleet_bench.whole.server import OLD2, Server2
 
 
 def _server(bench: Bench, label: str) -> AbstractContextManager[Fleet]:
-    return fleet(bench, Server2, 1, label, OLD)
+    return fleet(bench, Server2, 1, label, OLD2)
 
 
 def measure(bench: Bench, small: bool) -> Iterator[Figure]:

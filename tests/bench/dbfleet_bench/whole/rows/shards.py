@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The server with 200,000 series in 40 cold shards, against the same series in four."""
+"""The server with 200,000 series in 40 cold shards, against the same series in four, and tsi1 against inmem."""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -14,6 +14,7 @@ from dbfleet_bench.whole.rows import series
 
 DEPENDS_ON_INDEX = True
 SHAPE = replace(series.SHAPE, cold=series.SHAPE.cold * 10)
+_seconds_by_index: dict[str, float] = {}
 
 
 def measure(bench: Bench, small: bool) -> Iterator[Figure]:
@@ -21,3 +22,6 @@ def measure(bench: Bench, small: bool) -> Iterator[Figure]:
     measured = production.measure(bench, "shards", production.sized(SHAPE, small), backs_up=False)
     yield from measured.figures
     yield Figure(f"Whole run against four shards ({base:.1f} s)", measured.upgrade.seconds / base, "times", at_most=4)
+    _seconds_by_index[bench.index] = measured.upgrade.seconds
+    if len(_seconds_by_index) == 2:
+        yield Figure("tsi1 against inmem", _seconds_by_index["tsi1"] / _seconds_by_index["inmem"], "times", at_most=2)
