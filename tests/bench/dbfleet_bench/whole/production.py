@@ -103,11 +103,25 @@ def upgrade_in_use(one: Server, shape: Shape) -> Measurement:
         upgrade = one.measure_upgrade()
     if not any(megabytes):
         raise ToolError("No process of the collection was seen on the node")
-    figures = [Figure("Whole run", upgrade.seconds, "s")]
-    figures += [Figure(name.capitalize(), seconds, "s") for name, seconds in upgrade.measured.items()]
+    figures = list(_durations(upgrade))
     figures.append(Figure("The collection's largest process on the node", max(megabytes), "MB", MEMORY_TARGET))
     figures += [*_server(idle, used), *_latency("before", before), *_latency("during", during), *upgrade.estimates()]
     return Measurement(upgrade, figures, server_cpu=used[-1][1] - used[0][1])
+
+
+def upgrade_when_idle(one: Server) -> Measurement:
+    """Upgrade a server without clients, whose queries would leave more garbage in a large heap than the checks do."""
+    with sampling(partial(usage_of, one.pid), SAMPLE_PAUSE) as used:
+        upgrade = one.measure_upgrade()
+    cpu = used[-1][1] - used[0][1]
+    figures = [*_durations(upgrade), Figure("Live server's CPU before its stop", cpu, "s", CPU_TARGET)]
+    return Measurement(upgrade, [*figures, *memory_growth(used), *upgrade.estimates()], cpu)
+
+
+def _durations(upgrade: Upgrade) -> Iterator[Figure]:
+    yield Figure("Whole run", upgrade.seconds, "s")
+    for name, seconds in upgrade.measured.items():
+        yield Figure(name.capitalize(), seconds, "s")
 
 
 def measure(bench: Bench, label: str, shape: Shape, backs_up: bool = True, writes: bool = False) -> Measurement:

@@ -11,6 +11,7 @@ from dbfleet_bench.fleets import Bench
 from dbfleet_bench.whole import production
 from dbfleet_bench.whole.figure import Figure
 from dbfleet_bench.whole.rows import series
+from dbfleet_bench.whole.server import server
 
 DEPENDS_ON_INDEX = True
 SHAPE = replace(series.SHAPE, cold=series.SHAPE.cold * 10)
@@ -19,7 +20,8 @@ _seconds_by_index: dict[str, float] = {}
 
 def measure(bench: Bench, small: bool) -> Iterator[Figure]:
     base = series.measurement(bench, small).upgrade.seconds
-    measured = production.measure(bench, "shards", production.sized(SHAPE, small), backs_up=False)
+    with server(bench, "shards", production.sized(SHAPE, small)) as one:
+        measured = production.upgrade_when_idle(one)
     yield from measured.figures
     yield Figure(f"Whole run against four shards ({base:.1f} s)", measured.upgrade.seconds / base, "times", at_most=4)
     _seconds_by_index[bench.index] = measured.upgrade.seconds
