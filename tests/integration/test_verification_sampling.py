@@ -381,7 +381,7 @@ def test_a_rehearsal_leaves_the_complete_pass_to_its_clone(server, looked_up, tm
     finally:
         trial.call(state="absent")
     assert (result["problem"], result["comparison"]["differences"]) == ("", [])
-    assert looked_up() == (["clone", "live", "clone"] if is_hidden else ["clone"])
+    assert looked_up() == (["clone", "clone"] if is_hidden else ["clone"])
 
 
 def test_many_small_shards_share_one_budget(server, change, queried, monkeypatch):

@@ -363,7 +363,7 @@ class Worker(object):
         baseline, remaining = deferral.after_trial(read_json(path), self._deferred, passed_shards, passed_policies)
         remaining_paths = deferral.paths_of(remaining)
         if remaining_paths:
-            checked = self._complete("data check", Check(dict(self._params, only=remaining_paths)))
+            checked = self._complete("data check", Check(dict(self._params, only=remaining_paths, query_all=True)))
             baseline = deferral.with_problems(baseline, checked["baseline"])
         write_json(path, baseline)
 

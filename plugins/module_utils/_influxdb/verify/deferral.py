@@ -32,6 +32,13 @@ def after_trial(baseline, deferred, passed_shards, passed_policies):
     return dict(baseline, served_shards=notes, series_files=series_files), {"shards": shards, "policies": policies}
 
 
+def with_sampled_shards(deferred, baseline):
+    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    """Return what is deferred, together with the large inmem shards, for which the check has taken a sample as enough."""
+    shards = set(deferred.get("shards", ())).union(baseline.get("served_shards", ()))
+    return dict(deferred, shards=sorted(shards))
+
+
 def paths_of(deferred):
     # type: (Dict[str, Any]) -> List[str]
     """Return the shards and retention policies for a second check."""

@@ -61,17 +61,20 @@ def check_data(db: InfluxServer, trial_follows: bool = False) -> None:
     does not pass.
     """
     fleet = db.fleet
+    query_all = _must_query_all_series(db) or (_converts_to_2x(db) and not trial_follows)
     result = db.host.call(
         "influxdb_data_check",
         backup_dir=f"{fleet.state_dir}/backup",
         **_read_options(db),
-        query_all=_must_query_all_series(db),
+        query_all=query_all,
         trial_follows=trial_follows,
         survey=db.survey,
     )
     fleet.usage = result.get("usage", {})
     # The estimate reads these two.
     check = {**result, "full_census": db.trial_full_census, "has_queries": _has_trial_queries(db)}
+    if _converts_to_2x(db) and not query_all:
+        check["deferred"] = deferral.with_sampled_shards(result.get("deferred", {}), result["baseline"])
     db.data_check = check
 
     obstacle = snapshot_obstacle(db.node, check["snapshot"], db.verify_method)
@@ -106,16 +109,28 @@ def _must_query_all_series(db: InfluxServer) -> bool:
     return bool(db.node["state"]["unproved"] or "data-missing" in db.fleet.accept)
 
 
-def query_deferred(db: InfluxServer) -> list[Finding]:
+def _converts_to_2x(db: InfluxServer) -> bool:
+    """A conversion replaces every index, so the verification may query series that a sample of the old one leaves out."""
+    return db.fleet.role == "influxdb2" and "bolt_path" not in db.node["settings"]
+
+
+def query_deferred(db: InfluxServer, were_tried: bool = False) -> list[Finding]:
     """Send the live server the queries that the check has deferred, and that no trial has passed.
 
     Add what is damaged or unserved to the baseline. Return the findings that are new.
+    were_tried: a trial server has failed these queries, so only a query for each series can rule out the same here.
     """
     fleet = db.fleet
     paths = deferral.paths_of(db.data_check.get("deferred", {}))
     if not paths:
         return []
-    check = db.host.call("influxdb_data_check", backup_dir=f"{fleet.state_dir}/backup", **_read_options(db), only=paths)
+    check = db.host.call(
+        "influxdb_data_check",
+        backup_dir=f"{fleet.state_dir}/backup",
+        **_read_options(db),
+        only=paths,
+        query_all=were_tried or _converts_to_2x(db),
+    )
     baseline = deferral.with_problems(db.data_check["baseline"], check["baseline"])
     db.data_check = {**db.data_check, "baseline": baseline, "deferred": {}}
     return [problem for problem in problem_findings(check) if problem not in fleet.findings]

@@ -215,7 +215,7 @@ def _settle_deferred(db: InfluxDB, result: Result) -> None:
     db.data_check = {**db.data_check, "baseline": baseline, "deferred": remaining}
     if blocker_messages(db.fleet.findings, db.fleet.accept):  # the node will not change
         return
-    problems = query_deferred(db)
+    problems = query_deferred(db, were_tried=bool(result.get("comparison")))
     db.fleet.findings += problems
 
 

@@ -152,7 +152,7 @@ FULL_CHECK = {
 def try_deferred(shards, policies, differences=()):
     served = {"differences": list(differences), "sentence": "", "skipped": [], "lost_shards": []}
     result = {"comparison": {}, "problem": "", "version": PLAN["to"], "seconds": 1, "served": served}
-    result |= {"probes_passed": shards, "tags_passed": policies}
+    result |= {"probes_passed": shards, "tags_passed": policies, "comparison": served}
     db, modules = node({"influxdb_trial": result, "influxdb_data_check": FULL_CHECK}, fleet_new_package=PACKAGE)
     db.data_check = DEFERRING_CHECK
     trial.try_restart(db)
@@ -178,7 +178,8 @@ def test_a_trial_that_passes_the_deferred_queries_spares_the_live_server():
 @pytest.mark.parametrize(("shards", "policies", "rest"), [([], ["db/rp"], "db/rp/2"), (["db/rp/2"], [], "db/rp")])
 def test_only_what_the_trial_does_not_pass_is_queried_on_the_live_server(shards, policies, rest):
     db, modules = try_deferred(shards, policies)
-    assert modules.arguments("influxdb_data_check")[0]["only"] == [rest]
+    [second_check] = modules.arguments("influxdb_data_check")
+    assert (second_check["only"], second_check["query_all"]) == ([rest], True)
     assert [one["id"] for one in db.fleet.findings] == ["data-unserved"]
     baseline = db.data_check["baseline"]
     assert baseline["unserved_names"] == {"db/rp/2": "012abc", "db/rp/3": "345"}
@@ -204,15 +205,30 @@ def test_preflight_defers_queries_only_to_a_trial_that_will_run(policy, planned,
     db, modules = node({"influxdb_trial": planned, "influxdb_data_check": check}, influxdb_trial=policy)
     preflight.preflight(db)
     calls = modules.arguments("influxdb_data_check")
-    assert ["".join(name for name in ("trial_follows", "only") if call.get(name)) for call in calls] == checks
+    assert [
+        "".join(name for name in ("trial_follows", "only", "query_all") if call.get(name)) for call in calls
+    ] == checks
 
 
-@pytest.mark.parametrize("role", ["influxdb", "influxdb2"])
-@pytest.mark.parametrize("accepted", [[], ["data-missing"]])
-def test_the_check_queries_every_series_only_after_an_accepted_loss(role, accepted):
-    db, modules = node({}, fleet_role=role, fleet_accept=accepted)
-    data.check_data(db)
-    assert modules.arguments("influxdb_data_check")[0]["query_all"] == bool(accepted)
+@pytest.mark.parametrize(
+    ("role", "version", "trial_follows", "query_all", "deferred"),
+    [
+        ("influxdb", "1.8.10", False, False, []),
+        ("influxdb", "1.8.10", True, False, []),
+        ("influxdb2", "2.7.12", False, False, []),
+        ("influxdb2", "1.8.10", False, True, []),
+        ("influxdb2", "1.8.10", True, False, ["db/rp/1"]),
+    ],
+)
+def test_only_before_a_conversion_a_sample_of_inmem_is_not_enough(role, version, trial_follows, query_all, deferred):
+    check = {**CHECK, "baseline": {"served_shards": {"db/rp/1": {"series": 5}}}, "deferred": {"shards": []}}
+    settings = dict(NODE["settings"])
+    if version.startswith("2."):
+        settings.update(bolt_path="/bolt", sqlite_path="/sqlite")
+    db, modules = node({"influxdb_data_check": check}, fleet_role=role, influxdb_node={**NODE, "settings": settings})
+    data.check_data(db, trial_follows)
+    assert modules.arguments("influxdb_data_check")[0]["query_all"] == query_all
+    assert db.data_check["deferred"]["shards"] == deferred
 
 
 @pytest.mark.parametrize(
