@@ -40,9 +40,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 FEW_SERIES = 8
 """So few series of a measurement are cheaper to query."""
-MOST_SERIES = 1000000
-LIVE_MOST_SERIES = 50000
-"""A statement holds about 1 kB for each series of its measurement, and cannot be cut off."""
+MOST_SERIES = 200000
+LIVE_MOST_SERIES = 25000
+"""A statement holds up to 4 kB for each series of its measurement, and cannot be cut off."""
 SERIES_PER_REQUEST = 50000
 STATEMENTS_PER_REQUEST = 200
 MOST_LOOKUPS = 16
