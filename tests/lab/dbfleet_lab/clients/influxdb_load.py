@@ -116,6 +116,7 @@ class Writer:
 
     def lost(self) -> list[int]:
         """Return the acknowledged timestamps that the server lacks. Raise OSError if it is unreachable."""
+        acknowledged = list(self.acknowledged)  # the writer may go on, and the query cannot return its later points
         query = self._query(q="SELECT value FROM acknowledged", epoch="ns", chunked="true")
         connection = self._connect(60)
         try:
@@ -126,7 +127,7 @@ class Writer:
         stored = {
             row[0] for piece in pieces for series in piece["results"][0].get("series", ()) for row in series["values"]
         }
-        return [stamp for stamp in self.acknowledged if stamp not in stored]
+        return [stamp for stamp in acknowledged if stamp not in stored]
 
     def _connect(self, timeout: int) -> http.client.HTTPConnection:
         if not self.ca:
