@@ -94,7 +94,10 @@ def test_a_cluster_is_renamed_beside_the_running_original(fleet):
         return [sorted(names) for names in lists] == [erlang_names(new)] * 3
 
     wait_until("every machine passes the check", lambda: all(map(passes_check, new.hosts)), SECONDS)
-    assert [cluster_state(new.couch(node)) for node in new.hosts] == [state] * 3
+    # The check shows the stored shard maps, not that every member already serves by them.
+    wait_until(
+        "all serve the data", lambda: all(cluster_state(new.couch(node)) == state for node in new.hosts), SECONDS
+    )
 
     as_root(new, "new1", rename, LOGIN)
     for node in new.hosts:
