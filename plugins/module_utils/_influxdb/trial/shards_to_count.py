@@ -57,9 +57,10 @@ BUDGET_SECONDS = 15
 """The estimated time for counting the shards whose directories have changed."""
 SHARD_SECONDS = 0.01
 """What a count takes for any shard."""
+SERIES_RATE = 8000
 INDEX_RATE = 1.2e6
 BYTE_RATE = 100e6
-"""The bytes of TSM indexes, and of all files, that a count covers in a second."""
+"""The series, the bytes of TSM indexes, and those of all files that a count covers in a second."""
 
 SAME_EVENT = 0.05
 EVENT_RATE = 200e6
@@ -98,17 +99,17 @@ def plan_counts(api, dirs, shards, params):
     started = _start_time(api)
     remaining = [shard for shard in large if not plan.is_counted_whole(shard)]
     changed = [shard for shard in remaining if _may_hold_deletes(dirs, shard, started)]
-    _plan_deletes(plan, dirs, changed)
+    _plan_deletes(plan, dirs, changed, params["served_shards"])
     return plan
 
 
-def _plan_deletes(plan, dirs, shards):
-    # type: (CountPlan, Dict[str, str], List[str]) -> None
+def _plan_deletes(plan, dirs, shards, notes):
+    # type: (CountPlan, Dict[str, str], List[str], Dict[str, Dict[str, Any]]) -> None
     """Count the cheapest of some shards whole, within the budget.
 
-    Of the others, count a field of each series if they show signs of a delete.
+    Of the others, count a field of each series if they show signs of a delete. notes: those of the data check.
     """
-    costs = {shard: _count_seconds(dirs, shard) for shard in shards}
+    costs = {shard: _count_seconds(dirs, shard, notes.get(shard, {}).get("series", 0)) for shard in shards}
     spent = 0.0
     for shard in sorted(shards, key=lambda shard: costs[shard]):
         spent += costs[shard]
@@ -124,14 +125,14 @@ def _plan_deletes(plan, dirs, shards):
             plan.count_whole(shard)
 
 
-def _count_seconds(dirs, shard):
-    # type: (Dict[str, str], str) -> float
+def _count_seconds(dirs, shard, series):
+    # type: (Dict[str, str], str, int) -> float
     """Return an estimate of the time to count a shard on both servers."""
     stored = _stored_bytes(dirs, shard)
     indexes = index_bytes(dirs, os_path(shard))
     if indexes is None:
         indexes = stored
-    return SHARD_SECONDS + indexes / INDEX_RATE + stored / BYTE_RATE
+    return SHARD_SECONDS + series / SERIES_RATE + indexes / INDEX_RATE + stored / BYTE_RATE
 
 
 def _directory(dirs, shard, part="data"):

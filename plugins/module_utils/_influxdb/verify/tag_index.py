@@ -42,7 +42,7 @@ SAMPLED_VALUES = 200
 """For 1.x, the LIMIT of the query for the values of a tag key."""
 SAMPLED_SERIES = 10000
 """For 2.x, the LIMIT of the query for the series whose tags make the sample."""
-SMALL_POLICY = 16 << 20
+SMALL_POLICY = 2 << 20
 """Up to these bytes of TSM indexes, all values of every tag are queried."""
 NAMED_VALUES = 32
 """In a larger policy, so many values are queried of a tag that has at least SAMPLED_VALUES."""

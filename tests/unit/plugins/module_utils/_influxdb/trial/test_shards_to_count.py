@@ -39,8 +39,9 @@ def plan(tmpdir, monkeypatch):
     monkeypatch.setattr(shards_to_count.rounds, "ROUNDS", 1)
     tmpdir.join("data", SHARD, "1.tsm").write("data", ensure=True)
     dirs = {"data": str(tmpdir.join("data")), "wal": str(tmpdir.join("wal"))}
-    return lambda answers: shards_to_count.plan_counts(
-        Api(answers), dirs, [SHARD], {"full_census": False, "process": None, "unserved": {}}
+    params = {"full_census": False, "process": None, "unserved": {}}
+    return lambda answers, series=1: shards_to_count.plan_counts(
+        Api(answers), dirs, [SHARD], dict(params, served_shards={SHARD: {"series": series}})
     )
 
 
@@ -83,6 +84,10 @@ def test_the_field_index_that_a_start_saves_is_no_change(plan, tmpdir, monkeypat
 def test_a_changed_shard_beyond_the_budget_is_named(plan, monkeypatch):
     monkeypatch.setattr(shards_to_count, "BUDGET_SECONDS", 0)
     assert plan(dict(ANSWERS, started=["2001-01-01T00:00:00Z"])).over_budget == {SHARD}
+
+
+def test_many_series_exceed_the_budget_although_their_files_are_small(plan):
+    assert plan(dict(ANSWERS, started=["2001-01-01T00:00:00Z"]), series=200000).over_budget == {SHARD}
 
 
 def differing(tmpdir, sizes):
