@@ -75,6 +75,10 @@ comparison:
       description: Facts that are not losses, such as client activity.
       type: list
       elements: str
+    sampled_shards:
+      description: The number of shards in which only a sample of the series was queried. It is missing if there is none.
+      type: int
+      version_added: 0.7.0
     before:
       description: The numbers of databases, users, shards and values in the snapshot.
       type: dict

@@ -176,6 +176,7 @@ def test_a_tsi1_index_that_has_passed_the_trial_gets_a_sample(change, queried, l
     assert (record["differences"], record["skipped"], looked_up()) == ([], [], [])
     assert len(queried()) < SAMPLE
     assert "In 1 shard, a sample of the series was queried" in " ".join(record["notes"])
+    assert record["sampled_shards"] == 1
 
 
 @tsi1
@@ -381,6 +382,7 @@ def test_a_rehearsal_leaves_the_complete_pass_to_its_clone(server, looked_up, tm
     finally:
         trial.call(state="absent")
     assert (result["problem"], result["comparison"]["differences"]) == ("", [])
+    assert any("m,host=1777" in finding["message"] for finding in result["findings"]) == is_hidden
     assert looked_up() == (["clone", "clone"] if is_hidden else ["clone"])
 
 

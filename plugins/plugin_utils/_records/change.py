@@ -211,6 +211,7 @@ class Verification(TypedDict, total=False):
     difference_subjects: list[str]  # keys by which a saved plan knows the differences
     gap_subjects: list[str]  # and those of skipped
     notes: list[str]  # observations that are not losses, such as client activity
+    sampled_shards: int  # in so many, only some series were queried
     partial_accepted: bool  # through fleet_accept
     differences_accepted: bool
 

@@ -92,6 +92,7 @@ class Worker(object):
         self._status = {}  # type: Dict[str, Any]
         self._file_comparison = {}  # type: Dict[str, Any]
         self._deferred = {}  # type: Dict[str, Any]  # by this worker's own data check
+        self._unserved = []  # type: List[str]  # what that check has found
 
     def run(self):
         # type: () -> None
@@ -345,6 +346,7 @@ class Worker(object):
                 remedy="repair them before any restart",
                 reason="damaged",
             )
+        self._unserved = checked["unserved"]
         baseline = checked["baseline"]
         write_json(os.path.join(self._workspace.storage, snapshot.CHECKED), baseline)
         self._params["exclude"] = self._params["exclude"] + baseline["damaged"]
@@ -365,7 +367,11 @@ class Worker(object):
         if remaining_paths:
             checked = self._complete("data check", Check(dict(self._params, only=remaining_paths, query_all=True)))
             baseline = deferral.with_problems(baseline, checked["baseline"])
+            self._unserved = self._unserved + checked["unserved"]
         write_json(path, baseline)
+        if self._unserved:
+            cause = "the running version does not serve it either: " + name_list(sorted(set(self._unserved)), 3)
+            self._outcome.not_checked("that the trial server serves all stored data", cause)
 
     def _snapshot(self, cloned, checks_files=True):
         # type: (Prepared, bool) -> None

@@ -344,6 +344,8 @@ class Verification(job.Job):
         record["differences"] += self._series_file_compactions()
         self._add_missing_snapshots(record)
         record["notes"] += self._notes_on_samples() + self._notes_on_unqueried_data()
+        if self.results("is_sampled"):
+            record["sampled_shards"] = len(self.results("is_sampled"))
         _split_remarks(record)
         record["sentence"] = _summary(record)
         del record["differences"][MAX_DIFFERENCES:]

@@ -17,6 +17,7 @@ from ....module_utils._errors import FleetError, error_in, split_remedy
 from ....module_utils._evidence import unknown
 from ....module_utils._influxdb.snapshot import snapshot
 from ....module_utils._influxdb.v2.queues import with_queues
+from ....module_utils._text import plural
 from ....module_utils._verdict import coverage, gaps
 from ..._node.checks import blocking_findings, finding
 from ..._records import Finding, Result
@@ -154,6 +155,8 @@ def _try_out(db: InfluxDB, copied: CopiedBackup) -> BackupProof:
         return _failed(db, "The trial returned no comparison", "trial-failed")
 
     detail = f"{version} served a copy: {comparison['sentence']}"
+    if sampled := comparison.get("sampled_shards"):
+        detail += f"; a sample of the series was queried in {plural(sampled, 'shard')}"
     if gaps(comparison):
         detail += f"; not compared: {first_few(gaps(comparison))}"
     return {"method": "started", "detail": detail}

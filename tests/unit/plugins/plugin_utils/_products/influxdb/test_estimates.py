@@ -32,6 +32,7 @@ def test_an_upgrade_is_estimated_from_the_check():
     assert "adds 1 min" in unsampled["message"]
     [cold] = estimates.upgrade({**check, "size": {**size, "sampled_series": 0, "cold_series": 1000000}})
     assert "adds 40 s" in cold["message"]
+    assert "only samples" in estimates.upgrade({**check, "deferred": {"shards": ["db/rp/1"]}})[0]["message"]
     assert "Comparing queries" in estimates.upgrade({**check, "has_queries": True})[0]["message"]
     usage = {"uses": [{"endpoint": estimates.INPUTS["collectd"]}]}
     assert "30 s longer" in estimates.upgrade({**check, "usage": usage})[0]["message"]

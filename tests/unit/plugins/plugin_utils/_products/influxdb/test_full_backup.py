@@ -97,6 +97,8 @@ def test_what_the_files_leave_open_stays_in_the_proof():
 def test_the_proof_says_what_was_done():
     assert prove(server(), COPIED) == whole("started", "1.8.10 served a copy: all verified")
     assert prove(server(influxdb_trial="never"), COPIED) == whole("read", "influxdb_trial is never")
+    sampled = {**PASSED, "comparison": {**SAME, "sampled_shards": 2}}
+    assert prove(server(trial=sampled), COPIED)["detail"].endswith("a sample of the series was queried in 2 shards")
     partial = {**PASSED, "comparison": {**SAME, "skipped": ["shard 3"]}}
     assert "not compared: shard 3" in prove(server(trial=partial), COPIED)["detail"]
 
