@@ -134,7 +134,7 @@ def upgrade(check: Facts, conversion_seconds: float = 0) -> list[Finding]:
     if possible_counting >= 1:
         message += f", and up to {rough(possible_counting)} more for recently changed shards"
     if check.get("deferred", {}).get("shards"):
-        message += ". So far, only samples of the series were queried; the trial covers the rest"
+        message += ". Before a trial, and so with --check, only samples of the series are queried"
     if check.get("has_queries"):
         message += ". Comparing queries can add minutes"
     used_endpoints = {use["endpoint"] for use in check.get("usage", {}).get("uses", ())}
