@@ -50,14 +50,14 @@ MOST_LOOKUPS = 16
 REMEMBERED_VALUES = 20
 BLOCKS = re.compile(r"NUMBER OF BLOCKS: (\d+)")
 
-Lookup = collections.namedtuple("Lookup", ["measurement", "series", "columns", "condition", "blocks"])
-"""One statement, without its time range. series: at most so many are selected. blocks: the sum that it must return."""
+Lookup = collections.namedtuple("Lookup", ["measurement", "columns", "condition", "blocks"])
+"""One statement, without its time range. blocks: the sum that it must return."""
 
 
 class _Measurement(object):
     """What the files have of one measurement.
 
-    series: their number, in each file anew. first_block_end: the earliest that was seen, or None.
+    series: the sum of their numbers in the files. first_block_end: the earliest that was seen, or None.
     """
 
     def __init__(self, name):
@@ -101,7 +101,7 @@ class _Measurement(object):
             selected = [other for other in self._fields_by_tag_keys if other >= tag_keys]
             blocks = sum(self._blocks[other, field] for other in selected for field in fields)
             columns = u",".join(quote(_text(field)) + u"::field" for field in sorted(fields))
-            lookups.append(Lookup(self.name, self.series, columns, self._condition(tag_keys), blocks))
+            lookups.append(Lookup(self.name, columns, self._condition(tag_keys), blocks))
         return lookups
 
     def _can_be_named(self):
