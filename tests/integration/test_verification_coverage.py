@@ -13,6 +13,7 @@ import pytest
 from test_deleted_fields import BINARIES, needs
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node_client import Api
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.query import TimedOut
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import index_coverage, sampling, task
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.check import Check
 from dbfleet_lab.shell import wait_until
@@ -203,6 +204,21 @@ def test_a_statement_that_the_server_rejects_confirms_nothing(server, change, un
     server.restart()
     result = change.check(workers=1)
     assert (result["unserved"], unconfirmed) == ([], [{b"large"}])
+
+
+def test_after_a_timeout_a_shard_gets_no_further_lookup(server, change, unconfirmed, monkeypatch):
+    store(server, "a,host=a{} a=1", "b,host=b{} a=1")
+    requests, series = [], Api.series
+
+    def slow(api, text, *others, **options):
+        if text.startswith("EXPLAIN"):
+            requests.append(text)
+            raise TimedOut(30)
+        return series(api, text, *others, **options)
+
+    monkeypatch.setattr(Api, "series", slow)
+    assert change.check(workers=1)["unserved"] == []
+    assert (len(requests), unconfirmed) == (1, [{b"a", b"b"}])
 
 
 def test_a_pause_repeats_no_statement_and_loses_no_failure(server, change, statements, monkeypatch):

@@ -27,7 +27,7 @@ import zlib
 
 from ansible.module_utils.common.text.converters import to_text
 
-from ..api.query import UNQUOTABLE, QueryFailed, halves, quote
+from ..api.query import UNQUOTABLE, QueryFailed, TimedOut, halves, quote
 from ..formats import index, keys
 from .probes import STORED_SYSTEM_FIELDS
 from .serving import MEASUREMENT_NAME
@@ -207,11 +207,15 @@ class IndexCoverage(object):
     def _differing(self, lookups, start):
         # type: (List[Lookup], int) -> List[Lookup]
         """Send some statements in one request, and return those that fail or return another sum."""
-        if not lookups:
-            return []
+        if not lookups or self._task.memo.get("has_timed_out"):
+            return lookups
         statements = u";".join(self._statement(lookup, start) for lookup in lookups)
         try:
             sums = list(_sums(self._api.series(statements, self._database)))
+        except TimedOut:
+            # The server still works on that request, so further lookups would pile up. A query can be cut off.
+            self._task.memo["has_timed_out"] = True
+            return lookups
         except QueryFailed:
             sums = []
         if len(sums) == len(lookups):
