@@ -8,7 +8,8 @@ Each module runs through its usual action plugin, on a copy of the step's task. 
 connection, become, check mode and environment, and the module_defaults for its own name. The step's task is changed if
 any of its modules was, and shows their warnings and diffs. Text that is set as a fact is never evaluated as a template.
 
-Where bundles.py has a module for it, that runs in place of the one that the step or the action names.
+Where bundles.py has a bundle for a module, that bundle runs in its place. The step's queued calls travel in the same
+bundle, and each gets its own result.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ import copy
 import multiprocessing
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from functools import cached_property, partial
 from typing import Any, NamedTuple
 
@@ -31,13 +33,18 @@ from .._records.container import Container
 from . import bundles, controller, delegation
 from .action import Action, Base, hiding_file_content, option_variables, templar_for
 from .bundles import Call
-from .carrier import Carrier
 from .compatibility import ANSIBLE_CORE
 from .module_action import ModuleAction
 from .processes import playbook_alive, playbook_pid
 
 INTERPRETER = "discovered_interpreter_python"
 NORMAL_ACTION = "ansible.legacy.normal"
+OF_ANY_MODULE = ("ansible_facts", "warnings", "deprecations")
+"""What Ansible adds to a bundle's result, such as the interpreter that it has discovered. The first call gets it."""
+
+
+class _Stopped(Exception):
+    """The result of a queued call has kept a module from running. This ends the module's action."""
 
 
 class Target(NamedTuple):
@@ -55,7 +62,8 @@ class Executor:
         self._action = action
         self._variables = variables
         self._delegates: dict[str, Target] = {}
-        self._carrier = Carrier(self)
+        self._queued: Sequence[Call] = ()
+        """During carry(), the calls that travel in front of the next module on the node."""
         self.result: Result = {"changed": False}
         """What the step's modules add to its task's result."""
         # An earlier step stores the interpreter as a variable, but Ansible looks for it in ansible_facts.
@@ -76,23 +84,40 @@ class Executor:
                 self._delegates[delegate] = self._connect(task)
             target = self._delegates[delegate]
 
-        if not delegate and self._carrier.has([module]) and not _has_own_action(module):
-            result = self._carrier.call(module, task.args, task.check_mode)
+        if not delegate and self._bundle_for([module]) and not _has_own_action(module):
+            result = self._call_node(module, task.args, task.check_mode)
         else:
             result = self._run_action(task, target)
         if task.delegate_to:  # the delegate's Python is not the node's
             result.get("ansible_facts", {}).pop(INTERPRETER, None)
         return self._completed(result, dry_run)
 
-    def carry(self, earlier: Sequence[Call], call: Call) -> None:
-        """Run calls together with a later one, if a bundle has them all. Each call that has run gets its result."""
-        if self._carrier.has(each.module for each in (*earlier, call)):
-            with self._carrier.carrying(earlier):
+    def carry(self, queued: Sequence[Call], call: Call) -> None:
+        """Run queued calls together with a later one, if a bundle has them all. Each that has run gets its result."""
+        if not self._bundle_for(each.module for each in (*queued, call)):
+            return
+        self._queued = queued
+        try:
+            with suppress(_Stopped):
                 call.result = self.run(call.module, call.arguments, call.dry_run, None)
+        finally:
+            self._queued = ()
 
-    def send(self, calls: Sequence[Call]) -> None:
-        """Run at least the first of some calls, without their actions. Each call that has run gets its result."""
-        self._carrier.send(calls)
+    def send(self, queued: Sequence[Call]) -> None:
+        """Run queued calls without their actions: all of them if one bundle can, and otherwise the first.
+
+        Each call that has run gets its result.
+        """
+        first = queued[0]
+        if not self._bundle_for([first.module]):
+            result = self._run_module(first.module, self._arguments_of(first), first.dry_run)
+            self._deliver(first, result)
+            return
+        if not self._bundle_for(call.module for call in queued):
+            queued = [first]
+        bundle_result, responses = self._run_bundle(queued, [])
+        if not responses:
+            self._deliver(first, bundle_result)
 
     def read_file(self, path: str) -> bytes:
         return self._action.read_file(path)
@@ -133,29 +158,55 @@ class Executor:
             self._action.cleanup()
         self._action._cleanup_remote_tmp = False
 
-    # For the Carrier
+    # Bundles
 
-    def bundle_for(self, modules: Iterable[str]) -> str:
+    def _bundle_for(self, modules: Iterable[str]) -> str:
         """Return the bundle that runs these modules on the step's node, or ""."""
         if self._action._task.delegate_to:  # the delegate may have another product
             return ""
         return bundles.choose(modules, str(self._variables.get("fleet_role") or ""), self._direction)
 
-    def arguments_of(self, call: Call) -> Result:
+    def _call_node(self, module: str, arguments: Facts, check_mode: bool) -> Result:
+        """Return a module's result, from a bundle if one has it. The arguments have their defaults already."""
+        if not self._bundle_for([module]):
+            return self._run_module(module, arguments, check_mode)
+        # After a lost connection or a crash, they are still without results, and are sent again.
+        waiting = [call for call in self._queued if call.result is None]
+        bundle_result, responses = self._run_bundle(waiting, [Call(module, arguments, check_mode)])
+        if not responses:
+            return bundle_result
+        if len(responses) <= len(waiting):
+            raise _Stopped
+        return responses[-1]
+
+    def _run_bundle(self, queued: Sequence[Call], further: Sequence[Call]) -> tuple[Result, list[Result]]:
+        """Return the bundle's own result, and its calls' unless it has crashed. The queued ones receive theirs."""
+        calls = [replace(call, arguments=self._arguments_of(call)) for call in queued]
+        calls += further
+        bundle = self._bundle_for(call.module for call in calls)
+        result = self._run_module(bundle, bundles.arguments(calls), dry_run=False)
+        responses = [dict(response) for response in result.pop("responses", ())]
+        if responses:
+            responses[0].update({key: result[key] for key in OF_ANY_MODULE if key in result})
+        for call, response in zip(queued, responses, strict=False):
+            self._deliver(call, response)
+        return result, responses
+
+    def _arguments_of(self, call: Call) -> Result:
         """Return a queued call's arguments with its module's defaults."""
         return {**self._module_defaults(call.module), **call.arguments}
 
-    def deliver(self, call: Call, result: Result) -> None:
+    def _deliver(self, call: Call, result: Result) -> None:
         """Give a queued call its result."""
         call.result = self._completed(result, call.dry_run)
 
-    def run_module(self, module: str, arguments: Facts, dry_run: bool) -> Result:
+    def _run_module(self, module: str, arguments: Facts, dry_run: bool) -> Result:
         """Run a module on the node, without any action of its own."""
         task = self._task_for(module, arguments)
         task.check_mode = dry_run or task.check_mode
         return self._run_action(task, self._node, ModuleAction)
 
-    # Internals
+    # Ansible's tasks, actions and connections
 
     @property
     def _node(self) -> Target:
@@ -193,7 +244,7 @@ class Executor:
             # Pipelining is the user's choice: sudo may require a terminal, or log its input with a module's secrets.
             handler._make_tmp_path = self._action._make_tmp_path
             if isinstance(handler, Action):
-                handler.bundled_call = partial(self._carrier.call, check_mode=task.check_mode)
+                handler.bundled_call = partial(self._call_node, check_mode=task.check_mode)
         try:
             with hiding_file_content(handler, task.action):
                 return dict(handler.run(task_vars=target.variables))

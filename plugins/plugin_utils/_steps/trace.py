@@ -91,12 +91,12 @@ class TracingExecutor(Executor):
         finally:
             self._show(f"{call} {outcome} in {time.monotonic() - started:.2f} s: {shown_arguments}")
 
-    def arguments_of(self, call: Call) -> Result:
+    def _arguments_of(self, call: Call) -> Result:
         self._show(f"{call.module} starts from the queue")
-        return super().arguments_of(call)
+        return super()._arguments_of(call)
 
-    def deliver(self, call: Call, result: Result) -> None:
-        super().deliver(call, result)
+    def _deliver(self, call: Call, result: Result) -> None:
+        super()._deliver(call, result)
         if call.result and self._action.display.verbosity >= 3:
             self._show(f"{call.module} {_outcome(call.result)}: {self._format_arguments(call.arguments)}")
 
