@@ -71,8 +71,7 @@ class ActionModule(FollowingAction):
         is_stalled = self._previous is not None and not per_second
         if is_stalled and result["behind"]:
             status += f"; waiting for {describe_pair(result['behind'][0])}"
-        if status != self.status:
-            self._show(status)
+        self._show(status)
         self._previous = backlog
         self._requests += result["requests"]
         self._deadline.observe(result["pairs"]["done"], -result["pending"])

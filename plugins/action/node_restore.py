@@ -45,7 +45,7 @@ class ActionModule(FollowingAction):
             self._resumptions += 1
             self._run_id = uuid.uuid4().hex
             self._deadline.reset_counters()
-            self._show("its process was killed; resuming")
+            self._print("its process was killed; resuming")
             return True
         if result.get("finished", True):
             return False

@@ -59,8 +59,8 @@ OUTCOMES = {
 
 class ActionModule(FollowingAction):
     module = "dbfleet.upgrade.node_swap"
-    label = "swap"
-    disconnect_note = "a swap that has begun continues by itself"
+    label = "version change"
+    disconnect_note = "a version change that has begun continues by itself"
 
     def _run(self) -> Result:
         """Return the swap's result, with the seconds for which the node could not be reached."""
@@ -116,7 +116,7 @@ class ActionModule(FollowingAction):
     def _timed_out(self, result: Result) -> Result:
         step = STEPS.get(result.get("step", ""), "an unknown step")
         message = (
-            f"The swap has not finished after {self._deadline.describe()}; current step: {step}. It continues on the node. "
+            f"The version change has not finished after {self._deadline.describe()}; current step: {step}. It continues on the node. "
             "What to do: call again with the same id and state to keep waiting."
         )
         return dict(result, failed=True, msg=message)

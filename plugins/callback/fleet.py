@@ -38,7 +38,7 @@ from ..plugin_utils._report.screen import Screen
 from ..plugin_utils._steps.errors import reason
 
 COLLECTION = Path(__file__).resolve().parents[2]
-PROGRESS = re.compile(r"^(\S+)  (?:swap|sync|migrate): (.*)$")
+PROGRESS = re.compile(r"^(\S+)  (?:version change|sync|migrate): (.*)$")
 """The progress lines of long-running actions."""
 
 DETAILS = ("stderr", "module_stderr")

@@ -75,6 +75,6 @@ def test_a_slow_start_times_out_only_without_progress(fleet: Callable[..., Fleet
     run = one.run(influxdb_ready_timeout=8, fleet_swap_timeout=15)
     assert run.statuses() == {"influx1": status}, run.text
     if status == "done":
-        assert phrase("last status: ") + phrase("waiting until the service responds") in run.console, run.text
+        assert phrase("waiting until the service responds") in run.console, run.text
     else:
         assert "8 " + phrase("seconds without progress") in run.nodes["influx1"]["reason"], run.text

@@ -32,7 +32,10 @@ PAUSES = (1.0, 2.0, 4.0, 8.0, 15.0)
 """Seconds between reconnection attempts; the last value repeats."""
 
 HEARTBEAT = 9.0
-"""Seconds of silence before the elapsed time is shown. With the pause between calls, lines are at most 10 s apart."""
+"""Seconds of silence before the elapsed time is shown, while no status says what the node is doing."""
+
+STATUS_REPEAT = 30.0
+"""Seconds before an unchanged status is shown again. A poll takes less, so work that advances never repeats a line."""
 
 
 def crashed(result: Result) -> bool:
@@ -150,16 +153,29 @@ class FollowingAction(Action):
         console.show(f"{self._host()}  {self.label}: {text}")
 
     def _show(self, status: str) -> None:
-        """Display the state of the work, which the heartbeat repeats."""
+        """Display the state of the work if it has changed."""
+        if status == self.status:
+            return
         self.status = status
         self._print(status)
+        self._postpone_heartbeat()
+
+    def _postpone_heartbeat(self) -> None:
+        if self.has_heartbeat:
+            WORKER.reset(announced=STATUS_REPEAT - HEARTBEAT)
 
     def _heartbeat(self) -> contextlib.AbstractContextManager[None]:
         """Display the elapsed time during a long call. More polls would take CPU time from a starting server."""
         if not self.has_heartbeat:
             return contextlib.nullcontext()
-        status = f"; last status: {self.status}" if self.status else ""
-        return WORKER.every(HEARTBEAT, self._started_at, lambda elapsed: self._print(elapsed + status))
+        return WORKER.every(HEARTBEAT, self._started_at, self._show_elapsed)
+
+    def _show_elapsed(self, elapsed: str) -> None:
+        if not self.status:
+            self._print(elapsed)
+            return
+        self._print(f"{self.status} ({elapsed})")
+        self._postpone_heartbeat()
 
 
 class ResumingAction(FollowingAction):

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import multiprocessing
+import re
 import time
 from collections.abc import Iterable
 from typing import Any
@@ -20,6 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.rollback import SERVING_ORDER as BACK_ORDER
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import follower
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.follower import playbook_alive
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.heartbeat import Heartbeat
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.silence import SilentHostError
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action.scripted import run_action
 
@@ -148,18 +150,33 @@ def test_an_explicit_timeout_ignores_progress() -> None:
     assert node.follow(timeout=100)["failed"] and node.time == 100
 
 
-def test_a_long_call_shows_the_step_and_the_elapsed_time(monkeypatch: pytest.MonkeyPatch) -> None:
+def lines_with_slow_calls(monkeypatch, answers, status_repeat):
+    """Return the output when each call takes three times as long as the heartbeat waits."""
     monkeypatch.setattr(follower, "HEARTBEAT", 0.2)
-    node = Node([RUNNING, DONE])
+    monkeypatch.setattr(follower, "STATUS_REPEAT", status_repeat)
+    monkeypatch.setattr(follower, "WORKER", Heartbeat())
+    node = Node(answers)
 
-    def ask(at_once: bool) -> dict[str, Any]:
-        time.sleep(0.7 if node.said else 0)
+    def ask(at_once):
+        time.sleep(0.7)
         return Node.ask(node, at_once)
 
-    node.ask = ask  # type: ignore[method-assign]
+    node.ask = ask
     node.follow()
-    assert len(node.said) >= 4 and node.said[-1].startswith("the new version serves")
-    assert all(line.endswith(" elapsed; last status: installing the package") for line in node.said[1:-1])
+    return [re.sub(r"\d:\d\d:\d\d", "TIME", line) for line in node.said]
+
+
+def test_slow_calls_print_one_line_for_each_step(monkeypatch):
+    lines = lines_with_slow_calls(monkeypatch, [RUNNING, dict(RUNNING, step="ready"), DONE], status_repeat=60)
+    first_step = lines.index("installing the package")
+    assert set(lines[:first_step]) == {"TIME elapsed"}
+    assert lines[first_step + 1 :] == ["waiting until the service responds", "the new version serves"]
+
+
+def test_a_step_that_lasts_is_repeated_with_the_elapsed_time(monkeypatch):
+    lines = lines_with_slow_calls(monkeypatch, [RUNNING, DONE], status_repeat=0.3)
+    first_step = lines.index("installing the package")
+    assert set(lines[first_step + 1 : -1]) == {"installing the package (TIME elapsed)"}
 
 
 def test_early_responses_cause_no_busy_loop() -> None:

@@ -28,3 +28,11 @@ def test_the_module_is_called_again_only_if_the_poll_needs_it(monkeypatch, plugi
     assert [name for name, _arguments in calls] == [module, poll, poll, module, poll]
     polled = calls[1][1]
     assert (polled["state_dir"], polled["secrets"], "token" in polled) == ("/state", ["t", "p"], False)
+
+
+def test_a_trial_prints_each_status_once():
+    phases = ["start-up", "start-up", "probes", "probes"]
+    results = [*({"resume": "yes", "phase": phase} for phase in phases), {}]
+    lines = []
+    run_action(influxdb_trial, {}, lambda _arguments: results.pop(0), lines)
+    assert lines == ["start-up", "probes"]
