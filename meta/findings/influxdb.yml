@@ -120,16 +120,18 @@ data-damaged:
   action: Do not restart. Save the data by query, or restore the file. If you accept the finding, the report lists the shard as not compared.
 data-missing:
   severity: blocker
-  meaning: An earlier change left differences.
-  action: See [Data verification](../verification.md#results).
+  meaning: The data still differs from what the node held before an earlier upgrade or rollback.
+  action: Restore the snapshot or the lost file, or accept the finding. See [What a run verifies](../verification.md#results).
 data-unchecked:
   severity: blocker
   meaning: The server's open files are not visible, so it may serve deleted files that a restart loses. In a full backup, the data check failed.
   action: Look for deleted `.tsm` and `.wal` files in `/proc/PID/fd`. If there are none, accept the finding.
 data-unserved:
   severity: warning
-  meaning: The running version does not return data that its files hold, or a tag selects the wrong series.
-  action: Check the log. Rebuild the index if you need the data.
+  meaning: >-
+    The running version does not return data that its files hold, or a tag selects the wrong series. The run continues, because the change
+    does not make this worse. `--check` runs no trial, so it can miss a series that a tsi1 index hides.
+  action: Check the server's log. [Rebuild the index](../influxdb_indexes.md#repairing-a-node) if you need the data.
 database-name:
   severity: blocker
   meaning: A database name contains a slash or backslash, or is `..`. Versions 0.10 to 1.0 do not find its data after a restart.
@@ -189,7 +191,9 @@ metastore-lost:
 metastore-raft:
   severity: error
   meaning: A newer version was installed over 0.10 or 0.11 and does not start. No data is lost while `raft.db` exists.
-  action: Set `fleet_rollback_package` to the old version's package. See [Upgrading from 0.10 and 0.11](../influxdb_metastore.md).
+  action: >-
+    If that installation replaced the configuration, restore it from `influxdb.conf.dpkg-old`. Then set `fleet_rollback_package` to the old
+    version's package, and run the [upgrade](../influxdb.md#from-010-and-011).
 metastore-trap:
   severity: warning
   meaning: As `metastore-raft`, but the old package is available. The run starts the old version first.
@@ -249,7 +253,7 @@ shards-b1:
 shards-convert:
   severity: warning
   meaning: This run converts b1 or bz1 shards while the service is stopped.
-  action: Allow for the downtime.
+  action: Allow for the downtime, which can be 15 minutes per GB on slow disks. The original files stay in `DATA_DIR.dbfleet-b1` for a rollback.
 shards-elsewhere:
   severity: error
   meaning: The server has files open that a restart would not find, because they were moved or mounted over, or the configuration changed.
@@ -310,8 +314,12 @@ trial-failed:
   action: Fix the cause that the message names.
 trial-limit:
   severity: blocker
-  meaning: The trial server reached a [limit that the service will have](../rehearse.md#the-limits-of-the-service), such as that on open files.
-  action: Raise the limit that the message names. If you accept this finding, the change has no trial.
+  meaning: >-
+    The [trial](../rehearse.md#what-the-trial-checks) server reached a limit that the service will get from systemd or `ulimit`, such as that
+    on open files. A conversion from `inmem` to 2.x needs at least eight more open files per shard.
+  action: >-
+    Raise the limit that the message names. For open files, run `systemctl edit influxdb` and set `LimitNOFILE` under `[Service]`.
+    If you accept this finding, the change has no trial.
 trial-logins:
   severity: blocker
   meaning: A [login that works now](../rehearse.md#what-the-trial-checks) is refused by the trial server, or has other rights there.
@@ -322,7 +330,9 @@ trial-logins-unchecked:
   action: Fix the cause that the message names, or test your clients after the conversion.
 trial-loss:
   severity: blocker
-  meaning: The running server serves data or metadata that a restart would lose.
+  meaning: >-
+    The running server serves data or metadata that a restart would lose. A client's `DROP` or `DELETE` while the data is being cloned can
+    cause a false difference, which is gone when you run again.
   action: Do not restart. [Save it](../rehearse.md#if-the-trial-finds-a-difference) first.
 trial-queries:
   severity: [info, warning, blocker, error]

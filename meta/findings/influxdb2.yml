@@ -48,7 +48,7 @@ password-stale:
 password-twice:
   severity: info
   meaning: The primary user and the v1 authorization of the same name have separate passwords.
-  action: Change both together.
+  action: Always change both, with `influx user password` and `influx v1 auth set-password`.
 passwords-short:
   severity: blocker
   meaning: From 2.7.6, a login with fewer than 8 characters fails. The stored hashes do not show which users have such a password.
@@ -77,7 +77,9 @@ settings-dropped:
   action: Enforce them in a proxy, if you need them.
 settings-unused:
   severity: warning
-  meaning: Customized settings of 1.x belong to parts that 2.x replaces, or turn off a limit or a log.
+  meaning: >-
+    Customized settings of 1.x belong to parts that 2.x replaces, or turn off a limit or a log. If 1.x requires a login for `/metrics` or
+    `/debug/pprof`, the conversion turns that endpoint off, because 2.x cannot protect it.
   action: Usually nothing.
 setup-incomplete:
   severity: error

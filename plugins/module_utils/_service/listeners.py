@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The addresses on which processes listen, read from /proc, and whether a port speaks TLS."""
+"""The addresses on which processes listen, read from /proc, and whether a port speaks TLS.
+
+Unix sockets are not read. So if a restart resets a mode or a group that was set on one by hand, that goes unnoticed.
+"""
 
 from __future__ import absolute_import, division, print_function
 

@@ -9,6 +9,9 @@ announced it, the operator has accepted its finding, or there is evidence that a
 an announcement nor an edit excuses wider access: what a package's script or an image's entry point writes looks like an
 operator's edit. The rule does no I/O, and cannot see what an observer does not report.
 
+An edit of a configuration file during the run can also excuse unrelated differences in that node's settings and ports.
+The report still lists them.
+
 An observation holds, for each kind that could be observed, a dictionary from names to text:
 
     settings         the effective values; "defaults" holds those of the version

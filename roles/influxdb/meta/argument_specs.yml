@@ -25,8 +25,8 @@ argument_specs:
       influxdb_config_method:
         description:
           - V(keep) leaves the configuration file untouched if the new version reads it with the same effect, and otherwise edits
-            only the lines that must change.
-          - V(merge) always copies its settings into the new package's file.
+            only the lines that must change. If the file cannot be edited in place, it is merged.
+          - V(merge) always copies your settings into the new package's file. Your comments are lost.
         type: str
         choices: [keep, merge]
         default: keep
@@ -102,6 +102,7 @@ argument_specs:
         description:
           - C(auto) verifies the data against a snapshot, and by query if the node has b1 or bz1 shards or no disk space for a snapshot.
           - C(query) takes no snapshot. It is slower, and reports overwrites and deletes by clients as differences.
+          - A comparison by query, also that of a cluster's replicas, does not see values that are stored outside their shard's time range.
         type: str
         choices: [auto, query]
         default: auto
@@ -122,6 +123,7 @@ argument_specs:
         description:
           - Read-only InfluxQL queries that the trial runs on both versions, each with C(database), C(query) and optionally C(name).
           - An error or different rows stop the run before any change.
+          - A query is listed as not checked if it runs out of memory, or takes more than ten times O(influxdb_timeout).
         type: list
         elements: dict
         default: []
@@ -138,6 +140,7 @@ argument_specs:
         description:
           - Backfill the runs of tasks and continuous queries that the restart has skipped, or that came before writers had resent.
           - Only plain downsampling is backfilled, and no stored value is replaced. The report lists the other runs.
+          - If a client writes a point at the moment when the backfill writes the same point, the client's value can be overwritten.
           - If false, the report only lists the skipped runs.
         type: bool
         default: true

@@ -21,6 +21,10 @@ where a field has two types. What counts as small, and how dense a sample is, de
 their queries together stay within a budget. A reported number cannot show that an index lacks a series if clients have
 added another one since the files were read. It also trusts the server's own compaction of a tsi1 index.
 
+The live server gets the lookups of index_coverage.py if no trial vouches for the index: without a trial, after a
+conversion to 2.x, and if a client has deleted series since the trial. They add to its memory for a while. They cannot
+be used for a shard with points in its WAL or with uncompacted deletes, whose series are then queried one by one.
+
 The check leaves a note for each large shard that it found fully served, from which later passes take what they would
 read again:
 

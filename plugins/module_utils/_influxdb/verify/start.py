@@ -16,7 +16,11 @@ disturb it. A background process waits for that moment, writes to the snapshot's
     complete      the server never accepted connections
 
 The process polls the port, so the capture is a little late and may have what the first clients did. activity.py tells
-that apart. If the process dies, there is no capture, and the verification uses the live files.
+that apart. The polling can also excuse a loss as a client's delete, if it came up to 50 ms before the port opened, or
+more on an overloaded node.
+
+If the process dies, as in a reboot, there is no capture, and the verification uses the live files. A client's later
+delete can then count as a difference.
 """
 
 from __future__ import absolute_import, division, print_function

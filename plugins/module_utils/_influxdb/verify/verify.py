@@ -11,7 +11,7 @@ damaged or unserved does not count against the change.
 The result is a record. At the level points, a record without differences and without skipped parts says that every
 value at the stop was still stored when clients could connect. A snapshot or a baseline that this needs and that cannot
 be read is a skipped part. The record says nothing about writes that the old version never stored, nor about what
-clients and retention removed after the start.
+clients and retention removed after the start, nor about shard directories that the metadata does not list.
 """
 
 from __future__ import absolute_import, division, print_function
