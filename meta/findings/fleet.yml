@@ -96,7 +96,9 @@ container-ambiguous:
   action: Set `fleet_container`, and give each its own `fleet_state_dir`.
 container-changed:
   severity: blocker
-  meaning: After the start, the new container differs from its predecessor in more than the image.
+  meaning: >-
+    After the start, the new container differs from its predecessor in more than the image. If a unit's script creates the container,
+    the two cannot be compared any earlier.
   action: Correct the definition, or accept the finding.
 container-defaults:
   severity: warning
@@ -259,8 +261,13 @@ machine-twice:
   action: Keep only one of them in the run.
 node-relapsed:
   severity: [blocker, warning]
-  meaning: The server has crashed or stopped since an earlier run upgraded it. This is a blocker while other nodes are still to get that version.
-  action: Look at the service's log. Roll the node back if the new version is the cause, and otherwise accept it as the run offers.
+  meaning: >-
+    The server has crashed or stopped since an earlier run upgraded it. This is a blocker while other nodes are still to get that version.
+    A crash between runs is noticed if systemd or the container engine recorded it, or if the server is still down.
+    During a run, even a manual restart counts as a relapse under an init script, which does not record why a server restarted.
+  action: >-
+    Look at the service's log. Roll the node back if the new version is the cause. Otherwise add the `node-relapsed:TIME@HOST` that the run
+    offers to `fleet_accept`. Without `:TIME`, you would accept later crashes too.
 node-unreachable:
   severity: blocker
   meaning: Ansible cannot connect to the node.
@@ -311,7 +318,7 @@ package-locked:
   action: Let that process finish, or end it if it hangs.
 package-manager:
   severity: error
-  meaning: The package's format does not match how the product is installed on the node.
+  meaning: The package's format does not match how the product is installed on the node. An upgrade cannot switch between a tar archive and a deb or rpm.
   action: Set `fleet_package` per host or group.
 package-mismatch:
   severity: error
@@ -408,7 +415,9 @@ rollback-removed:
   action: Return to a full backup with the `restore` playbook, or restore your own.
 server-interrupted:
   severity: [blocker, warning]
-  meaning: The server's process ended while the run only inspected it. This blocks a new upgrade, unless the server restarted while it waited for its wave.
+  meaning: >-
+    The server's process ended while the run only inspected it. This blocks a new upgrade, unless the server restarted while it waited for its wave.
+    Your hooks may restart the server. A migration watches only the host that runs it.
   action: Check that it serves, and find the cause in its log. Accept the finding only for a server that crashes without the run too.
 service-changed:
   severity: blocker

@@ -47,13 +47,19 @@ argument_specs:
         type: str
         default: ""
       fleet_container:
-        description: The name of the server's Docker or Podman container, if the host has several, or also has the product's package.
+        description:
+          - The name of the server's Docker or Podman container, if the host has several, or also has the product's package.
+          - On a host with several products, it applies only to the product in that container. If no container has the name, the host is refused.
+          - If the name of the image does not show its product, the playbook C(fleet) upgrades this container, or else the host's only one.
         type: str
         default: ""
       fleet_container_variables:
-        description: >-
-          The variables that a start script or a shell gives Compose, such as C({PUBLISH_ON: "127.0.0.1:8086"}). An upgrade keeps them
-          on the node for its rollback.
+        description:
+          - >-
+            The variables that a start script or a shell gives Compose, such as C({PUBLISH_ON: "127.0.0.1:8086"}). An upgrade keeps them
+            on the node for its rollback.
+          - A variable that names the image belongs in C(.env) instead, where the run can change it.
+          - If a Compose secret or config takes its content from a variable, the run does not notice a value that differs from the container's.
         type: dict
         default: {}
         version_added: 0.4.0
@@ -79,7 +85,8 @@ argument_specs:
         description:
           - The blockers to accept, each as C(ID@HOST) for one host of the inventory, or as C(ID) for every host. The report lists them.
           - C(node-relapsed:20260131T020000Z@HOST) accepts only the crashes until that time.
-          - With O(fleet_plan), a blocker of the preflight is accepted only if that plan showed it.
+          - With O(fleet_plan), a blocker of the preflight is accepted only if that plan showed it. Its counts, sizes and times may have changed.
+            A loss of shards or points may have grown tenfold, and a small loss of points may have grown to 1,000.
         type: list
         elements: str
         default: []
@@ -98,6 +105,7 @@ argument_specs:
         description:
           - The sizes of the waves, as counts or percentages of the selected nodes, such as C([1, 5, "25%"]). The last size repeats.
           - Nodes that earlier runs have upgraded count, also for O(fleet_canary), so each product continues with its next size.
+            New hosts that already have the target version do not count.
         type: raw
         default: []
         version_added: 0.5.0
@@ -132,6 +140,9 @@ argument_specs:
         description:
           - Path of a saved plan.json, or V(artifact) for the plan job's artifact. The run is refused if the fleet no longer matches that plan.
           - A part of the plan can run. A node that the plan left out stays out, and one with a blocker that the plan did not show is refused.
+          - The side effects, O(fleet_soak_time), O(fleet_deadline) and O(fleet_skip_refused) are not compared with the plan.
+          - An edited hook can run without a review in three cases. The preflight hook runs before the plans are compared.
+            Files that a hook includes are not compared. An upgraded node repeats its unfinished hooks from the current files.
         type: str
         default: ""
       fleet_plan_only:
@@ -152,6 +163,9 @@ argument_specs:
             and C(cleanup) work on. A product's own playbook ignores it.
           - V(couchdb) and V(haproxy) include the database and the load balancer of Cloudant Local.
           - By default, the selected groups, the host's groups and the records of earlier runs decide.
+          - A selected subgroup stands for its product only if its name contains that of the product's group, as in C(couchdb_east),
+            because Ansible does not show a group's parents. For any other subgroup, C(rollback) and C(cleanup) ask for this variable.
+          - A stopped container that no run has changed is noticed only if the inventory or the run names the container or its product.
         type: list
         elements: str
         choices: [influxdb, couchdb, haproxy]
@@ -235,6 +249,7 @@ argument_specs:
         description:
           - Seconds to wait for a silent host in total, and to retry a lost connection while a node is being changed.
           - An SSH connection counts as lost after a silence of a fifth of this time, and at least 20 seconds.
+            Your own C(ServerAliveInterval) overrides that, unless it is 0 in C(ssh_config).
         type: int
         default: 300
       fleet_hold:
@@ -249,26 +264,43 @@ argument_specs:
         type: bool
         default: false
       fleet_cluster_members:
-        description: >-
-          Host names of all members of the node's cluster. Needed only if a job's inventory lacks some of them, as with AWX job slicing,
-          or if the variables of other hosts in the product's group cannot be read.
+        description:
+          - Host names of all members of the node's cluster. Needed only if a job's inventory lacks some of them, as with AWX job slicing,
+            or if the variables of other hosts in the product's group cannot be read.
+          - The run logs in to a member that is not in its inventory with the variables of the group C(all).
+          - Without this list, a host with unreadable variables counts as a member if it is in the node's product group, such as C(couchdb).
+            If the node has no such group, the smallest group that holds its cluster is used.
+          - A member with unreadable variables causes the finding C(peer-unhealthy) in an upgrade or a rollback. It also prevents the cluster's
+            cleanup, the backup of InfluxDB Cluster and the restore of CouchDB.
         type: list
         elements: str
         default: []
       fleet_slice:
-        description: C(K/N) runs the Kth of N parts of the fleet. Each part holds whole clusters.
+        description:
+          - C(K/N) runs the Kth of N parts of the fleet. Each part holds whole clusters.
+          - Each part has its own canaries, waves, O(fleet_max_failures) and O(fleet_skip_refused).
         type: str
         default: ""
       fleet_soak_time:
-        description: Time to wait between the waves of an upgrade, in seconds or as C(90s), C(10m), C(2h).
+        description:
+          - Time to wait between the waves of an upgrade, in seconds or as C(90s), C(10m), C(2h).
+          - A run that continues a rollout first waits for the rest of this time, counted from the latest upgrade of a selected node.
+          - After an interruption, the next run first finishes the interrupted nodes, and then waits for the whole time again.
         type: raw
         default: 0
       fleet_deadline:
-        description: No wave of an upgrade starts after this ISO 8601 date and time, or after this duration (C(90m)) from the start of the run.
+        description:
+          - No wave of an upgrade starts after this ISO 8601 date and time, or after this duration (C(90m)) from the start of the run.
+          - The run ends earlier if its next soak time would last beyond the deadline.
         type: raw
         default: ""
       fleet_hook_preflight:
-        description: Task file to run after a node's preflight checks, also in check mode. It can add findings to C(fleet_hook_findings).
+        description:
+          - Task file to run after a node's preflight checks, also in check mode. It can add findings to C(fleet_hook_findings).
+          - A finding can list the names that it is about in C(subjects). With O(fleet_plan), a blocker is accepted only if that list has no new name.
+            Without the list, its message must be the same, except for times and for quantities such as C(3 jobs) or C(5 GB).
+          - Before ansible-core 2.19, the meta task C(reset_connection) has no effect in this hook. In the other hooks, it has none in an included
+            file, or if you set C(ansible_ssh_extra_args).
         type: str
         default: ""
         version_added: 0.3.0
