@@ -40,7 +40,9 @@ cluster-unchecked:
 combined-host:
   severity: error
   meaning: A meta node and a data node on one host share an inventory entry, a state directory, or a deb or rpm package.
-  action: Write the two inventory entries that the finding shows. Install each node from its own package, or both from an archive.
+  action: >-
+    Write the two inventory entries that the finding shows, each with its own `fleet_instance` and `fleet_state_dir`.
+    Install each node from its own package, or both from an archive.
 deletes-interrupted:
   severity: warning
   meaning: While the data nodes of InfluxDB Cluster run different versions, a `DELETE` or `DROP` can fail after it has changed some replicas.
@@ -84,7 +86,9 @@ member-order:
 member-silent:
   severity: error
   meaning: A member reports no version. It is down or has just started.
-  action: Start it, or wait. If a data node runs and stays silent, check its `client.json`.
+  action: >-
+    Start it, or wait. If a data node runs and stays silent, check its `client.json`.
+    If a data node is lost, [replace it](../influxdb_members.md#replacing-a-failed-data-node).
 member-unchecked:
   severity: error
   meaning: A data node responds, but has not shown that it is a member since its restart.

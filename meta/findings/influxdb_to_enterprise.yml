@@ -63,7 +63,7 @@ join-directories:
   action: Move the data into a subdirectory, or use the method `copy`.
 join-disk-space:
   severity: blocker
-  meaning: "The server or a data node has less free disk space than the import is estimated to need."
+  meaning: "The server or a data node has too little free disk space for the import: 1.5 times the data's size, plus space for the WAL."
   action: Free disk space.
 join-disk-unchecked:
   severity: blocker
@@ -83,7 +83,7 @@ last-copy:
   action: Copy them to another node with `influxdb_cluster_shard`.
 metadata-differs:
   severity: warning
-  meaning: "Existing metadata in the cluster differs from the server's, or the cluster does not support write limits."
+  meaning: "Existing metadata in the cluster differs from the server's, or the cluster is older than 1.12 and lacks `FUTURE LIMIT` and `PAST LIMIT`."
   action: Change it manually if needed.
 name-mismatch:
   severity: blocker
@@ -155,7 +155,9 @@ values-extra:
   action: Delete them there, or accept them.
 values-unsent:
   severity: blocker
-  meaning: "Some values cannot be transferred. If their shard was sent as files earlier, they have arrived, and also count as extra."
+  meaning: >-
+    Some values cannot be transferred. Examples are a tag with a line break, an infinite float, a field that has another type in the cluster,
+    and a second value for one timestamp in overlapping shards. If their shard was sent as files earlier, they have arrived, and also count as extra.
   action: Review the file that the message names, then accept it.
 writes-since-join:
   severity: warning

@@ -4,7 +4,10 @@ argument_specs:
     short_description: Copy shards until each has the replication factor of its retention policy
     description:
       - Run it on all meta and data nodes. It uses the connection variables of P(dbfleet.upgrade.influxdb_enterprise#role).
-      - It locks the nodes as an upgrade does, with C(fleet_state_dir) and C(fleet_break_lock).
+      - It locks the nodes as an upgrade does, with C(fleet_state_dir) and C(fleet_break_lock). So it cannot run at the same time as an
+        upgrade, rollback, backup or restore of the cluster, or while an upgrade is unfinished.
+      - A join does not begin during a rebalance. If a rebalance starts just before a joining server has become a member, the join fails
+        and is rolled back.
     author: dbfleet contributors
     options:
       influxdb_rebalance_remove:
@@ -26,7 +29,11 @@ argument_specs:
         type: int
         default: 2
       influxdb_rebalance_compare:
-        description: Compare every value of all replicas at the end of each run. A replica is compared before its removal in any case.
+        description:
+          - Compare every value of all replicas at the end of each run. A replica is compared before its removal in any case.
+          - If a write has recreated a lost shard, the comparison can fail until you remove the incomplete replica and rebalance again.
+          - The comparison can report a false difference, or name the wrong shard, if a truncated shard has future-dated points or a whole
+            shard was lost.
         type: bool
         default: true
       influxdb_rebalance_data_dir:

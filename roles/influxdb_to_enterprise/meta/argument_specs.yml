@@ -26,7 +26,9 @@ argument_specs:
         type: str
         default: ""
       influxdb_to_enterprise_config:
-        description: For V(join), further settings of the data node, as a dictionary of sections and top-level keys.
+        description:
+          - For V(join), further settings of the data node, as a dictionary of sections and top-level keys.
+          - A setting that the server left at its default gets the data node's default. The run may not notice that the two differ.
         type: dict
         default: {}
       influxdb_to_enterprise_cluster:
@@ -52,7 +54,10 @@ argument_specs:
         choices: [keep, overwrite]
         default: keep
       influxdb_to_enterprise_transfer:
-        description: V(auto) sends cold shards to InfluxDB Cluster as files. V(values) sends and compares everything by value, which is far slower.
+        description:
+          - V(auto) sends cold shards to InfluxDB Cluster as files. V(values) sends and compares everything by value, which is far slower.
+          - Files go to port 8088 of the data nodes, which must use TLS if the API uses HTTPS.
+            They bypass the cluster's C(max-series-per-database) and C(max-values-per-tag).
         type: str
         choices: [auto, values]
         default: auto
@@ -64,7 +69,12 @@ argument_specs:
       influxdb_to_enterprise_influxd_ctl:
         description:
           - For V(copy) into InfluxDB Enterprise, the path of C(influxd-ctl) on the server. If set, each database that the cluster lacks is
-            backed up and restored before the values are copied and compared. Not tested on InfluxDB Enterprise.
+            backed up and restored before the values are copied and compared. Not tested on InfluxDB Enterprise, so try it on a test cluster first.
+          - Copy the binary from a meta node. Both sides must run 1.5 or later, and the meta nodes must not require authentication.
+            The server must reach port 8088 of every data node, and its state directory needs space for the largest database.
+          - Disable anti-entropy on the data nodes, and keep clients off the cluster until the first run ends. Then enable anti-entropy again.
+          - A restore can bring back recently deleted values (C(values-extra)). Afterwards, a query can return a value twice if it lies outside
+            its shard's time range. To repeat a restore, drop the database in the cluster.
         type: str
         default: ""
       influxdb_to_enterprise_ssl:
