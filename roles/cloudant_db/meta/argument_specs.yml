@@ -148,6 +148,7 @@ argument_specs:
     short_description: Verify that the node serves the target version
     description:
       - Changes nothing.
+      - Does not check C(_revs_limit). CouchDB forgets a changed limit at a restart if the database has since had a compaction but no write.
     options: *options
   rollback:
     author: dbfleet contributors

@@ -78,7 +78,9 @@ argument_specs:
   stage:
     author: dbfleet contributors
     short_description: Stage both packages
-    description: Changes only the state directory. Validates the configuration with the new binary.
+    description:
+      - Changes only the state directory. Validates the configuration with the new binary.
+      - If a script starts HAProxy, the validation uses the environment variables of the last start.
     options: *options
   backup:
     author: dbfleet contributors

@@ -138,6 +138,9 @@ argument_specs:
     short_description: Verify the copies
     description:
       - Fails on differences. Sets C(fleet_fingerprint), and C(fleet_waiting) unless O(cloudant_to_new_cluster_finish).
+      - If you accept documents that differ, their view rows and the reduce results are not compared.
+      - The comparison can miss a password change that keeps its salt. Before CouchDB 3.2, it can also miss that a verified database was
+        recreated with nearly the same content.
     author: dbfleet contributors
     options: *options
   finish:
