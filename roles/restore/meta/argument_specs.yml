@@ -6,7 +6,21 @@ argument_specs:
       - Returns each node to its newest whole backup in C(fleet_backup_dir), or to C(fleet_backup_name). A cluster is restored as a whole.
       - With C(fleet_backup_host), a node gets the backup of another host.
       - A member of a CouchDB cluster that is selected alone is rebuilt from its peers.
+        As after any maintenance, its first listings can lack the writes and purges of the last seconds.
+        While the member is down or in maintenance mode, CouchDB responds to a change of C(_revs_limit) with an error.
       - The name V(undo) puts back what the last restore has replaced.
+      - The files get their owners by name. The service starts at boot if the original did.
+      - A certificate that was renewed after the backup stays, and so do the links to it.
+        The backup's certificate and key return if the current ones are missing, do not match, or have expired.
+      - Other files that the settings name return only if they are missing.
+        So does the service user's membership of a group that owns those files, such as C(ssl-cert).
+      - The units C(couchdb-nouveau) and C(clouseau) are restarted if they run.
+        As in an upgrade, the compaction at startup of InfluxDB 1.11 and later with the tsi1 index is disabled.
+      - With C(fleet_restore_keep=restored), InfluxDB 2 must have the command C(influxd recovery).
+        If the retention cannot be lengthened, the restore fails without starting the server on the restored data.
+      - With C(fleet_restore_keep=restored), each CouchDB document that is kept gets a new revision with the same content.
+        C(validate_doc_update) must accept that revision on both sites. Deleting the document again is final.
+      - Supports check mode. Ansible's C(task_timeout) does not limit the copy or the start.
       - Reads the variables of P(dbfleet.upgrade.fleet#role), and writes C(restore.json) to C(fleet_report_dir).
     author: dbfleet contributors
     options: {}
