@@ -259,7 +259,12 @@ def swap_to_new(fleet: Fleet, **options: Any) -> Swap:
 def swap_to_old(fleet: Fleet, **options: Any) -> Swap:
     """Return to the located rollback package, like swap_to_new. A requested rollback that fails is reversed."""
     options.setdefault("roll_forward", fleet.direction == "rollback" and fleet.rollback == "auto")
-    return _swap(fleet, {"state": "restored", "rollback_package": swap_package(fleet.old_package), **options})
+    try:
+        return _swap(fleet, {"state": "restored", "rollback_package": swap_package(fleet.old_package), **options})
+    except ModuleError as error:
+        if error.facts.get("outcome") == "swapped":  # reversed, so the report must not say that the node is down
+            fleet.swap = {"outcome": "swapped", "downtime": error.facts["downtime"], "notes": error.facts["notes"]}
+        raise
 
 
 def _swap(fleet: Fleet, options: Facts) -> Swap:

@@ -362,6 +362,13 @@ def _rollback_failed(node: NodeReport, context: _Context) -> list[str]:
             _backup_location(node, context),
             AGAIN,
         ]
+    if status.was_reversed(node, context.is_rollback):
+        return [
+            "The new version was started again. Check first whether the node serves clients.",
+            "Read swap.log in the state directory on the node, and fix the cause.",
+            _backup_location(node, context),
+            AGAIN,
+        ]
     return [
         "Fix this node first: assume that it is down. Read swap.log in the state directory on the node.",
         _backup_location(node, context),

@@ -92,6 +92,13 @@ def is_restored(node: NodeReport, in_rollback: bool) -> bool:
     return in_rollback and outcome == "unchanged" and not node["one_way"]
 
 
+def was_reversed(node: NodeReport, in_rollback: bool) -> bool:
+    """Return whether a requested rollback has failed, and the node has returned to the new version."""
+    if not in_rollback or node["one_way"] or not node["swap"]:
+        return False
+    return node["swap"]["outcome"] == "swapped"
+
+
 def was_changed(node: Evidence) -> bool:
     """Return whether the run started to change a node."""
     return any(entry["phase"] in _CHANGING_PHASES for entry in _entered_phases(node))

@@ -63,3 +63,13 @@ def test_downtime_of_events_that_are_ten_seconds_apart(monkeypatch, events, show
         now += 10
     total = outage.total(fleet)
     assert formatting.downtime({**total, "outcome": {"status": "done", "downtime_at_least": False, **total}}) == shown
+
+
+@pytest.mark.parametrize(("outcome", "recorded"), [("swapped", "swapped"), ("failed", None)])
+def test_a_rollback_that_was_reversed_is_recorded(outcome, recorded):
+    fleet, _modules = scripted(Fleet, {"node_swap": [swap(4, outcome, failed=True, notes=[])]})
+    fleet.plan_node = {"backup_id": "c"}
+    fleet.old_package = {"path": "/old.deb", "name": "db", "version": "1", "sha256": "0"}
+    with pytest.raises(FleetError):
+        packages.swap_to_old(fleet, roll_forward=True, service="db", ready={"url": "http://127.0.0.1"})
+    assert fleet.swap.get("outcome") == recorded

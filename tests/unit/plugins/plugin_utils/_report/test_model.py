@@ -377,7 +377,9 @@ def test_a_failed_rollback_says_whether_the_old_version_is_back(direction: str, 
     report = build(RUN, plan(row("a"), direction=direction), [facts])
     assert ("has the old version again, but did not finish its rollback" in report["verdict"]) is is_restored
     assert ("could not be rolled back" in report["verdict"]) is not is_restored
-    assert ("assume that it is down" in str(report)) is not is_restored
+    is_reversed = swap == "swapped"
+    assert ("The new version was started again" in str(report)) is is_reversed
+    assert ("assume that it is down" in str(report)) is not (is_restored or is_reversed)
 
 
 @pytest.mark.parametrize(
