@@ -32,6 +32,7 @@ BUILTIN_PAGE = "https://docs.ansible.com/ansible/latest/collections/ansible/buil
 FILE_INCLUDES = ("ansible.builtin.include_tasks", "ansible.builtin.import_tasks")
 ROLE_INCLUDES = ("ansible.builtin.include_role", "ansible.builtin.import_role")
 INDENT = "    "
+ENGINE = "fleet"
 
 RUN = "Tasks of a run"
 ROLLBACK = {"Tasks of a rollback": ["stage_rollback", "rollback"]}
@@ -47,7 +48,7 @@ MIGRATION = {
 }
 UTILITY = {RUN: ["packages", "main", "report"]}
 BESIDE_THE_ENGINE = {
-    "Tasks that other entry points and roles include": [
+    "Entry points that other entry points and roles include": [
         "settings",
         "start",
         "upgrade",
@@ -56,7 +57,7 @@ BESIDE_THE_ENGINE = {
         "installable",
         "together",
     ],
-    "Tasks of the playbooks `status` and `report`": ["status", "rewrite"],
+    "Entry points of the playbooks `status` and `report`": ["status", "rewrite"],
     "Deprecated entry points": ["wish", "ask", "package", "copies"],
 }
 
@@ -101,9 +102,9 @@ def included_file(task: Task) -> str | None:
 
 def sections(root: Path, role: str, entry_points: set[str]) -> dict[str, list[str]]:
     """Return a role's entry points in the order in which they run, by heading."""
-    if role == "fleet":
+    if role == ENGINE:
         engine = (root / "playbooks" / "_engine.yml").read_text("utf-8")
-        order = {RUN: re.findall(r"tasks_from: (\w+)", engine), **BESIDE_THE_ENGINE}
+        order = {"Entry points of a run, in order": re.findall(r"tasks_from: (\w+)", engine), **BESIDE_THE_ENGINE}
     elif "finish" in entry_points:
         order = MIGRATION
     elif "upgrade" in entry_points:
@@ -116,6 +117,16 @@ def sections(root: Path, role: str, entry_points: set[str]) -> dict[str, list[st
         if present := [name for name in names if name in entry_points]:
             found[heading] = present
     return found
+
+
+def entry_point_list(root: Path, specs: dict[str, Any]) -> str:
+    """Return the engine's entry points, a line each. Its tasks nest too deeply for a list to explain them."""
+    parts = []
+    for heading, entry_points in sections(root, ENGINE, set(specs)).items():
+        parts.append(f"## {heading}")
+        lines = [f"- [{name}](tasks/{name}.yml): {specs[name]['short_description']}." for name in entry_points]
+        parts.append("\n".join(lines))
+    return "\n\n".join(parts) + "\n"
 
 
 class TaskList:
@@ -198,6 +209,8 @@ def _role_link(arguments: dict[str, Any]) -> str:
         return product_role
     if "{{" in role:
         return f"`{entry_point}` of {product_role}"
+    if role == ENGINE:
+        return f"[`{entry_point}` of the role {role}](../{role}/tasks/{entry_point}.yml)"
     return f"[`{entry_point}` of the role {role}](../{role}/README.md#{entry_point})"
 
 
@@ -211,7 +224,10 @@ def readmes(root: Path, steps: dict[str, Path]) -> dict[Path, str]:
     pages = {}
     for role, specs in interfaces.roles(root).items():
         readme = root / "roles" / role / "README.md"
-        tasks = TaskList(root, role, specs, steps).render()
+        if role == ENGINE:
+            tasks = entry_point_list(root, specs)
+        else:
+            tasks = TaskList(root, role, specs, steps).render()
         pages[readme] = f"{introduction(readme)}\n{MARKER}\n\n{tasks}"
     return pages
 

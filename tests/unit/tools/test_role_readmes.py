@@ -91,3 +91,10 @@ def test_a_vendors_step_names_a_task_or_the_operator(role_tasks, readme, tmp_pat
 def test_every_entry_point_has_its_place_in_the_order(role_tasks):
     for role, specs in role_tasks.interfaces.roles(ROOT).items():
         assert "Other entry points" not in role_tasks.sections(ROOT, role, set(specs))
+
+
+def test_the_engine_lists_its_entry_points_without_their_tasks(role_tasks):
+    specs = role_tasks.interfaces.roles(ROOT)["fleet"]
+    lines = [line for line in role_tasks.entry_point_list(ROOT, specs).splitlines() if line and line[0] != "#"]
+    assert len(lines) == len(specs)
+    assert lines[0].startswith("- [begin](tasks/begin.yml): ")
