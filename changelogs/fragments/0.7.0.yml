@@ -23,6 +23,9 @@ minor_changes:
   - The checks of an InfluxDB with many shards are faster, and cost the live server much less CPU and memory, above all with tsi1 and InfluxDB 2.
     The samples of all shards share one budget, and the trial server looks up the other series in its index. This also applies to rollbacks,
     rehearsals and backups. The report's notes say what was sampled.
+  - The manual starts with a page that says which command to run when something has gone wrong, and what it keeps and loses.
+    Related pages are merged, so update your links to ``docs``.
+  - A long step prints its status when it changes, and repeats it only after 30 seconds. The progress lines say ``version change`` in place of ``swap``.
   - influxdb_data_check - the option ``only`` limits a second check to what a trial has not passed.
   - influxdb_data_check - the option ``files_only`` checks a server that is down or refuses the login.
   - A full backup includes the small files that the server's settings name, such as CA certificates and collectd's ``typesdb``,
@@ -47,6 +50,7 @@ minor_changes:
   - A container of InfluxDB and one of CouchDB can share an inventory name and a state directory. ``fleet_container`` applies only
     to the product in the container that it names.
 bugfixes:
+  - If a rollback fails and the node returns to the new version, the next steps no longer say to assume that it is down.
   - The restore of a CouchDB cluster is refused before any change if its Erlang names do not lead to the selected machines.
     At new addresses, it left isolated members that accepted writes.
   - A restored file whose owner no longer exists goes to root, and not to another account that now has its id.

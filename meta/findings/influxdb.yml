@@ -216,7 +216,7 @@ ownership-wal:
   action: Run the `chown -R` in the finding.
 package-none:
   severity: error
-  meaning: Neither a package nor an [archive installation](../archives.md) was found.
+  meaning: Neither a package nor an [archive installation](../packages.md#tar-archives) was found.
   action: Set `influxdb_package` or `influxdb_service`.
 request-limits:
   severity: warning

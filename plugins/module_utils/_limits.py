@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Size limits of the inputs that the collection parses. docs/usage.md lists them."""
+"""Size limits of the inputs that the collection parses. An error names the limit that was exceeded."""
 
 from __future__ import absolute_import, division, print_function
 

@@ -47,6 +47,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.node.ca_path
 notes:
   - Needs root, or the user of the service. Measurements that differ are sorted in temporary files in C(/var/tmp).
+  - Signed and unsigned integers compare as equal. With a target before 1.4, so do integers and whole floats.
   - Not tested on InfluxDB Enterprise.
 """
 

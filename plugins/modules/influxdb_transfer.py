@@ -58,6 +58,9 @@ seealso:
     description: Check that a data node that was down has caught up.
 notes:
   - Needs root, or the user of the service. Writes nothing to the server's directories.
+  - If the process is killed, the target's retention policy can keep the shorter shard duration. Run the module again to restore it.
+  - Shards that are sent as files bypass the target's C(max-series-per-database) and C(max-values-per-tag).
+  - If a client writes a value to the target while its shard is transferred, the source's value for that timestamp can overwrite it.
   - Tested with InfluxDB Cluster and InfluxDB OSS as the target. Not tested on InfluxDB Enterprise.
 """
 

@@ -14,7 +14,7 @@ argument_specs:
         elements: str
         required: true
   main:
-    short_description: Try the new InfluxDB version on a snapshot of a node's data
+    short_description: Try the new InfluxDB version on a clone of a node's data
     description:
       - Also reads the variables of P(dbfleet.upgrade.fleet#role) and P(dbfleet.upgrade.influxdb#role).
     author: dbfleet contributors
