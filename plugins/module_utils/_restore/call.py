@@ -27,17 +27,18 @@ from .._product_names import COUCHDB, product_of
 from .._swap.journal import Store
 from .._swap.lease import Lease
 from .._swap.places import LOST_AND_FOUND
-from . import history, member_files, relocation, undo_choice
+from . import history, member_files, relocation, states, undo_choice
 from .choice import KEYS, choose
 from .file_survey import survey_files
 from .outlook.outlook import Outlook
 from .outlook.server_files import BackupFiles
 from .preparation import Preparation
 from .products import PRODUCTS
-from .rebuild import STATES_AFTER_START, Rebuild
-from .record import PREPARED, REPLACED, STARTED, Record
+from .rebuild import Rebuild
+from .record import Record
 from .restore import Restore
 from .serving import is_restored, was_restored_recently
+from .states import PREPARED, REBUILD_STATES, STARTED
 from .undo import Undo, is_undone
 
 try:
@@ -95,7 +96,7 @@ class Call(object):
                 member_files.editable(BackupFiles(backup["manifest"], os_path(backup["path"])))
             return found
 
-        is_resumed = record.is_unfinished() and record.is_about(backup)
+        is_resumed = states.is_resumed(record, backup)
         if not is_resumed and UNDO in backup["manifest"]:
             Undo(backup, record, host, Meter()).check()
         elif not is_resumed:
@@ -173,7 +174,7 @@ class Call(object):
             return _describe(backup, record, host, self._is_drill)
 
         is_rebuilding = REBUILD in backup["manifest"] and record.is_unfinished()
-        if self.options["state"] in STATES_AFTER_START and not is_rebuilding:
+        if self.options["state"] in REBUILD_STATES and not is_rebuilding:
             problem = "The state {state} needs a rebuild that has begun".format(**self.options)
             raise FleetError(problem, remedy="set rebuild, and reach the state started first", reason="unfinished")
         if not self._swap_lock.is_free():
@@ -277,8 +278,7 @@ def _describe(backup, record, host, is_drill):
     unfinished = run_state.unfinished_restore(record.state_dir) or {}
     if unfinished:
         unfinished.pop("handed_down", None)
-        # Until its records are complete, a started node still needs the last call.
-        unfinished["state"] = REPLACED if record.has(STARTED) else record.state()
+        unfinished["state"] = states.reported_state(record)
         if record.fields.get("is_drill"):
             unfinished["is_drill"] = True
     has_rollback = history.has_rollback(record.state_dir, manifest)

@@ -19,7 +19,7 @@ from .._host.paths import matches, os_path, path_text
 from .._product_names import AMBIGUOUS, concerns, how_to_choose, labels, product_of
 from . import relocation
 from .losses import FIND_LOSSES
-from .record import PREPARED, STARTED
+from .states import PREPARED, STARTED
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)

@@ -27,6 +27,7 @@ from . import listing
 from .certificates import Certificates
 from .host import Host  # noqa: F401 (read by type comments)
 from .record import Record  # noqa: F401 (read by type comments)
+from .states import INSTALLED
 
 try:
     from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
@@ -130,7 +131,7 @@ class Configuration(object):
         if os.path.realpath(link) == os.path.realpath(os.path.join(os.path.dirname(link), target)):
             return
         aside = link + self._record["suffix"]
-        is_packages_own = os.path.islink(link) and self._record.has("installed")
+        is_packages_own = os.path.islink(link) and self._record.has(INSTALLED)
         if os.path.lexists(link) and not os.path.lexists(aside) and not is_packages_own:
             links.rename(link, aside)
         files.remove_file(link)

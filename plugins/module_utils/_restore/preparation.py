@@ -32,8 +32,8 @@ from .._swap.places import LOST_AND_FOUND, RESTORE_SUFFIX
 from .._text import byte_size
 from . import history, listing
 from .moved_files import keep_point, link_or_copy
-from .record import PREPARED
 from .relocation import GIVEN_PACKAGE
+from .states import PREPARED
 from .survey import Survey
 
 try:

@@ -4,14 +4,11 @@
 
 """Takes a CouchDB member through the node's part of a rebuild. Up to the start, that is a restore without data.
 
-started   it runs empty, in maintenance mode, and closed to clients (_couchdb/config/shared_settings.py)
-joined    it has its peers' administrators and other login settings
-indexed   it has built the views of the documents that it has received
-rebuilt   the controller has seen it catch up, and has released it. Its next start is in service
+states.py lists the states that follow. The member starts in maintenance mode, and closed to clients
+(_couchdb/config/shared_settings.py): the flag is in its files before the service can start.
 
-The maintenance flag is in its files before the service can start. Until the last state, the restore counts as
-unfinished, so the other playbooks refuse the node. There is no return and no undo: its former files may have purged
-documents and revoked rights.
+Until the last state, the restore counts as unfinished, so the other playbooks refuse the node. There is no return and
+no undo: its former files may have purged documents and revoked rights.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -29,11 +26,11 @@ from .._host import files
 from .._host.job import monotonic
 from .._host.paths import os_path
 from .._version_rules.couchdb import READS_BOTH
-from . import member_files
+from . import member_files, states
 from .outlook.server_files import BackupFiles
-from .record import REPLACED, STARTED
-from .restore import STARTING, Restore
-from .serving import landmarks
+from .restore import Restore
+from .serving import landmarks, running_server
+from .states import INDEXED, JOINED, REBUILD_STATES, STARTED, STARTING
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -45,10 +42,6 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-JOINED = "joined"
-INDEXED = "indexed"
-REBUILT = "rebuilt"
-STATES_AFTER_START = (JOINED, INDEXED, REBUILT)
 REQUEST_SECONDS = 60
 LOCAL = "_local"
 UNBUILT = (
@@ -73,7 +66,7 @@ class Rebuild(Restore):
 
     def reach(self, state):
         # type: (str) -> None
-        if state not in STATES_AFTER_START:
+        if state not in REBUILD_STATES:
             super(Rebuild, self).reach(state)
             return
         if not self.record.has(STARTING) or not self.host.current()["running"]:
@@ -96,7 +89,7 @@ class Rebuild(Restore):
     def _has_lost_data(self):
         # type: () -> bool
         """Return whether the configuration was removed during an interruption. The peers have the data."""
-        if not self.record.has(REPLACED) or self.record.has(STARTED):
+        if not states.awaits_start(self.record):
             return False
         expected = member_files.editable(self._backup_files())
         return not all(map(os.path.isfile, expected)) or super(Rebuild, self)._has_lost_data()
@@ -210,7 +203,7 @@ class Rebuild(Restore):
                 record.note("These settings of the backup differ from the peers': " + name_list(record["differing"]))
             if record.fields.get("unbuilt"):
                 record.note(UNBUILT.format(name_list(record["unbuilt"])))
-            process = [self.host.current()["version"]] + self.host.process()
+            process = running_server(self.host)
             record.add(STARTED, downtime=None, process=process, landmarks=landmarks(record))
         self._finish()
 
@@ -218,7 +211,7 @@ class Rebuild(Restore):
         # type: () -> None
         client = self._client()
         status = client.up()["status"]
-        if status != "ok" or "taken" not in self.record.fields:
+        if status != "ok" or not states.has_joined(self.record):
             problem = "The member has not been returned to service: /_up reports {0}".format(status)
             raise FleetError(problem, remedy="repeat the rebuild", reason="in-maintenance")
         self._write(dict.fromkeys(shared_settings.FLAGS))

@@ -7,22 +7,24 @@
     name, directory, path, manifest   the backup. Once it is prepared, nothing needs its storage
     places, works_inside              see survey.py
     in_the_way                        each lost+found that the server would take for a database
-    done                              the finished steps, in their order
+    done                              the states that were reached, in their order (states.py)
     follows_unfinished                it began on the remains of another restore, so there is nothing to return to
     mounts                            the mount points that hold the data
     former                            the server before the stop (Host.observe)
     suffix, failed_suffix             of what is moved aside; and of the restored data, in a return
     saved, kept, placed               the saved configuration, the part that stays, and the part from the backup
+    kept_certificates, kept_links     the certificates and links that stay as they are
     destinations                      where former files go, also those of the restores that it follows
     landmarks                         the top entries of the data at the start
     former_state, restored_state      the retention and the logins before and after (outlook/outlook.py)
     keeps_expired                     a call has asked to keep expired data, which holds for a resumed restore too
     is_drill                          likewise, a call has asked to hold what the server would send
     taken, differing                  in a rebuild, the settings that came from the peers, and others that differ
+    unbuilt                           in a rebuild, the design documents that are not known to be built
     failure                           the error because of which the node returns to what it had
     notes, aside, stopped_at, downtime, process   the result, and the restored server
 
-A step counts only once it is on disk. So that a full disk cannot prevent that, a ballast file is removed when needed.
+A state counts only once it is on disk. So that a full disk cannot prevent that, a ballast file is removed when needed.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -39,17 +41,13 @@ from .._host.duplicates import remove_if_empty
 from .._host.store import read_json, replace, write_json
 from .._product_names import LABELS
 from .._swap.places import RESTORE_SUFFIX, Place
+from .states import STARTED
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-PREPARED = "prepared"
-STOPPED = "stopped"
-REPLACED = "replaced"
-STARTED = "started"
-STATES = (PREPARED, STOPPED, REPLACED, STARTED)
 BALLAST_BYTES = 1 << 20
 
 
@@ -99,15 +97,10 @@ class Record(object):
             return False
         return bool(self["manifest"]["sha256"] == backup["manifest"]["sha256"])
 
-    def has(self, step):
+    def has(self, state):
         # type: (str) -> bool
-        return step in self.fields.get("done", ())
-
-    def state(self):
-        # type: () -> str
-        """Return the last of STATES that was reached, or ""."""
-        reached = [state for state in STATES if self.has(state)]
-        return reached[-1] if reached else ""
+        """Return whether a state was reached, even if later ones were too."""
+        return state in self.fields.get("done", ())
 
     def save(self, **fields):
         # type: (Any) -> None
@@ -122,9 +115,9 @@ class Record(object):
         self.fields = updated
         files.sync_path(self.state_dir)
 
-    def add(self, step, **fields):
+    def add(self, state, **fields):
         # type: (str, Any) -> None
-        self.save(done=self["done"] + [step], **fields)
+        self.save(done=self["done"] + [state], **fields)
 
     def note(self, text):
         # type: (str) -> None

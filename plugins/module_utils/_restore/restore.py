@@ -2,12 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Takes a node through the states of a restore, from wherever its record says that it is.
-
-prepared  the backup is checked and on the node; the server still runs
-stopped   the service cannot start, even after a reboot, and the other playbooks refuse the node
-replaced  the current data and configuration are aside, and the backup's are in place with its package
-started   the backup's version serves
+"""Takes a node through the states of a restore, from wherever its record says that it is. states.py lists them.
 
 Data is placed before the package is installed, so a script that got past the bar would find all of it. Data that a
 server may have written is removed only after a recorded step has moved or copied it elsewhere.
@@ -31,13 +26,29 @@ from .._host.error_output import with_logged_error
 from .._host.paths import os_path, path_text
 from .._host.store import make_dir
 from .._swap.places import free_suffix, require_mounted, with_further
-from . import history, listing, old_settings, relocation
+from . import history, listing, old_settings, relocation, states
 from .configuration import Configuration
 from .moved_files import keep_point
 from .outlook.outlook import Outlook
 from .preparation import Preparation
-from .record import PREPARED, REPLACED, STARTED, STOPPED
-from .serving import landmarks, was_emptied
+from .serving import landmarks, running_server, was_emptied
+from .states import (
+    BEGUN,
+    CLEARED,
+    EMPTIED,
+    FILLED,
+    INSTALLED,
+    KEPT,
+    PREPARED,
+    PUT_BACK,
+    REPLACED,
+    RETURNED,
+    SAVED,
+    SET_ASIDE,
+    STARTED,
+    STARTING,
+    STOPPED,
+)
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -47,15 +58,6 @@ try:
     from .record import Record  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
-
-# The steps between the states that later ones ask about.
-BEGUN = "begun"
-SAVED = "saved"
-SET_ASIDE = "set_aside"
-CLEARED = "cleared"
-FILLED = "filled"
-STARTING = "starting"
-RETURNED = "returned"
 
 
 class Restore(object):
@@ -82,7 +84,7 @@ class Restore(object):
         record = self.record
         if record.is_unfinished():
             require_mounted(record.fields.get("mounts", ()))
-        if record.is_unfinished() and record.fields.get("failure"):
+        if states.is_returning(record):
             self._resume_return()
         self._provide_copies(again)
         if not record.has(BEGUN) and not self._is_single():  # before any member is down
@@ -111,7 +113,7 @@ class Restore(object):
         if not record.is_unfinished():
             record.discard()
             return
-        if record.has(SAVED) or record["follows_unfinished"]:
+        if states.may_have_replaced_files(record):
             problem = "The restore of {0} has begun to replace the data, and cannot be abandoned".format(record["name"])
             raise FleetError(problem, remedy="finish it with dbfleet.upgrade.restore", reason="busy")
         record.save(done=[PREPARED, BEGUN])
@@ -125,20 +127,21 @@ class Restore(object):
         except (FleetError, EnvironmentError):
             pass
 
-    def _step(self, name, activity, action):
+    def _step(self, state, activity, action):
         # type: (str, str, Callable[[], None]) -> None
-        if not self.record.has(name):
+        """Do the work that leads to a state and record that, unless an earlier run has."""
+        if not self.record.has(state):
             self._show(activity)
             action()
-            self.record.add(name)
+            self.record.add(state)
 
-    def _step_in_places(self, name, activity, action):
+    def _step_in_places(self, state, activity, action):
         # type: (str, str, Callable[[Any], None]) -> None
-        if not self.record.has(name):
+        if not self.record.has(state):
             self._show(activity)
             for place in self.record.places():
                 action(place)
-            self.record.add(name)
+            self.record.add(state)
 
     def _lock_packages(self):
         # type: () -> None
@@ -172,9 +175,10 @@ class Restore(object):
     def _provide_copies(self, again):
         # type: (bool) -> None
         record = self.record
-        is_resumed = record.is_unfinished() and record.is_about(self.backup)
+        is_resumed = states.is_resumed(record, self.backup)
         starts_over = again and record.has(STARTING)  # even a start that has timed out may have led to writes
-        if is_resumed and record.has(SAVED) and not starts_over and not self._has_lost_data():
+        is_replacing = is_resumed and record.has(SAVED)
+        if is_replacing and not starts_over and not self._has_lost_data():
             return
         preparation = Preparation(self.backup, record, self.host)
         if record.has(SAVED) or not preparation.is_usable():
@@ -186,7 +190,7 @@ class Restore(object):
         # type: () -> bool
         """Return whether restored data was removed during an interruption. The server would start empty."""
         record = self.record
-        if not record.has(REPLACED) or record.has(STARTED):
+        if not states.awaits_start(record):
             return False
         if not record.has(STARTING):
             return bool(self._missing_file())
@@ -262,8 +266,10 @@ class Restore(object):
         self._outlook.before_start()
         responded_at = self._start_replaced()
         self._outlook.after_start()
-        downtime = round(responded_at - record["stopped_at"], 2) if record["former"]["serves"] else None
-        process = [self.host.current()["version"]] + self.host.process()
+        downtime = None
+        if record["former"]["serves"]:
+            downtime = round(responded_at - record["stopped_at"], 2)
+        process = running_server(self.host)
         record.add(STARTED, downtime=downtime, process=process, landmarks=landmarks(record))
 
     def _discard_spare_data(self):
@@ -289,7 +295,7 @@ class Restore(object):
         self._step_in_places(SET_ASIDE, moving, lambda place: place.set_aside(record["suffix"]))
         self._step_in_places(CLEARED, moving, lambda place: place.vacate(record["suffix"]))
         self._step_in_places(FILLED, "placing the data", self._fill)
-        self._step("installed", "installing the package", lambda: self._install(configuration))
+        self._step(INSTALLED, "installing the package", lambda: self._install(configuration))
         self._step(REPLACED, "placing the configuration", lambda: self._configure(configuration))
 
     def _fill(self, place):
@@ -442,10 +448,10 @@ class Restore(object):
         self.host.stop()
         self._withdraw()
         if record.has(SET_ASIDE):
-            self._step_in_places("emptied", activity, self._remove_restored)
-            self._step_in_places("put_back", activity, lambda place: place.fill(place.base + suffix, suffix))
+            self._step_in_places(EMPTIED, activity, self._remove_restored)
+            self._step_in_places(PUT_BACK, activity, lambda place: place.fill(place.base + suffix, suffix))
         else:
-            self._step_in_places("put_back", activity, lambda place: place.undo_set_aside(suffix))
+            self._step_in_places(PUT_BACK, activity, lambda place: place.undo_set_aside(suffix))
 
         configuration = Configuration(record, self.host)
         configuration.put_back()
@@ -463,7 +469,7 @@ class Restore(object):
             self._discard_staged(place)
         if record.has(STARTING):  # the restored server may have acknowledged writes
             activity = "moving the restored data aside"
-            self._step_in_places("kept", activity, lambda place: place.set_aside(record["failed_suffix"]))
+            self._step_in_places(KEPT, activity, lambda place: place.set_aside(record["failed_suffix"]))
 
     def _discard_staged(self, place):
         # type: (Any) -> None

@@ -13,7 +13,7 @@ import time
 
 from .._host.paths import list_dir, os_path
 from .._swap.places import LOST_AND_FOUND
-from .record import STARTED
+from . import states
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
@@ -31,7 +31,8 @@ def is_restored(backup, record, host, is_drill=False):
     """Return whether the process that a restore of this backup has started still serves, with its version and data."""
     if not _serves_restored_data(backup, record, host, is_drill):
         return False
-    return bool(host.process() == record["process"][1:])
+    started_process = record["process"][1:]
+    return bool(host.process() == started_process)
 
 
 def was_restored_recently(backup, record, host, is_drill=False):
@@ -44,7 +45,7 @@ def was_restored_recently(backup, record, host, is_drill=False):
 
 def _serves_restored_data(backup, record, host, is_drill):
     # type: (Dict[str, Any], Record, Host, bool) -> bool
-    if not record.is_about(backup) or not record.has(STARTED) or record.is_unfinished():
+    if not record.is_about(backup) or not states.is_finished(record):
         return False
     if record.fields.get("is_drill", False) != is_drill:  # a drill copy is not the real server, nor the reverse
         return False
@@ -55,7 +56,15 @@ def _serves_restored_data(backup, record, host, is_drill):
     if was_emptied(record):
         return False
     current = host.current()
-    return bool(current["serves"] and current["version"] == record["process"][0])
+    started_version = record["process"][0]
+    return bool(current["serves"] and current["version"] == started_version)
+
+
+def running_server(host):
+    # type: (Host) -> List[Any]
+    """Return the record's field "process": the installed version, followed by what identifies the server's process."""
+    version = host.current()["version"]
+    return [version] + host.process()
 
 
 def landmarks(record):

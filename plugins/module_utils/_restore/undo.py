@@ -4,7 +4,7 @@
 
 """Undoes a restore, by restoring the server that it has moved aside. undo_choice.py describes that as a backup.
 
-The states, the steps and the return after a failure are those of any restore. So the restored data is moved aside in
+The states (states.py) and the return after a failure are those of any restore. So the restored data is moved aside in
 its turn, with all writes since. The difference is that the former data has no other copy: it is moved into place, and
 a return moves it to where it was.
 """
@@ -28,11 +28,11 @@ from .._host.undo_points import UNDO, Points
 from .._product_names import product_of
 from .._runtime.layout import is_below
 from .._swap.places import LOST_AND_FOUND, RESTORE_SUFFIX, Place, require_mounted
-from . import history, listing
+from . import history, listing, states
 from .moved_files import MovedFiles, keep_point
 from .preparation import shortage_of
-from .record import PREPARED
-from .restore import BEGUN, CLEARED, FILLED, STARTING, Restore
+from .restore import Restore
+from .states import BEGUN, CLEARED, FILLED, KEPT, PREPARED, STARTING, UNFILLED
 from .survey import Survey
 
 try:
@@ -120,7 +120,7 @@ class Undo(Restore):
         # type: (bool) -> None
         record = self.record
         is_prepared = record.is_about(self.backup) and record.has(PREPARED)
-        if is_prepared and record.has(BEGUN) and record.is_unfinished():
+        if is_prepared and states.is_under_way(record):
             return
         self.check()
         places = [vars(place) for place in self._plan()]
@@ -247,13 +247,20 @@ class Undo(Restore):
     def abandon(self):
         # type: () -> None
         """End an undo that has not started the former version, which lets a cluster serve again after a failure."""
-        record = self.record
-        has_restored_package = record.is_unfinished() and record.fields.get("former", {}).get("package_path")
-        if not has_restored_package or record.has(STARTING) or record["follows_unfinished"]:
+        if not self._can_cancel():
             super(Undo, self).abandon()
             return
-        record.save(failure={"msg": "The undo was canceled"}, failed_suffix=self._origin)
+        self.record.save(failure={"msg": "The undo was canceled"}, failed_suffix=self._origin)
         self._return()
+
+    def _can_cancel(self):
+        # type: () -> bool
+        """Return whether the node can still return to the restored server."""
+        record = self.record
+        has_restored_package = record.fields.get("former", {}).get("package_path")
+        if not record.is_unfinished() or not has_restored_package:
+            return False
+        return not record.has(STARTING) and not record["follows_unfinished"]
 
     def _failed_suffix(self):
         # type: () -> str
@@ -266,8 +273,8 @@ class Undo(Restore):
             return
         activity = "moving the former data aside again"
         if not self.record.has(FILLED):
-            self._step_in_places("unfilled", activity, self._remove_copied)
-        self._step_in_places("kept", activity, lambda place: place.set_aside(self._origin))
+            self._step_in_places(UNFILLED, activity, self._remove_copied)
+        self._step_in_places(KEPT, activity, lambda place: place.set_aside(self._origin))
         for path in self._moved_links():
             _exchange(path, path + self.record["suffix"], path + self._origin)
         if self.record.has(STARTING) and self._point["is_listed"]:

@@ -26,10 +26,10 @@ from .._host.paths import os_path, path_text
 from .._host.undo_points import UNDO, Points
 from .._product_names import AMBIGUOUS, COUCHDB, INFLUXDB, how_to_choose, labels
 from .._release import number
+from . import states
 from .choice import KEYS
 from .moved_files import MovedFiles
-from .record import STARTED
-from .restore import BEGUN, SET_ASIDE
+from .states import BEGUN, SET_ASIDE, STARTED
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
@@ -54,7 +54,7 @@ def choose(name, product, record):
     """Return the KEYS of an undo, and let the record select its product. Raises FleetError if there can be none."""
     product = product or _only_product(record)
     record.select(product)
-    if record.is_unfinished() and UNDO in record.fields.get("manifest", {}) and record.has(BEGUN):
+    if states.is_under_way(record) and UNDO in record.fields.get("manifest", {}):
         if record["name"] != name:
             remedy = "finish it first, with -e fleet_backup_name=" + record["name"]
             raise FleetError("Another undo is unfinished", remedy=remedy, reason="unfinished")
@@ -96,7 +96,7 @@ def _only_product(record):
 def _is_data_aside(record, points):
     # type: (Record, Points) -> bool
     """Return whether an undo can take over from an unfinished restore."""
-    if record.fields.get("failure") or not points.points:
+    if states.is_returning(record) or not points.points:
         return False
     if record.has(BEGUN) and not record["follows_unfinished"]:
         return record.has(SET_ASIDE)

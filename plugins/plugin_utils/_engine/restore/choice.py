@@ -15,6 +15,7 @@ from collections.abc import Collection, Mapping
 from ....module_utils._backup.without_data import REBUILD
 from ....module_utils._errors import FleetError
 from ....module_utils._product_names import AMBIGUOUS, HAPROXY, LABELS, how_to_choose, labels
+from ....module_utils._restore.states import REPLACED
 from ..._node.checks import finding
 from ..._records import Facts, Finding
 from ..._report.formatting import names
@@ -183,11 +184,16 @@ def is_resumed(found: Facts) -> bool:
     return _has_unfinished_restore(found) and found["unfinished"]["name"] == found["name"]
 
 
+def _awaits_start(found: Facts) -> bool:
+    """Return whether a member has an unfinished restore that has put all files in place."""
+    return bool(found["unfinished"].get("state") == REPLACED)
+
+
 def has_other_data(cluster: Cluster) -> bool:
     """Return whether any member may have data that is not the backup's. Then even a restored one must start over."""
     for found in cluster.values():
-        awaits_start = is_resumed(found) and found["unfinished"]["state"] == "replaced"
-        if not found["restored"] and not awaits_start:
+        has_backup_in_place = is_resumed(found) and _awaits_start(found)
+        if not found["restored"] and not has_backup_in_place:
             return True
     return False
 
@@ -195,5 +201,5 @@ def has_other_data(cluster: Cluster) -> bool:
 def needs_acceptance(member: str, cluster: Cluster) -> bool:
     """Return whether a member loses anything that an earlier run has not given up already."""
     found = cluster[member]
-    has_come_up = found["unfinished"].get("state") == "replaced" and found["current"]["running"]
+    has_come_up = _awaits_start(found) and found["current"]["running"]
     return has_other_data(cluster) and (has_come_up or not is_resumed(found))

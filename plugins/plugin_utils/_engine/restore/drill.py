@@ -159,7 +159,9 @@ def _replications(node: Restore) -> str:
     if not known:
         return "any replications that it has, which this backup does not record"
     jobs = [f'replication "{job["name"]}" from {job["source"]} to {job["target"]}' for job in known["jobs"]]
-    parts = [_listed(jobs, known["job_count"])] if jobs else []
+    parts = []
+    if jobs:
+        parts.append(_listed(jobs, known["job_count"]))
     # The record does not list these, and their URLs can have the original's name.
     if internal := known.get("internal_count"):
         parts.append(f"{plural(internal, 'replication')} within one server, which may be the original")
