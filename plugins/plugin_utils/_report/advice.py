@@ -46,6 +46,10 @@ _AFTER_MIGRATION = NOTHING + "The source keeps its data until you remove it."
 UPDATE_OWNERS = f"{TITLE}, as listed at the end of this report."
 
 _CHECK_FIRST = "Check first which version it runs and whether it serves."
+_LEAVE_OUT = (
+    "Already rolled back: {}. When you repeat the rollback, select only the other nodes."
+    " Otherwise it also undoes the upgrade before this one."
+)
 _UNFINISHED = (
     "If the run is still active, wait: it replaces this report. Otherwise, check that the nodes are reachable."
 )
@@ -80,6 +84,8 @@ class _Context:
 def advice(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]) -> list[Advice]:
     """Return the next steps, the most urgent first."""
     entries = _entries(run, plan, nodes)
+    if finished := _must_not_roll_back_again(run, plan, nodes):
+        entries.append(_general_entry([_LEAVE_OUT.format(fmt.names(finished))]))
     interrupted = interruptions.hosts(nodes)
     if not interrupted:
         return entries
@@ -120,6 +126,18 @@ def _entries(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeRepor
     if node_entries:
         return [*entries, reminder]
     return [reminder, *entries]
+
+
+def _must_not_roll_back_again(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]) -> list[str]:
+    """Return the nodes that an incomplete rollback has finished, and that its repetition would take further back."""
+    if plan is None or plan["direction"] != "rollback" or run["undoes"]:
+        return []
+    unfinished = [node for node in nodes if node["status"] not in status.GOOD]
+    if not unfinished:
+        return []
+    # The planner skips a member that already runs the version to which another one returns.
+    protected = {node["cluster"] for node in unfinished if node["cluster"]}
+    return [node["name"] for node in nodes if node["status"] == "done" and node["cluster"] not in protected]
 
 
 def disk_warning(nodes: Sequence[NodeReport]) -> str:
