@@ -183,3 +183,14 @@ def test_a_tag_with_many_values_is_sampled_only_in_a_large_policy(server, change
     assert series_by_tag == {"env": 300, "host": tag_index.NAMED_VALUES if is_large else 300}
     change.restart()
     assert any("only a sample was checked" in note for note in change.verify()["notes"]) == is_large
+
+
+def test_a_tag_with_one_value_in_each_of_many_measurements_takes_few_queries(server, change, monkeypatch):
+    """Each query visits every measurement, so the queries by name would take four times as long."""
+    server.write("db", [f"m{item},item=i{item} v=1 1" for item in range(300)])
+    server.flush()
+    monkeypatch.setattr(tag_index, "SMALL_POLICY", 1000)
+    queried = []
+    monkeypatch.setattr(tag_index, "_foreign_series", lambda *arguments: queried.append(arguments[-1]))
+    change.check(workers=1)
+    assert 1 < len(queried) <= tag_index.GROUPS

@@ -9,8 +9,9 @@ series. The other direction, that each series is selected by its own tags, is co
 
 Each SHOW SERIES visits every measurement in every shard, so the values of a tag key are queried in a few groups. A
 mix-up between two values of one group goes unnoticed. So does one of a tag key that InfluxQL cannot express.
-A pattern makes the server look up every value in every shard. So in a large policy, a tag with many values is queried
-only for some of them, by name. Ids that are out of step usually show in the other tags too, or hide a series.
+A pattern makes the server look up every value in every shard. So in a large policy, a tag with many values in one
+measurement is queried only for some of them, by name. That takes more queries, and so would be slower where the many
+values belong to as many measurements. Ids that are out of step usually show in the other tags too, or hide a series.
 tag_control.py rules out that the server passes by returning nothing.
 """
 
@@ -34,6 +35,9 @@ from .serving import MEASUREMENT_NAME
 
 try:
     from typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+
+    Sample = Tuple[str, Dict[str, Set[str]]]
+    """A tag key, and some of its values by measurement."""
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -45,7 +49,7 @@ SAMPLED_SERIES = 10000
 SMALL_POLICY = 2 << 20
 """Up to these bytes of TSM indexes, all values of every tag are queried."""
 NAMED_VALUES = 32
-"""In a larger policy, so many values are queried of a tag that has at least SAMPLED_VALUES."""
+"""In a larger policy, so many values are queried of a tag that has at least SAMPLED_VALUES in a measurement."""
 POSITIONS = 64
 """Values are grouped by one of their first so many characters."""
 LITERAL_BACKSLASH = re.compile(r"\\(?![ ,=])")
@@ -74,15 +78,10 @@ def wrong_selections(api, task, dirs, shards):
 
     is_large = is_large_policy(dirs, shards)
     examples = {}
-    for tag_key, values in _with_control(samples, task.memo["control"]):
+    for tag_key, sample in _with_control(samples, task.memo["control"]):
         if tag_key == MEASUREMENT_NAME:
             continue
-        quotable_values = {value for value in values if not UNQUOTABLE.search(value)}
-        if is_large and len(quotable_values) >= SAMPLED_VALUES:
-            tag_groups = _named_groups(quotable_values)
-        else:
-            tag_groups = groups(quotable_values)
-        for group in tag_groups:
+        for group in _groups_for(sample, is_large):
             group_id = to_native(tag_key + group.condition)
             if group_id in passed:
                 continue
@@ -94,6 +93,20 @@ def wrong_selections(api, task, dirs, shards):
             passed[group_id] = True
             task.step()
     return examples
+
+
+def _groups_for(sample, is_large):
+    # type: (Dict[str, Set[str]], bool) -> List[Group]
+    """Return the groups to query for a tag key, given some of its values by measurement."""
+    quotable_values = set()  # type: Set[str]
+    most_in_one_measurement = 0
+    for values in sample.values():
+        quotable = {value for value in values if not UNQUOTABLE.search(value)}
+        quotable_values.update(quotable)
+        most_in_one_measurement = max(most_in_one_measurement, len(quotable))
+    if is_large and most_in_one_measurement >= SAMPLED_VALUES:
+        return _named_groups(quotable_values)
+    return groups(quotable_values)
 
 
 def is_large_policy(dirs, shards):
@@ -118,7 +131,7 @@ def _find_control(api, task, database, policy, dirs, shards):
 
 
 def _with_control(samples, control):
-    # type: (Iterable[Tuple[str, List[str]]], Dict[str, str]) -> Iterator[Tuple[str, List[str]]]
+    # type: (Iterable[Sample], Dict[str, str]) -> Iterator[Sample]
     """Yield the samples, and then each tag of the control for which the server has listed no value."""
     unlisted = {to_text(tag_key): to_text(value) for tag_key, value in control.items()}
     for tag_key, values in samples:
@@ -126,7 +139,7 @@ def _with_control(samples, control):
             unlisted.pop(tag_key, None)
         yield tag_key, values
     for tag_key, value in sorted(unlisted.items()):
-        yield tag_key, [value]
+        yield tag_key, {u"": {value}}
 
 
 def _foreign_series(api, database, policy, tag_key, group):
@@ -153,29 +166,31 @@ def _meets(series, tag_key, pattern):
 
 
 def _sample_from_tag_values(api, database, quoted_policy):
-    # type: (Any, str, str) -> Iterator[Tuple[str, List[str]]]
+    # type: (Any, str, str) -> Iterator[Sample]
     """Yield each tag key with some of its values."""
     source = quoted_policy + u"./.*/"
     rows = api.query(u"SHOW TAG KEYS FROM " + source, database)
     tag_keys = {row["tagKey"] for row in rows if not UNQUOTABLE.search(row["tagKey"])}
     for tag_key in tag_keys:
         query = u"SHOW TAG VALUES FROM {0} WITH KEY = {1} LIMIT {2}".format(source, quote(tag_key), SAMPLED_VALUES)
-        values = []
+        values = collections.defaultdict(set)  # type: Dict[str, Set[str]]
         for table in api.series(query, database):
-            values += [row[1] for row in table["values"]]  # the columns are key and value
+            measurement = table.get("name", u"")
+            values[measurement].update(row[1] for row in table["values"])  # the columns are key and value
         yield tag_key, values
 
 
 def _sample_from_series(api, database, quoted_policy):
-    # type: (Any, str, str) -> Iterator[Tuple[str, List[str]]]
+    # type: (Any, str, str) -> Iterator[Sample]
     """Yield the tag keys of some series, each with its values. 2.x lists the tags of the default policy only."""
-    values_by_key = collections.defaultdict(list)  # type: Dict[str, List[str]]
+    values_by_key = collections.defaultdict(dict)  # type: Dict[str, Dict[str, Set[str]]]
     for row in api.stream(u'SHOW SERIES FROM {0}."" LIMIT {1}'.format(quoted_policy, SAMPLED_SERIES), database):
         if u"\\" in row["key"]:
             continue
-        _measurement, tags = keys.parse_series(to_bytes(row["key"]))
+        measurement, tags = keys.parse_series(to_bytes(row["key"]))
         for name, value in tags:
-            values_by_key[to_text(name)].append(to_text(value))
+            by_measurement = values_by_key[to_text(name)]
+            by_measurement.setdefault(to_text(measurement), set()).add(to_text(value))
     for tag_key, values in values_by_key.items():
         if not UNQUOTABLE.search(tag_key):
             yield tag_key, values

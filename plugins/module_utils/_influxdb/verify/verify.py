@@ -527,7 +527,10 @@ class Verification(job.Job):
             notes.append(note.format(plural(len(sampled_shards), "shard")))
         policies = [path for path in self.planned_policies() if self._has_sampled_tags(path)]
         if policies:
-            note = "Of a tag with {0} or more values, only a sample was checked for selecting other series in: {1}"
+            note = (
+                "Of a tag with {0} or more values in one measurement,"
+                " only a sample was checked for selecting other series in: {1}"
+            )
             notes.append(note.format(tag_index.SAMPLED_VALUES, name_list(policies, NAMES_IN_NOTE)))
         return notes
 
