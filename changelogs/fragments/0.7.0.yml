@@ -50,6 +50,7 @@ minor_changes:
   - A container of InfluxDB and one of CouchDB can share an inventory name and a state directory. ``fleet_container`` applies only
     to the product in the container that it names.
 bugfixes:
+  - After a failed rollback, the next steps no longer ask you to restore files that are not missing.
   - If a rollback fails on some nodes, the next steps say to leave out those that it has finished. Repeating it took them back a further upgrade.
   - If a rollback fails and the node returns to the new version, the next steps no longer say to assume that it is down.
   - The restore of a CouchDB cluster is refused before any change if its Erlang names do not lead to the selected machines.

@@ -56,13 +56,20 @@ def plan_rollback(node: Node, options: Options) -> PlannedNode:
             plan_entry(node, options, UPGRADE), footprint=node.footprint, routine_footprint=node.routine_footprint
         )
     else:
-        entry = plan_entry(node, options, NOTHING, "There is no change to roll back")
+        entry = plan_entry(node, options, NOTHING, nothing_to_undo(options))
 
     if change is None:
         return entry
     if change.one_way:
         return _finishing(entry, change)
     return _undoing(entry, change)
+
+
+def nothing_to_undo(options: Options) -> str:
+    """Return why a node is left alone. A recovery ignores the finished changes, which a rollback could still undo."""
+    if options.direction == ROLLBACK:
+        return "There is no change to roll back"
+    return "There is no half-finished change to roll back"
 
 
 def _change_to_undo(node: Node, options: Options) -> Change | None:

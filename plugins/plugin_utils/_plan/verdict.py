@@ -30,6 +30,7 @@ from .model import (
     Options,
     PlannedNode,
 )
+from .rollback import nothing_to_undo
 from .skipping import can_skip
 
 
@@ -75,7 +76,7 @@ def _why_nothing_to_do(planned: Sequence[PlannedNode], options: Options) -> str:
         if count_of(options.skip_refused, len(planned)) and len(unchanged) < len(planned):
             return f"Every node that is not left out already runs {target_versions(unchanged)}."
         return f"Every reachable node already runs {target_versions(unchanged)}."
-    return f"There is no change to roll back on {names(node.name for node in unchanged)}."
+    return f"{nothing_to_undo(options)} on {names(node.name for node in unchanged)}."
 
 
 def _describe_run(planned: Sequence[PlannedNode], options: Options) -> str:

@@ -47,9 +47,10 @@ UPDATE_OWNERS = f"{TITLE}, as listed at the end of this report."
 
 _CHECK_FIRST = "Check first which version it runs and whether it serves."
 _LEAVE_OUT = (
-    "Already rolled back: {}. When you repeat the rollback, select only the other nodes."
-    " Otherwise it also undoes the upgrade before this one."
+    f"Run {SAME_PLAYBOOK} only for the nodes that did not finish, with --limit."
+    " On those that are rolled back, it would undo a further upgrade: "
 )
+_FIND_CAUSE = "Find the cause in the service's log, or in swap.log in the node's state directory, and fix it."
 _UNFINISHED = (
     "If the run is still active, wait: it replaces this report. Otherwise, check that the nodes are reachable."
 )
@@ -85,7 +86,9 @@ def advice(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]
     """Return the next steps, the most urgent first."""
     entries = _entries(run, plan, nodes)
     if finished := _must_not_roll_back_again(run, plan, nodes):
-        entries.append(_general_entry([_LEAVE_OUT.format(fmt.names(finished))]))
+        for entry in entries:
+            entry["steps"] = [step for step in entry["steps"] if step != AGAIN]
+        entries.append(_general_entry([f"{_LEAVE_OUT}{fmt.names(finished)}."]))
     interrupted = interruptions.hosts(nodes)
     if not interrupted:
         return entries
@@ -383,15 +386,15 @@ def _rollback_failed(node: NodeReport, context: _Context) -> list[str]:
     if status.was_reversed(node, context.is_rollback):
         return [
             "The new version was started again. Check first whether the node serves clients.",
-            "Read swap.log in the state directory on the node, and fix the cause.",
+            _FIND_CAUSE,
             _backup_location(node, context),
             AGAIN,
         ]
     return [
-        "Fix this node first: assume that it is down. Read swap.log in the state directory on the node.",
+        f"Fix this node first: assume that it is down. {_FIND_CAUSE}",
         _backup_location(node, context),
-        "Do not modify the backup. Restore the missing files manually and start the service.",
-        f"When the node serves again, run {_RUN_AGAIN}",
+        "Do not modify the backup. If no version can be started, docs/troubleshooting.md has the other ways back.",
+        AGAIN,
     ]
 
 

@@ -568,6 +568,11 @@ def test_no_rollback_available(facts: dict[str, Any], verdict: str, reason: str)
     assert (made.verdict, made.verdict_reason) == (verdict, reason)
 
 
+def test_a_recovery_does_not_deny_the_finished_changes():
+    made = back(node("a", version="1.4.3"), direction="recover")
+    assert made.verdict_reason == "There is no half-finished change to roll back on a."
+
+
 # Input.
 
 

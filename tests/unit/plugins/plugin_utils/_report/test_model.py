@@ -751,4 +751,6 @@ def test_an_incomplete_rollback_names_the_nodes_that_must_not_repeat_it(directio
     rows = [row(name, cluster=cluster) for name, cluster in zip("ab", clusters, strict=True)]
     facts = [done("a"), done("b") if other == "done" else bad("b", other)]
     report = build({**RUN, "undoes": undoes}, plan(*rows, direction=direction), facts)
-    assert ("Already rolled back: a. When you repeat" in str(report["next"])) is is_warned
+    assert ("it would undo a further upgrade: a." in str(report["next"])) is is_warned
+    if is_warned:
+        assert "resumes where this run stopped" not in str(report["next"])
