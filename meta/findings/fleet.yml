@@ -263,6 +263,8 @@ node-relapsed:
   severity: [blocker, warning]
   meaning: >-
     The server has crashed or stopped since an earlier run upgraded it. This is a blocker while other nodes are still to get that version.
+    Before each wave, a run looks for relapses on the canaries, on the previous wave, and in the clusters that go next.
+    At the end, it checks every node that it upgraded. The checks include nodes that an earlier run upgraded, unless `--limit` excludes them.
     A crash between runs is noticed if systemd or the container engine recorded it, or if the server is still down.
     During a run, even a manual restart counts as a relapse under an init script, which does not record why a server restarted.
   action: >-
@@ -375,7 +377,7 @@ peer-unhealthy:
   severity: [blocker, warning]
   meaning: >-
     A member of the cluster outside this run is down or unreachable, has an unfinished change, or has variables that cannot be read.
-    Or an earlier node stopped during the soak time.
+    Or an earlier node stopped during the soak time. An unhealthy member that you excluded with `fleet_hosts` causes only a warning.
   action: Repair that node first.
 process-foreign:
   severity: error

@@ -29,6 +29,12 @@ argument_specs:
           - Or a dictionary with C(file), C(url), C(repository) or C(image), as described in M(dbfleet.upgrade.fleet_package).
           - For a mixed fleet, a dictionary with one of these forms under each of C(deb) and C(rpm), or under each architecture, such as C(amd64)
             and C(arm64). Either dictionary can be inside the other.
+          - A newer package revision of the running version, such as C(1.12.4-2) after C(1.12.4-1), is installed like any other upgrade.
+            This does not apply to InfluxDB 0.7 and 0.8, Cloudant Local or archives.
+          - If you have pointed a symbolic link of an rpm, such as C(/opt/couchdb/data), elsewhere, a crash during the installation can reset the link.
+            Run the playbook C(recover) to restore it.
+          - To pull an image with Podman, log in on the node with C(--authfile /root/.config/containers/auth.json).
+            Otherwise the login is lost when root's last session ends.
         type: raw
       fleet_package_checksum:
         description:
@@ -40,6 +46,8 @@ argument_specs:
         description:
           - The package of the running version, in the same forms as O(fleet_package). By default it comes from the node's package
             cache or is rebuilt from the installed files.
+          - After a rollback with a rebuilt package, the next system update treats your edited configuration files as a conflict. dpkg then prompts you,
+            and rpm writes an C(.rpmnew) file or moves your file to C(.rpmsave). To avoid that, give the vendor's package here.
         type: raw
         default: {}
       fleet_rollback_package_checksum:
@@ -87,6 +95,7 @@ argument_specs:
           - C(node-relapsed:20260131T020000Z@HOST) accepts only the crashes until that time.
           - With O(fleet_plan), a blocker of the preflight is accepted only if that plan showed it. Its counts, sizes and times may have changed.
             A loss of shards or points may have grown tenfold, and a small loss of points may have grown to 1,000.
+          - A blocker from staging or verification cannot appear in a plan. Follow its remedy, or accept it for that host as C(ID@HOST).
         type: list
         elements: str
         default: []
@@ -118,6 +127,7 @@ argument_specs:
         description:
           - No further wave starts once more nodes than this have failed. A count, or a percentage of the nodes that the run is to change.
           - By default, a run stops once at least two nodes, and the majority, have failed in its latest wave or waves.
+          - The nodes of all products count together.
         type: raw
         default: ""
         version_added: 0.5.0
@@ -125,6 +135,7 @@ argument_specs:
         description:
           - How many nodes an upgrade may leave out because they are refused, unreachable or cannot be staged. A count, or a percentage of the selected nodes.
           - The other members of their clusters are left out too, and each cluster counts as one.
+          - The nodes of all products count together.
         type: raw
         default: 0
         version_added: 0.5.0
@@ -163,6 +174,11 @@ argument_specs:
             and C(cleanup) work on. A product's own playbook ignores it.
           - V(couchdb) and V(haproxy) include the database and the load balancer of Cloudant Local.
           - By default, the selected groups, the host's groups and the records of earlier runs decide.
+          - C(status) and C(backup) then work on each product whose group lists the host, or on each running database if no such group does.
+          - C(cleanup) works on each product whose group lists the host, or on all products if no such group does.
+          - C(rollback) works on the server that the run in O(fleet_rollback_run) changed, or else on the only server that the collection has ever changed.
+          - C(recover) works on the server with unfinished work, and C(fleet) on the server that O(fleet_package) is for.
+          - C(restore) works on the server that O(fleet_backup_name) belongs to, or else on the host's only database that has a group or a backup.
           - A selected subgroup stands for its product only if its name contains that of the product's group, as in C(couchdb_east),
             because Ansible does not show a group's parents. For any other subgroup, C(rollback) and C(cleanup) ask for this variable.
           - A stopped container that no run has changed is noticed only if the inventory or the run names the container or its product.
@@ -189,6 +205,7 @@ argument_specs:
       fleet_backup_name:
         description:
           - The backup that the playbook C(restore) returns to, which is the id of the run that wrote it. By default, the newest whole one.
+          - If one run backs up both databases of a host, the names of the backups end in C(-influxdb) and C(-couchdb).
           - V(undo) puts back what the last restore has moved aside, and V(undo-2) what the one before it has.
         type: str
         default: ""
@@ -250,6 +267,9 @@ argument_specs:
           - Seconds to wait for a silent host in total, and to retry a lost connection while a node is being changed.
           - An SSH connection counts as lost after a silence of a fifth of this time, and at least 20 seconds.
             Your own C(ServerAliveInterval) overrides that, unless it is 0 in C(ssh_config).
+          - You must set C(ServerAliveInterval) yourself in two cases, in which the playbooks cannot add keepalives.
+            The first is a custom SSH control path that you share with other commands.
+            The second is when you define all three of C(ansible_ssh_args), C(ansible_ssh_common_args) and C(ansible_ssh_extra_args).
         type: int
         default: 300
       fleet_hold:
@@ -272,6 +292,7 @@ argument_specs:
             If the node has no such group, the smallest group that holds its cluster is used.
           - A member with unreadable variables causes the finding C(peer-unhealthy) in an upgrade or a rollback. It also prevents the cluster's
             cleanup, the backup of InfluxDB Cluster and the restore of CouchDB.
+          - An AWX workflow that has the name of one of its job templates is mistaken for job slicing. Rename the workflow, or set this list.
         type: list
         elements: str
         default: []
@@ -305,7 +326,10 @@ argument_specs:
         default: ""
         version_added: 0.3.0
       fleet_hook_before_node:
-        description: Task file to run before a node is changed. If it fails, the node is not changed.
+        description:
+          - Task file to run before a node is changed. If it fails, the node is not changed.
+          - In this and the later hooks, C(pause) and C(run_once) can run several times in a wave, once for each set of nodes that reaches the hook together.
+            If a task with C(run_once) or C(any_errors_fatal) fails, all later nodes fail too.
         type: str
         default: ""
       fleet_hook_after_node:
@@ -317,7 +341,9 @@ argument_specs:
         type: str
         default: ""
       fleet_hook_always:
-        description: Task file to run last for each node that was started, whatever the result.
+        description:
+          - Task file to run last for each node that was started, whatever the result.
+          - Hooks can read the versions and settings that have changed from C(fleet_handback), which is the node's C(handback) in report.json.
         type: str
         default: ""
   begin:
@@ -445,6 +471,19 @@ argument_specs:
     short_description: Back up, upgrade and verify a node, or roll it back
     description:
       - Starts only after the node's predecessors succeeded. Rolls back on failure. Sets C(fleet_outcome).
+      - The backup is C(backup/PATH-FROM-TO) in O(fleet_state_dir), and has the following entries.
+      - C(files/) holds the configuration, service files and metadata directory, under their original paths.
+      - C(data/) holds the C(influxd backup) of InfluxDB OSS, and C(metastore/) the exported metadata of InfluxDB 0.10 and 0.11.
+        In both, C(verified.json) means that the backup was read back.
+      - C(snapshots/N/) holds one snapshot per start.
+      - C(metadata/) holds InfluxDB 2's bolt and SQLite files from before the upgrade, and, as C(NAME.newer-N), the files that a rollback replaced.
+        C(lost.json) names the objects that the rollback could not keep.
+      - After a conversion to InfluxDB 2, C(conversion.json) has the phase and the bucket of each policy.
+        C(converted.bolt) is the metadata that 2.x began with, including its operator token.
+      - C(swap/keep/) holds the metadata as of the stop, or the raft, WAL and shards of InfluxDB 0.7 and 0.8.
+      - C(swap/conffiles/) holds the edited configuration files.
+      - C(swap/replaced/) and C(swap/aside-N/) hold the files and metadata that the change replaced, including what package scripts wrote.
+      - C(backup/revive-VERSION) holds what was saved when InfluxDB 0.10 or 0.11 was brought back up on its C(raft.db).
     options: *options
   release:
     author: dbfleet contributors
@@ -463,6 +502,7 @@ argument_specs:
     short_description: Render an earlier report again, or merge reports (on the controller)
     description:
       - Reads report.json in O(fleet_report_dir) and writes report.html, report.md and junit.xml beside it.
+      - In AWX, a merged report is published as the job artifact C(fleet_merged).
     options:
       fleet_report_dir: *report_dir
       fleet_report_sources:
@@ -506,6 +546,35 @@ argument_specs:
     short_description: Report the status of the nodes
     description:
       - Changes no service, setting or data. Sets C(fleet_status), prints a table and writes C(status.json).
+      - C(status.json) has the keys C(format), C(nodes), C(out_of_service) and C(backups). Unknown values are empty or null.
+      - B(Nodes.) C(nodes) has an entry for each server. A host's first entry is also its fact C(fleet_status).
+      - C(name), C(cluster), C(product) and C(version) are as in the table.
+      - C(health) is C(ok), C(degraded), C(down), C(unknown) or C(unreachable), and C(health_detail) is the reason.
+      - C(container_health) is the result of the container's health check, which is C(healthy), C(unhealthy) or C(starting).
+      - C(state) is one of the states in C(docs/status.md). C(installed_version) and C(running_version) are the versions of the package and the process.
+      - C(survives_restart) is false if a restart is at risk, and null if that is unknown.
+      - C(drift) lists the findings, each with C(id), C(severity), C(message), C(remedy) and C(accepted).
+      - C(not_checked) lists the checks that could not be made, and other servers on the host that were not inspected.
+      - C(owners) lists the other tools that manage the host. C(unchecked_update) is the version that automatic updates may install.
+      - In the state C(diverged), C(buckets) lists C(ID/DATABASE/POLICY) of each converted bucket.
+      - C(is_drill) says whether the server's last restore was a drill.
+      - C(unfinished) describes the locks and unfinished changes, and C(pending_target) is their target version.
+      - C(rollback_to) is the column C(ROLLBACK), and C(rollback_detail) says why a rollback is impossible.
+      - C(space) has the size of backups, snapshots and packages (C(bytes)), and the part not shared with live data (C(exclusive_bytes)).
+      - C(footprint) lists the items outside the state directory, each with C(kind) and C(name). See C(docs/security.md).
+      - C(route) lists the upgrades in the column C(ROUTE), each with C(version), C(path) and C(playbook).
+        C(route_detail) says why the route ends early, and C(route_note) is a note on converting to InfluxDB 2.
+      - B(Backups.) C(backups) has an entry for each row of the second table, and is empty without O(fleet_backup_dir).
+      - C(name) and C(product) are the host and its database.
+      - C(directory) is O(fleet_backup_dir), and C(backup_host) is the inventory name whose backups these are.
+      - C(verdict) is the column C(BACKUPS), and C(detail) is the reason.
+      - C(newest_whole) is a backup or null, and C(others) lists the other backups, newest first.
+      - B(One backup.) Each has C(name), C(path), C(version) and C(bytes). C(name) is the value for O(fleet_backup_name).
+      - C(state) is C(whole), C(damaged), C(unfinished), C(incomplete), C(unconfirmed) or C(unchecked), and C(detail) is the reason.
+        C(unchecked) marks an older backup that there was no time to check.
+      - C(began) and C(ended) are Unix times, and C(age_seconds) is the time since the backup began, all by the node's clock.
+      - C(members) lists the inventory names of the cluster, or of the single server.
+      - C(hostname) is the machine that wrote the backup, and C(is_own) says whether that is this machine.
     options: *options
 
   wish:
