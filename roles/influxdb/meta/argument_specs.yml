@@ -26,6 +26,8 @@ argument_specs:
         description:
           - V(keep) leaves the configuration file untouched if the new version reads it with the same effect, and otherwise edits
             only the lines that must change. If the file cannot be edited in place, it is merged.
+          - The edits give renamed sections and keys their new names, and comment out keys that the old version ignored. New ports stay
+            closed, and usage reporting stays off if it was off. New limits on series, tag values, request size and rows are set to 0 (unlimited).
           - V(merge) always copies your settings into the new package's file. Your comments are lost.
         type: str
         choices: [keep, merge]
@@ -203,4 +205,8 @@ argument_specs:
     short_description: Restore the old version and verify it
     description:
       - See M(dbfleet.upgrade.node_swap). Points written since the upgrade are kept, unless O(influxdb_rollback_data=snapshot).
+      - Index files that the old version cannot use move to C(DATA_DIR.dbfleet-aside). From 1.11 or later, those are the C(_series) and the
+        tsi1 indexes of each database whose series file was compacted. Across 1.11 or 2.5 after a crash, they are C(fields.idx) and
+        C(fields.idxl) in the shards that have a C(fields.idxl). Across 1.7, 1.5 or 1.4, they are the tsi1 indexes. Across 1.5, they include
+        C(_series), which earlier versions mistake for shards.
     options: *options
