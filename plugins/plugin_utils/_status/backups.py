@@ -64,7 +64,7 @@ class Backup(TypedDict):
 
 
 class ServerBackups(TypedDict):
-    """The backups of one server in status.json. docs/status.md describes the keys."""
+    """The backups of one server in status.json. The argument spec of the entry point status describes the keys."""
 
     name: str
     product: str

@@ -45,7 +45,7 @@ _DEGRADED_STATES = ("diverged", "downgraded", "stranded", "replaced")
 
 
 class Status(TypedDict):
-    """One node in status.json. docs/status.md describes the keys."""
+    """One node in status.json. The argument spec of the entry point status describes the keys."""
 
     name: str
     cluster: str
