@@ -61,6 +61,15 @@ def test_points_are_copied_from_the_snapshot_and_from_the_files_that_it_replaced
     assert measurements(upgraded) == ["before", "after"]
 
 
+def test_the_snapshot_outlasts_a_plain_rollback(upgraded):
+    from_snapshot, _from_newer_files, copy = blocks("rollback.md", "Copying points from old files")
+    query(upgraded, "DROP MEASUREMENT before")
+    run = upgraded.run(**ROLLBACK)
+    assert (run.code, measurements(upgraded)) == (0, ["after"]), run.text
+    upgraded.sh(NODE, "set -e\n" + from_snapshot.replace("FROM-TO", f"{OLD}-{NEW}") + copy.replace("DATABASE", "db"))
+    assert measurements(upgraded) == ["before", "after"]
+
+
 def test_a_lost_metastore_is_restored_from_the_upgrades_backup(upgraded):
     upgraded.sh(NODE, f"systemctl stop influxdb; rm /var/lib/influxdb/meta/meta.db; {RESTART}")
     assert "db" not in upgraded.sh(NODE, "influx -execute 'SHOW DATABASES'").split()
