@@ -179,7 +179,7 @@ def test_a_crash_at_startup_is_named_and_recover_repairs_it(fleet: Callable[...,
     one.sh(NODE, f"rm {drop_in}")
     # The real 1.12.4 opens those files, so it serves again. The lab's server crashes under any version.
     is_serving = "1.12.4" in vendor_packages.versions("influxdb")
-    assert (phrase("assume that it is down") in failed.console) is not is_serving, failed.text
+    assert (phrase("assume that it is down") in str(failed.report["next"])) is not is_serving, failed.text
     recovered = one.run(playbook="rollback" if is_serving else "recover", fleet_hosts="influxdb")
     assert recovered.code == 0, recovered.text
     assert (one.version(NODE), counts(one)) == ("1.8.10", [1000, 1])

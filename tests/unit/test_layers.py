@@ -34,9 +34,9 @@ IMPORT = re.compile(r"^ *from (\.[\w.]*) import (\([^)]*|.*)", re.MULTILINE)
 
 
 def drawn(directory: str) -> set[tuple[str, str]]:
-    """Return the arrows of the picture that follows the name of the directory."""
+    """Return the arrows of the picture that follows the heading of the directory."""
     text = (ROOT / "docs" / "architecture.md").read_text(encoding="utf-8")
-    picture = text.partition(f"`plugins/{directory}`")[2].partition("flowchart TD\n")[2].partition("```")[0]
+    picture = text.partition(f"### `plugins/{directory}`")[2].partition("flowchart TD\n")[2].partition("```")[0]
     lines = [[package.strip() for package in line.split("-->")] for line in picture.splitlines()]
     return {arrow for packages in lines for arrow in itertools.pairwise(packages)}
 
