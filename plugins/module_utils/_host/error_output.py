@@ -44,6 +44,8 @@ ERROR_PATTERNS = (
 CRASH = re.compile(r"^(?:panic: |fatal error: |SIG[A-Z]+: )")
 SIGNAL = re.compile(r"^\[signal SIG")
 """The first lines of a Go crash report. Hundreds of lines of stack traces follow."""
+SIGNAL_DISTANCE = 5
+"""How many lines can follow the first until the signal is named. The service's other processes write to the same log."""
 
 
 def excerpt(lines, count):
@@ -98,10 +100,10 @@ def _with_continuation(lines, number):
 
 def _crash_reason(lines, number):
     # type: (List[str], int) -> str
-    """Return the first line of a Go crash report, with the next line if that names the signal."""
-    has_signal = number + 1 < len(lines) and SIGNAL.match(lines[number + 1])
-    if has_signal:
-        return lines[number] + " " + lines[number + 1]
+    """Return the first line of a Go crash report, with the line that names the signal if there is one."""
+    for line in lines[number + 1 : number + 1 + SIGNAL_DISTANCE]:
+        if SIGNAL.match(line):
+            return lines[number] + " " + line
     return lines[number]
 
 

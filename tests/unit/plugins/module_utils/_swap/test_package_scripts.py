@@ -160,3 +160,8 @@ def test_the_log_of_an_init_script_is_read_from_this_start_on(tmpdir, logged, ex
     service.files = lambda: [str(script)]
     service.start()
     assert error_line(service.last_lines(0)) == expected
+
+
+def test_the_signal_of_a_crash_is_found_behind_an_unrelated_line():
+    lines = ["fatal error: fault", "Merging with configuration at: /etc/influxdb.conf", "[signal SIGBUS: bus error]"]
+    assert error_line(lines) == "fatal error: fault [signal SIGBUS: bus error]"
