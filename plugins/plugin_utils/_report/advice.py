@@ -86,15 +86,21 @@ def advice(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]
     """Return the next steps, the most urgent first."""
     entries = _entries(run, plan, nodes)
     if finished := _must_not_roll_back_again(run, plan, nodes):
-        for entry in entries:
-            entry["steps"] = [step for step in entry["steps"] if step != AGAIN]
+        _drop_plain_retry(entries)
         entries.append(_general_entry([f"{_LEAVE_OUT}{fmt.names(finished)}."]))
     interrupted = interruptions.hosts(nodes)
     if not interrupted:
         return entries
+    _drop_plain_retry(entries)
     for entry in entries:
-        entry["steps"] = [step.removeprefix(NOTHING) for step in entry["steps"] if step != AGAIN]
+        entry["steps"] = [step.removeprefix(NOTHING) for step in entry["steps"]]
     return [_general_entry([f"{fmt.hosts(interrupted)}: {interruptions.STEP}"]), *entries]
+
+
+def _drop_plain_retry(entries: list[Advice]) -> None:
+    """Remove the advice to run the same playbook again, where another step says how to retry."""
+    for entry in entries:
+        entry["steps"] = [step for step in entry["steps"] if step != AGAIN]
 
 
 def _entries(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]) -> list[Advice]:
@@ -132,7 +138,7 @@ def _entries(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeRepor
 
 
 def _must_not_roll_back_again(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]) -> list[str]:
-    """Return the nodes that an incomplete rollback has finished, and that its repetition would take further back."""
+    """Return the nodes that an incomplete rollback has finished, and on which a retry would undo a further upgrade."""
     if plan is None or plan["direction"] != "rollback" or run["undoes"]:
         return []
     unfinished = [node for node in nodes if node["status"] not in status.GOOD]
@@ -393,7 +399,7 @@ def _rollback_failed(node: NodeReport, context: _Context) -> list[str]:
     return [
         f"Fix this node first: assume that it is down. {_FIND_CAUSE}",
         _backup_location(node, context),
-        "Do not modify the backup. If no version can be started, docs/troubleshooting.md has the other ways back.",
+        "Do not modify the backup. If no version can be started, docs/troubleshooting.md explains how to restore the data.",
         AGAIN,
     ]
 
