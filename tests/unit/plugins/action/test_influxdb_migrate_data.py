@@ -152,6 +152,7 @@ def test_progress_inside_a_shard_is_shown_and_restarts_the_default_timeout() -> 
     node = Node([dict(late(0), progress=progress(0, bytes_done=count * 1024)) for count in range(1000)])
     assert node.follow()["msg"].startswith("Timed out after 3600 s without progress")
     assert node.time == 1000 * WAIT + 3600
+    assert len(node.said) == 108  # the other polls round to the line before them
     assert node.said[0].startswith("0/4 shards, 0.0 of 8.0 MiB")
     assert node.said[-1].startswith("0/4 shards, 1.0 of 8.0 MiB")
 

@@ -51,5 +51,6 @@ def test_queued_calls_travel_with_an_actions_calls_until_they_have_a_result():
     executor = Reconnecting()
     entry, swap = Call("node_journal", {}), Call("node_swap", {})
     executor.carry([entry], swap)
-    assert (entry.result["of"], swap.result["of"]) == ("node_journal", "swap_poll")
+    assert entry.result == {"of": "node_journal", "changed": False, "failed": False}
+    assert swap.result == {"of": "swap_poll"}
     assert executor.sent == [["node_journal", "node_swap"], ["node_journal", "node_swap"], ["swap_poll"]]
