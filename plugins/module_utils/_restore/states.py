@@ -59,7 +59,7 @@ Where a repeated run continues:
     started                 it finishes
     finished                it does nothing while the same process serves (serving.py), and else begins a new restore.
                             An undo is never repeated
-    failure and marker      it ends the return, and then begins anew
+    failure and marker      it ends the return, and then begins a new restore
 
 A restore or rebuild gets a new record instead if another backup is chosen, if its copies are no longer whole before
 "saved", if restored files have gone after "replaced", or if the option "again" is set after "starting". A record that
