@@ -15,6 +15,8 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.action import cloudant_sync, influxdb_migrate_data, node_swap
+from ansible_collections.dbfleet.upgrade.plugins.callback.fleet import PROGRESS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import screen
 
 pytestmark = pytest.mark.slow
@@ -77,6 +79,12 @@ def test_compact_output_leaves_user_plays_unchanged(tmp_path: Path, terminal: bo
     assert said.count("TASK [") == 1
     assert said.count("fleet_package is not set") == 1
     assert said.count(SENTENCE) == 1
+
+
+@pytest.mark.parametrize("action", [node_swap, cloudant_sync, influxdb_migrate_data])
+def test_an_actions_progress_is_recognized_by_its_label(action) -> None:
+    progress = PROGRESS.match(f"influx1  {action.ActionModule.label}: waiting")
+    assert progress.groups() == ("influx1", "waiting")
 
 
 def test_the_next_step_is_printed_last(tmp_path: Path) -> None:
