@@ -9,6 +9,8 @@ breaking_changes:
     but the run fails unless ``fleet_accept`` has the finding, usually ``data-damaged``. The manifest records the cause.
   - An upgrade that relies on an earlier full backup stops with the blocker ``full-backup`` if that one is more than a day old,
     unless the upgrade has already begun.
+  - If a node's latest upgrade is already rolled back, ``influxdb_rollback_data=snapshot`` stops with the blocker ``snapshot-restore``.
+    It restored the snapshot of the upgrade before, with only a warning.
 minor_changes:
   - restore - works on a machine with other names, other user ids and a newer system. ``fleet_backup_host`` names the host whose backup is
     restored, and ``fleet_package`` can take the place of a package that does not install there. The blocker lists the settings that name
@@ -50,6 +52,7 @@ minor_changes:
   - A container of InfluxDB and one of CouchDB can share an inventory name and a state directory. ``fleet_container`` applies only
     to the product in the container that it names.
 bugfixes:
+  - Repeating a cluster's rollback no longer takes the finished members back a further upgrade while the remaining ones are refused or unreachable.
   - After a failed rollback, the next steps no longer ask you to restore files that are not missing.
   - If a rollback fails on some nodes, the next steps say to leave out those that it has finished. Repeating it took them back a further upgrade.
   - If a rollback fails and the node returns to the new version, the next steps no longer say to assume that it is down.

@@ -83,6 +83,7 @@ cluster-busy:
 cluster-incomplete:
   severity: error
   meaning: The path changes all nodes of a cluster at once, and another member is refused.
+    Or a rollback would take a member back a further upgrade while another member cannot be inspected.
   action: Fix the findings of that member.
 config-unprotected:
   severity: warning

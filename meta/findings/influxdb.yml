@@ -285,8 +285,8 @@ snapshot-none:
     cannot return some data, such as times before 1970 on 0.10.
   action: Pause overwrites and deletes, or free disk space.
 snapshot-restore:
-  severity: warning
-  meaning: The rollback restores the snapshot.
+  severity: [warning, blocker]
+  meaning: The rollback restores the snapshot. It is a blocker if the node's latest upgrade is already rolled back, so that the snapshot is that of the upgrade before.
   action: Check which writes that leaves out.
 snapshot-space:
   severity: blocker

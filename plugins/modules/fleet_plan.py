@@ -46,6 +46,7 @@ options:
         and C(remedy). A saved plan approves a blocker by its optional C(subjects), C(kind) and C(amount).
       - C(unfinished) and C(last) are the interrupted and the last finished change, for a recovery or rollback. Each has C(id), C(source)
         and C(target). A change with C(one_way=true) is finished instead of undone.
+        C(rolled_back) (boolean) is true if an upgrade that came after C(last) was rolled back.
       - C(path) (string) selects a path by id if the role has several for the same versions.
       - C(moved) (boolean) is true if the node's data was already migrated. C(hooks) maps hook names to task files,
         and C(hook_sha256) to the SHA-256 of those files.

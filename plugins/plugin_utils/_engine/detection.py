@@ -21,7 +21,7 @@ from ...module_utils._product_names import concerns, product_of
 from ...module_utils._release import number as release_number
 from ...module_utils._verdict import accepted_ids
 from .._inputs.values import target_version
-from .._node.changes import is_over, path_of, read_note
+from .._node.changes import is_over, path_of, read_note, undone_after
 from .._node.inventory import cluster_of
 from .._node.product import Routine, recorded_change, role_record
 from .._plan.paths import PATHS
@@ -96,6 +96,7 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
         "unfinished": recovery.get("unfinished"),
         "last": recovery.get("last"),
         "rollback_removed": _rollback_removed(facts, version),
+        "rolled_back": _was_rolled_back(facts, recovery),
         "snapshot_bytes": node.get("snapshot_bytes") or 0,
         "revision": list(node.get("revision") or ()),
         "footprint": [str(effect) for effect in side_effects],
@@ -121,6 +122,14 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
         "reachable": is_reachable,
         "reason": unreachable_reason,
     }
+
+
+def _was_rolled_back(facts: Facts, recovery: Recovery) -> bool:
+    """Return whether a rollback of the node would follow another one, and so go back a further upgrade."""
+    last = recovery.get("last")
+    if not last:
+        return False
+    return bool(undone_after(role_record(facts), last))
 
 
 def _awaits_verification(facts: Facts) -> bool:

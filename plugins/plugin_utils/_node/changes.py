@@ -16,7 +16,9 @@ import json
 import re
 from typing import Any, Literal
 
+from ...module_utils._node_state import UNDONE
 from ...module_utils._packages.order import is_newer
+from ...module_utils._product_names import product_of
 from .._records import Facts
 from .._records.change import Swap
 from .._records.node import Change, Node, NodeInfo, NodeSummary, Recovery, Slurped
@@ -124,6 +126,24 @@ def last_change(node: Facts, pattern: re.Pattern[str], version: str) -> Change |
     if revision_changes:
         return revision_changes[-1]
     return changes[-1] if changes else None
+
+
+def undone_after(node: Facts, change: Change) -> str:
+    """Return the id of a later change whose rollback was the last thing that happened to the server, or "".
+
+    An operator who asks for a rollback then may still mean that change, and not this one.
+    """
+    product = product_of(change["id"])
+    recorded = node.get("state", {}).get("changes", ())
+    of_server = [entry for entry in recorded if product_of(entry["id"]) == product]
+    if not of_server:
+        return ""
+    latest = of_server[-1]
+    if latest["id"] == change["id"] or latest["phase"] != UNDONE:
+        return ""
+    if not latest["stopped"]:  # its version never ran
+        return ""
+    return str(latest["id"])
 
 
 def _change(match: re.Match[str]) -> Change:

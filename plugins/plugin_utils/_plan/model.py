@@ -210,6 +210,7 @@ class Node:
     is_interrupted: bool = False
     has_pending_hooks: bool = False
     is_unverified: bool = False  # the data, after an earlier run's upgrade
+    was_rolled_back: bool = False  # from an upgrade that came after last
 
     @property
     def has_work_left(self) -> bool:
@@ -275,6 +276,7 @@ def read_node(entry: Any) -> Node:
         is_interrupted=data.flag("interrupted", default=False) or bool(data.part("unfinished")),
         has_pending_hooks=data.flag("hooks_pending", default=False),
         is_unverified=data.flag("unverified", default=False),
+        was_rolled_back=data.flag("rolled_back", default=False),
         reachable=data.flag("reachable"),
         reason=data.text("reason"),
     )

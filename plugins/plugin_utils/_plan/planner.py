@@ -63,6 +63,7 @@ from .resolve import (
 from .review import refuse_excluded
 from .rollback import (
     plan_rollback,
+    refuse_further_rollbacks,
     refuse_split_clusters,
     refuse_without_backup,
     skip_rolled_back,
@@ -104,6 +105,9 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
         planned = skip_rolled_back(planned, fleet, settings)
         planned, backup_errors = refuse_without_backup(planned, fleet)
         findings += backup_errors
+        if not settings.rollback_run:
+            planned, repeat_errors = refuse_further_rollbacks(planned, fleet)
+            findings += repeat_errors
 
     findings = weigh_relapses(planned, findings)
     planned = skip_refused(planned, findings, settings)

@@ -8,7 +8,8 @@ A recovery undoes only an interrupted change. A rollback undoes that, or else th
 finished instead of undone. A finding that stops a node refuses that node, and not the plan: the others may be urgent.
 
 A rollback leaves a node alone that already runs the version to which another member of its cluster returns. After a
-partial upgrade, that node's last change is an earlier upgrade, which must stay.
+partial upgrade or rollback, that node's last change is an earlier upgrade, which must stay. So a node that is already
+rolled back is refused while the version of another member is unknown.
 
 Nothing here checks that a backup is usable. It only knows whether the cleanup playbook has removed one.
 """
@@ -19,6 +20,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
+from ...module_utils._errors import name_list
 from ...module_utils._release import number
 from .._versions import revisions_of
 from .model import (
@@ -139,6 +141,29 @@ def refuse_without_backup(
     return refuse(planned, errors), errors
 
 
+def refuse_further_rollbacks(
+    planned: Sequence[PlannedNode], nodes: Sequence[Node]
+) -> tuple[list[PlannedNode], list[Finding]]:
+    """Refuse a second rollback of a node while a member of its cluster may still lack the first.
+
+    Return all entries, and the errors.
+    """
+    unknown_members: dict[str, list[str]] = {}
+    for node in nodes:
+        if not node.reachable or not node.version:
+            unknown_members.setdefault(node.cluster, []).append(node.name)
+
+    errors = []
+    for entry, node in zip(planned, nodes, strict=True):
+        goes_back_further = entry.state == UPGRADE and node.was_rolled_back and not node.unfinished
+        if goes_back_further and node.cluster in unknown_members:
+            members = name_list(unknown_members[node.cluster])
+            message = f"It is already rolled back to {node.version}, and the version of {members} is unknown"
+            remedy = f"Fix {members} first. To go back further, to {entry.to_version}, exclude {members} with --limit"
+            errors.append(Finding(node.name, "cluster-incomplete", "error", message, remedy))
+    return refuse(planned, errors), errors
+
+
 def refuse_split_clusters(
     planned: Sequence[PlannedNode], together: Collection[str]
 ) -> tuple[list[PlannedNode], list[Finding]]:
@@ -170,7 +195,7 @@ def _backup_removed(node: Node) -> Finding:
 def _rollback_targets(planned: Sequence[PlannedNode]) -> set[_Target]:
     targets = set()
     for entry in planned:
-        if entry.state == UPGRADE:
+        if entry.backup_id:  # also of a refused node, which is still to roll back
             old_revision, _new_revision = revisions_of(entry.backup_id)
             targets.add(_Target(entry.cluster, number(entry.to_version), old_revision))
     return targets

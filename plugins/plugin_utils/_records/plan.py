@@ -37,6 +37,7 @@ class PlannerNode(TypedDict, total=False):
     disk: Disk
     snapshot_bytes: int
     rollback_removed: bool
+    rolled_back: bool
     findings: list[Finding]
     unfinished: Change | None
     last: Change | None

@@ -144,7 +144,7 @@ def _must_not_roll_back_again(run: RunDetails, plan: PlanReport | None, nodes: S
     unfinished = [node for node in nodes if node["status"] not in status.GOOD]
     if not unfinished:
         return []
-    # The planner skips a member that already runs the version to which another one returns.
+    # The planner skips or refuses a member that is rolled back while another one is not.
     protected = {node["cluster"] for node in unfinished if node["cluster"]}
     return [node["name"] for node in nodes if node["status"] == "done" and node["cluster"] not in protected]
 
