@@ -54,6 +54,9 @@ def severities(db):
         ([LATER_UNDONE, EARLIER_APPLIED], ["warning"]),
         ([EARLIER_APPLIED, {**LATER_UNDONE, "stopped": False}], ["warning"]),
         ([EARLIER_APPLIED, {**COUCHDB_APPLIED, "phase": "undone"}], ["warning"]),
+        # Someone has installed the node's version by hand.
+        ([{**EARLIER_APPLIED, "phase": "undone"}], ["warning"]),
+        ([EARLIER_APPLIED, {**LATER_UNDONE, "phase": "applied"}], ["warning"]),
         ([], ["warning"]),
     ],
 )
