@@ -7,14 +7,16 @@
 import base64
 import json
 import shutil
+import threading
 import time
+from types import SimpleNamespace
 from urllib.parse import quote
 
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.transport import Transport
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.backup.sequences import sequences
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.peers import since
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.peers import job_progress, since
 from ansible_collections.dbfleet.upgrade.plugins.modules import couchdb_replication
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.in_process import execute
 from dbfleet_lab.couch_binaries import NEW
@@ -80,6 +82,11 @@ class Site:
 
     def resync(self, keep, check_mode=False):
         return self.request("resync", check_mode, keep=keep, restored_at=self.restored_at, deleted=self.deleted)
+
+
+@pytest.fixture(autouse=True)
+def _quiet_as_in_quick(monkeypatch):
+    monkeypatch.setattr(job_progress, "QUIET_SECONDS", 10)
 
 
 @pytest.fixture
@@ -225,6 +232,37 @@ def test_deleted_documents_stay_restored_on_both_sites(start_cluster, peer, size
     delete(server, ["p:doomed0"])
     assert site.resync("restored")["kept"] == 0
     assert "p:doomed0" not in revisions(server)
+
+
+@pytest.mark.parametrize("has_statistics", [True, False], ids=["scheduler", "active tasks"])
+def test_it_waits_for_slow_jobs_but_not_for_the_end_of_a_busy_peers_writes(site, peer, monkeypatch, has_statistics):
+    """The replicator reports no count of pending changes at first."""
+    if not has_statistics:
+        monkeypatch.setattr(job_progress, "JOB_STATISTICS", SimpleNamespace(applies_to=lambda _version: False))
+    connect(site, peer, site.server)
+    names = write(peer, "doomed", 300)
+    settle(site, peer, site.server)
+    site.server.put("/_node/_local/_config/replicator/worker_batch_size", "20")
+    site.server.put("/_node/_local/_config/replicator/worker_processes", "1")
+    site.back_up()
+    delete(peer, names)
+    settle(site, peer, site.server)
+    site.restore()
+
+    has_ended = threading.Event()
+
+    def keep_writing():
+        while not has_ended.wait(0.2):
+            peer.post(DB, {})
+
+    writer = threading.Thread(target=keep_writing)
+    writer.start()
+    try:
+        result = site.resync("restored")
+    finally:
+        has_ended.set()
+        writer.join()
+    assert (result["kept"], result["job_problems"]) == (len(names), [])
 
 
 class KilledError(Exception):

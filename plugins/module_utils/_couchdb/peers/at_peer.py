@@ -15,7 +15,7 @@ from ..._errors import FleetError, name_list
 from ..._version_rules.couchdb import SCHEDULER
 from ..api import names
 from ..api.database_api import NO_LIMIT
-from . import jobs
+from . import job_progress, jobs
 
 try:
     from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
@@ -70,7 +70,7 @@ def restart(client, origins, params, check_mode, pause):
     for job in due:
         job.restart(client, mark)
     behind = []
-    for outcome in jobs.wait(client, selected, True, pause):
+    for outcome in job_progress.wait(client, selected, True, pause):
         description = u"{name} {problem}".format(**outcome)
         if outcome["is_done"]:
             warnings.append(description)

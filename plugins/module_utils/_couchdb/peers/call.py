@@ -14,7 +14,7 @@ from ..._errors import FleetError
 from ..._host.job import monotonic
 from ..._http import connection
 from ..api import pair
-from . import at_peer, deletions, jobs, since, survey
+from . import at_peer, deletions, job_progress, jobs, since, survey
 from .resync import Resync
 
 try:
@@ -61,7 +61,7 @@ def execute(client, params, check_mode, report):
             # type: () -> bool
             if is_late():
                 return False
-            time.sleep(jobs.POLL)
+            time.sleep(job_progress.POLL)
             return True
 
         return pause

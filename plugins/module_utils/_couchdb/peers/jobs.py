@@ -2,25 +2,24 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Makes replication jobs start again from the beginning, and waits for them.
+"""Reads replication jobs, and makes them start again from the beginning.
 
 A running job keeps its position in memory, and writes a deleted checkpoint again. But the headers of its endpoints are
 a part of its id (couch_replicator_ids.erl). So one write of a header to its document replaces it with a job that has
 no checkpoint on either side. The job is never paused, and a repeated write changes nothing.
 
-A job's document and the server's error texts can contain credentials. Only addresses and keywords leave this file.
+A job's document can contain credentials. Only addresses leave this file.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import json
 import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
-from ..._version_rules.couchdb import JOB_STATISTICS, SCHEDULER
+from ..._version_rules.couchdb import SCHEDULER
 from ..api import names, paging
 from ..api.api import url_path
 from ..api.database_api import NO_LIMIT
@@ -31,7 +30,7 @@ except ImportError:  # Python 2.7
     from urllib import unquote  # type: ignore[attr-defined, no-redef]
 
 try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
 
     from ..api.client import Client  # noqa: F401
 
@@ -44,8 +43,6 @@ SIDES = ("source", "target")
 URL = re.compile(r"(?is)(?P<scheme>https?)://(.*@)?(?P<host>[^/?#]*)(?P<path>[^?#]*)")
 """All before the last @ counts as the login, even if a password has characters that should be escaped."""
 DEFAULT_PORTS = {"http": ":80", "https": ":443"}
-ERROR = re.compile(r"db_not_found|unauthorized|forbidden|nxdomain|econnrefused|conn_failed|tls_alert|timeout")
-POLL = 1.0
 SHORT_ID = 8
 """The characters of a job's id that identify it in a command."""
 
@@ -83,7 +80,7 @@ class Job(object):
         self.document_id = document["_id"]
         self.name = u"{0}/{1}".format(database, self.document_id)
         self.endpoints = [Endpoint(document[side]) for side in SIDES]
-        self.id = _base_id(entry)
+        self.id = base_id(entry)
         """The name of its checkpoints, or "" before its start."""
         self.replaced_id = ""
         self._document = document
@@ -130,12 +127,13 @@ def _marked(document, mark):
     return document
 
 
-def _base_id(entry):
+def base_id(entry):
     # type: (Json) -> str
+    """Return the id in a scheduler's entry without its options, or "" before the job's start."""
     return (entry.get("id") or "").partition("+")[0]
 
 
-def _entries(client, database):
+def scheduler_entries(client, database):
     # type: (Client, str) -> Dict[str, Json]
     """Return what the scheduler reports for a replicator database, by document id."""
     if not SCHEDULER.applies_to(client.api()):
@@ -149,49 +147,9 @@ def read(client, databases):
     """Return the jobs of a server that has these databases."""
     found = []
     for database in filter(names.is_replicator, databases):
-        entries = _entries(client, database)
+        entries = scheduler_entries(client, database)
         for document in paging.documents(client, database):
             has_ended = document.get("_replication_state") in ("completed", "failed")
             if not has_ended and all(document.get(side) for side in SIDES):
                 found.append(Job(database, document, entries.get(document["_id"], {})))
     return found
-
-
-def wait(client, jobs, until_caught_up, pause):
-    # type: (Client, List[Job], bool, Callable[[], bool]) -> List[Json]
-    """Wait until the jobs have connected or caught up, or until pause() returns False. Return those with a problem."""
-    if not SCHEDULER.applies_to(client.api()):
-        return []
-    while True:
-        entries = {database: _entries(client, database) for database in {job.database for job in jobs}}
-        problems = []
-        for job in jobs:
-            entry = entries[job.database].get(job.document_id, {})
-            if job.replaced_id and _base_id(entry) == job.replaced_id:
-                entry = {}
-            outcome = _outcome(entry, until_caught_up, JOB_STATISTICS.applies_to(client.api()))
-            if outcome["problem"]:
-                problems.append(dict(job.describe(), **outcome))
-        is_waiting = any(not job["is_done"] and not job["error"] for job in problems)
-        if not is_waiting or not pause():
-            return problems
-
-
-def _outcome(entry, until_caught_up, has_statistics):
-    # type: (Json, bool, bool) -> Json
-    """Return a job's problem or "", the keyword of its error or "", and whether it has come as far as required."""
-    state = entry.get("state")
-    info = entry.get("info") or {}
-    if state in ("crashing", "error", "failed"):
-        keyword = ERROR.search(json.dumps(info))
-        error = keyword.group() if keyword else "an error"
-        return {"problem": "fails with " + error, "error": error, "is_done": False}
-    has_started = state == "completed" or (state == "running" and (info or not has_statistics))
-    if not has_started:
-        return {"problem": "has not started yet", "error": "", "is_done": False}
-    if until_caught_up and state == "running" and info.get("changes_pending"):
-        return {"problem": "is still catching up", "error": "", "is_done": False}
-    problem = ""
-    if info.get("doc_write_failures"):
-        problem = "had {0} of its documents rejected by the target".format(info["doc_write_failures"])
-    return {"problem": problem, "error": "", "is_done": True}

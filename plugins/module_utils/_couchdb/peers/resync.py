@@ -22,7 +22,7 @@ import hashlib
 from ansible.module_utils.common.text.converters import to_bytes
 
 from ..._errors import FleetError
-from . import checkpoints, deletions, jobs, since, survey
+from . import checkpoints, deletions, job_progress, jobs, since, survey
 
 try:
     from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
@@ -99,7 +99,7 @@ class Resync(object):
             self._revive()
             return pause()
 
-        job_problems = jobs.wait(self._client, self._jobs, keeps_restored, revive_and_pause)
+        job_problems = job_progress.wait(self._client, self._jobs, keeps_restored, revive_and_pause)
         self._revive()
         kept = sum(len(keeper.kept) for keeper in self._keepers.values())
         return {

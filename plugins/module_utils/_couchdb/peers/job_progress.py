@@ -1,0 +1,138 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Waits until replication jobs have connected, or have caught up with their sources.
+
+A source may be a server that we cannot reach, so only the replicator's own statistics are evidence. Its count of
+pending changes begins as null, and is refreshed at most every connection_timeout (couch_replicator_scheduler_job.erl).
+It stays null for an idle job that has resumed from a checkpoint, or that writes none. Such a job counts as caught up
+once it has made no progress for QUIET_SECONDS. On a busy source the count is hardly ever 0, so it is enough that a job
+has worked off a small one.
+
+The server's error texts can contain credentials. Only keywords leave this file.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import json
+import re
+
+from ..._host.job import monotonic
+from ..._version_rules.couchdb import JOB_STATISTICS, SCHEDULER
+from .jobs import base_id, scheduler_entries
+
+try:
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+
+    from ..api.client import Client  # noqa: F401
+    from .jobs import Job  # noqa: F401
+
+    Json = Dict[str, Any]
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+ERROR = re.compile(r"db_not_found|unauthorized|forbidden|nxdomain|econnrefused|conn_failed|tls_alert|timeout")
+POLL = 1.0
+QUIET_SECONDS = 65
+"""With the default connection_timeout and checkpoint_interval, a job that has a count reports it within a minute."""
+SMALL_COUNT = 500
+"""One batch. A large count cannot be followed, because the job counts revisions, and a change may have several."""
+PROGRESS_KEYS = ("through_seq", "source_seq", "revisions_checked", "docs_written")
+
+
+class Progress(object):
+    """Judges one job by its successive statistics."""
+
+    def __init__(self, clock=monotonic):
+        # type: (Callable[[], float]) -> None
+        self._clock = clock
+        self._position = None  # type: Optional[List[Any]]
+        self._moved_at = 0.0
+        self._goal = float("inf")  # the revisions_checked at which a small count is worked off
+
+    def has_caught_up(self, info):
+        # type: (Json) -> bool
+        position = [info.get(key) for key in PROGRESS_KEYS]
+        if position != self._position:
+            self._position = position
+            self._moved_at = self._clock()
+
+        pending = info.get("changes_pending")
+        if pending is None:
+            has_finished_a_batch = info.get("through_seq") not in (None, 0, "0")
+            return has_finished_a_batch and self._clock() - self._moved_at >= QUIET_SECONDS
+
+        checked = info.get("revisions_checked", 0)
+        if pending <= SMALL_COUNT:
+            self._goal = min(self._goal, checked + pending)
+        # The count begins after the newest finished batch, so an earlier one may still be at work.
+        has_no_gap = info.get("through_seq") == info.get("source_seq")
+        return bool(checked >= self._goal and has_no_gap)
+
+
+def wait(client, jobs, until_caught_up, pause):
+    # type: (Client, List[Job], bool, Callable[[], bool]) -> List[Json]
+    """Wait until the jobs have connected or caught up, or until pause() returns False. Return those with a problem."""
+    if not SCHEDULER.applies_to(client.api()):
+        return []
+    progress = {job.name: Progress() for job in jobs}
+    while True:
+        entries = _entries(client, jobs)
+        problems = []
+        for job in jobs:
+            outcome = _outcome(entries[job.name], progress[job.name] if until_caught_up else None)
+            if outcome["problem"]:
+                problems.append(dict(job.describe(), **outcome))
+        is_waiting = any(not job["is_done"] and not job["error"] for job in problems)
+        if not is_waiting or not pause():
+            return problems
+
+
+def _entries(client, jobs):
+    # type: (Client, List[Job]) -> Dict[str, Json]
+    """Return the scheduler's entries by job name. An entry is empty until the scheduler has noticed a restart."""
+    by_database = {database: scheduler_entries(client, database) for database in {job.database for job in jobs}}
+    entries = {}
+    for job in jobs:
+        entry = by_database[job.database].get(job.document_id, {})
+        if job.replaced_id and base_id(entry) == job.replaced_id:
+            entry = {}
+        entries[job.name] = entry
+    if jobs and not JOB_STATISTICS.applies_to(client.api()):
+        _add_statistics(client, list(entries.values()))
+    return entries
+
+
+def _add_statistics(client, entries):
+    # type: (Client, List[Json]) -> None
+    """Give the running jobs of CouchDB 2 the statistics that only their active tasks have."""
+    tasks = {task.get("replication_id"): task for task in client.request("GET", "/_active_tasks")}
+    for entry in entries:
+        if entry.get("state") == "running":
+            entry["info"] = tasks.get(entry["id"])
+
+
+def _outcome(entry, progress):
+    # type: (Json, Optional[Progress]) -> Json
+    """Return a job's problem or "", the keyword of its error or "", and whether it has come as far as required.
+
+    Without progress, the job need only have started.
+    """
+    state = entry.get("state")
+    info = entry.get("info") or {}
+    if state in ("crashing", "error", "failed"):
+        keyword = ERROR.search(json.dumps(info))
+        error = keyword.group() if keyword else "an error"
+        return {"problem": "fails with " + error, "error": error, "is_done": False}
+    has_started = state == "completed" or (state == "running" and info)
+    if not has_started:
+        return {"problem": "has not started yet", "error": "", "is_done": False}
+    if progress and state == "running" and not progress.has_caught_up(info):
+        return {"problem": "is still catching up", "error": "", "is_done": False}
+    problem = ""
+    if info.get("doc_write_failures"):
+        problem = "had {0} of its documents rejected by the target".format(info["doc_write_failures"])
+    return {"problem": problem, "error": "", "is_done": True}

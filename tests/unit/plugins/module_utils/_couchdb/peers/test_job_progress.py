@@ -1,0 +1,44 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""When a replication job counts as caught up."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.peers import job_progress
+
+
+def statistics(pending, checked=0, through="9-x", newest="9-x"):
+    return {"changes_pending": pending, "revisions_checked": checked, "through_seq": through, "source_seq": newest}
+
+
+NO_BATCH = statistics(None, through=0, newest=0)
+RESUMED = statistics(None, newest=0)
+
+
+@pytest.mark.parametrize(
+    ("polls", "expected"),
+    [
+        pytest.param([statistics(0)], [True], id="nothing pending"),
+        pytest.param([statistics(0, through="5-x"), statistics(0)], [False, True], id="earlier batch at work"),
+        pytest.param([statistics(None, checked) for checked in (1, 2, 3)], [False] * 3, id="no count yet"),
+        pytest.param([NO_BATCH] * 3, [False] * 3, id="slow first batch"),
+        pytest.param([RESUMED] * 3, [False, False, True], id="idle without a count"),
+        pytest.param([statistics(7)] * 3, [False] * 3, id="stalled"),
+        pytest.param([statistics(7, checked) for checked in (10, 16, 17)], [False, False, True], id="busy source"),
+        pytest.param([statistics(900, checked) for checked in (0, 1000)], [False, False], id="large count"),
+    ],
+)
+def test_statistics_that_are_forty_seconds_apart(polls, expected):
+    now = [0]
+    progress = job_progress.Progress(lambda: now[0])
+    verdicts = []
+    for info in polls:
+        verdicts.append(progress.has_caught_up(info))
+        now[0] += 40
+    assert verdicts == expected
