@@ -52,6 +52,8 @@ minor_changes:
   - A container of InfluxDB and one of CouchDB can share an inventory name and a state directory. ``fleet_container`` applies only
     to the product in the container that it names.
 bugfixes:
+  - With ``fleet_restore_keep=restored``, a CouchDB restore waits until the server's replications have caught up, and so does ``state=restarted``
+    of ``couchdb_replication``. They could end first. If the server had been down, the peers' deletions then took effect without a warning.
   - Repeating a cluster's rollback no longer takes the finished members back a further upgrade while the remaining ones are refused or unreachable.
   - After a failed rollback, the next steps no longer ask you to restore files that are not missing.
   - If a rollback fails on some nodes, the next steps say to leave out those that it has finished. Repeating it took them back a further upgrade.
