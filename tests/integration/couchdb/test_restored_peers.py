@@ -9,6 +9,7 @@ import json
 import shutil
 import threading
 import time
+from contextlib import contextmanager
 from types import SimpleNamespace
 from urllib.parse import quote
 
@@ -99,11 +100,11 @@ def peer(start_couchdb):
     return start_couchdb(NEW, config=QUICK)
 
 
-def replicate(runner, name, source, target):
+def replicate(runner, name, source, target, **options):
     def url(server):
         return server.url.replace("//", f"//{server.user}:{server.password}@") + DB
 
-    runner.put(f"/_replicator/{name}", {"source": url(source), "target": url(target), "continuous": True})
+    runner.put(f"/_replicator/{name}", {"source": url(source), "target": url(target), "continuous": True, **options})
 
 
 def connect(site, peer, runner, query=""):
@@ -117,6 +118,24 @@ def write(server, prefix, count, **members):
     names = {f"{prefix}{number}" for number in range(count)}
     server.post(f"{DB}/_bulk_docs", {"docs": [{"_id": name, **members} for name in names]})
     return names
+
+
+@contextmanager
+def busy(server):
+    """Write five documents a second during the block."""
+    has_ended = threading.Event()
+
+    def keep_writing():
+        while not has_ended.wait(0.2):
+            server.post(DB, {})
+
+    writer = threading.Thread(target=keep_writing)
+    writer.start()
+    try:
+        yield
+    finally:
+        has_ended.set()
+        writer.join()
 
 
 def delete(server, names):
@@ -249,20 +268,21 @@ def test_it_waits_for_slow_jobs_but_not_for_the_end_of_a_busy_peers_writes(site,
     settle(site, peer, site.server)
     site.restore()
 
-    has_ended = threading.Event()
-
-    def keep_writing():
-        while not has_ended.wait(0.2):
-            peer.post(DB, {})
-
-    writer = threading.Thread(target=keep_writing)
-    writer.start()
-    try:
+    with busy(peer):
         result = site.resync("restored")
-    finally:
-        has_ended.set()
-        writer.join()
     assert (result["kept"], result["job_problems"]) == (len(names), [])
+
+
+def test_a_filtered_job_of_a_busy_source_is_reported_as_uncertain_and_fails_nothing(site, peer):
+    for server in (site.server, peer):
+        server.put(DB)
+    write(site.server, "wanted", 1, is_wanted=True)
+    replicate(peer, "in", site.server, peer, selector={"is_wanted": True})
+    with busy(site.server):
+        result = call(peer, site.server, state="restarted", restart_id="one")
+    assert not result.get("failed"), result
+    assert result["warnings"] == ["_replicator/in has a filter, and may still be catching up"]
+    assert set(revisions(peer)) == {"wanted0"}
 
 
 class KilledError(Exception):

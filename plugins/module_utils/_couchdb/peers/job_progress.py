@@ -8,7 +8,8 @@ A source may be a server that we cannot reach, so only the replicator's own stat
 pending changes begins as null, and is refreshed at most every connection_timeout (couch_replicator_scheduler_job.erl).
 It stays null for an idle job that has resumed from a checkpoint, or that writes none. Such a job counts as caught up
 once it has made no progress for QUIET_SECONDS. On a busy source the count is hardly ever 0, so it is enough that a job
-has worked off a small one.
+has worked off a small one. A filter can hide even that, because the count includes the changes that it drops. After
+QUIET_SECONDS, such a job is reported as uncertain.
 
 The server's error texts can contain credentials. Only keywords leave this file.
 """
@@ -40,37 +41,59 @@ QUIET_SECONDS = 65
 """With the default connection_timeout and checkpoint_interval, a job that has a count reports it within a minute."""
 SMALL_COUNT = 500
 """One batch. A large count cannot be followed, because the job counts revisions, and a change may have several."""
+START = (None, 0, "0")
+"""A sequence before the first batch."""
 PROGRESS_KEYS = ("through_seq", "source_seq", "revisions_checked", "docs_written")
 
 
 class Progress(object):
-    """Judges one job by its successive statistics."""
+    """Judges one job by its successive statistics. Once it has caught up, later changes do not count against it."""
 
-    def __init__(self, clock=monotonic):
-        # type: (Callable[[], float]) -> None
+    def __init__(self, is_filtered=False, clock=monotonic):
+        # type: (bool, Callable[[], float]) -> None
+        self._is_filtered = is_filtered
         self._clock = clock
+        self._has_caught_up = False
+        self._began_at = None  # type: Optional[float]
         self._position = None  # type: Optional[List[Any]]
         self._moved_at = 0.0
         self._goal = float("inf")  # the revisions_checked at which a small count is worked off
 
     def has_caught_up(self, info):
         # type: (Json) -> bool
+        if self._began_at is None:
+            self._began_at = self._clock()
+        if not self._has_caught_up:
+            self._has_caught_up = self._is_at_end(info)
+        return self._has_caught_up
+
+    def is_uncertain(self):
+        # type: () -> bool
+        """Return whether it is pointless to wait any longer for a job that has not shown that it has caught up."""
+        if not self._is_filtered or self._began_at is None:
+            return False
+        return self._clock() - self._began_at >= QUIET_SECONDS
+
+    def _is_at_end(self, info):
+        # type: (Json) -> bool
         position = [info.get(key) for key in PROGRESS_KEYS]
         if position != self._position:
             self._position = position
             self._moved_at = self._clock()
 
+        # Batches finish in any order: source_seq ends the newest one, and through_seq the last before a gap.
+        has_resumed_only = info.get("source_seq") in START
+        if info.get("through_seq") != info.get("source_seq") and not has_resumed_only:
+            return False
+
         pending = info.get("changes_pending")
         if pending is None:
-            has_finished_a_batch = info.get("through_seq") not in (None, 0, "0")
-            return has_finished_a_batch and self._clock() - self._moved_at >= QUIET_SECONDS
-
+            has_position = info.get("through_seq") not in START
+            return has_position and self._clock() - self._moved_at >= QUIET_SECONDS
         checked = info.get("revisions_checked", 0)
         if pending <= SMALL_COUNT:
             self._goal = min(self._goal, checked + pending)
-        # The count begins after the newest finished batch, so an earlier one may still be at work.
-        has_no_gap = info.get("through_seq") == info.get("source_seq")
-        return bool(checked >= self._goal and has_no_gap)
+        return bool(checked >= self._goal)
 
 
 def wait(client, jobs, until_caught_up, pause):
@@ -78,7 +101,7 @@ def wait(client, jobs, until_caught_up, pause):
     """Wait until the jobs have connected or caught up, or until pause() returns False. Return those with a problem."""
     if not SCHEDULER.applies_to(client.api()):
         return []
-    progress = {job.name: Progress() for job in jobs}
+    progress = {job.name: Progress(job.is_filtered) for job in jobs}
     while True:
         entries = _entries(client, jobs)
         problems = []
@@ -131,6 +154,9 @@ def _outcome(entry, progress):
     if not has_started:
         return {"problem": "has not started yet", "error": "", "is_done": False}
     if progress and state == "running" and not progress.has_caught_up(info):
+        if progress.is_uncertain():
+            problem = "has a filter, and may still be catching up"
+            return {"problem": problem, "error": "", "is_done": True, "may_lag": True}
         return {"problem": "is still catching up", "error": "", "is_done": False}
     problem = ""
     if info.get("doc_write_failures"):

@@ -92,6 +92,11 @@ class Job(object):
         source, target = self.endpoints
         return source.origin == target.origin
 
+    @property
+    def is_filtered(self):
+        # type: () -> bool
+        return any(self._document.get(key) for key in ("filter", "selector", "doc_ids"))
+
     def describe(self):
         # type: () -> Json
         source, target = self.endpoints

@@ -146,7 +146,8 @@ def problems(result: Result, keep: str) -> list[str]:
         step = f"Check the replications in /_scheduler/docs: {names(jobs)}."
         if any(job["error"] == "db_not_found" for job in result["job_problems"]):
             step += " Create the missing database, and the job fills it."
-        if keep == RESTORED and not all(job["is_done"] for job in result["job_problems"]):
+        may_lag = any(job.get("may_lag") or not job["is_done"] for job in result["job_problems"])
+        if keep == RESTORED and may_lag:
             step += f" Once they have caught up, {AGAIN}."
         steps.append(step)
     if result["rejected"]["count"]:

@@ -134,3 +134,14 @@ def test_all_that_was_not_done_is_named():
     for part in ("own/frozen", "own/gone and 8 more", "Create the missing database", "erofs", "/b/r1 cannot be read"):
         assert part in steps
     assert "NOT kept: 10 deleted documents" in " ".join(node.notes)
+
+
+@pytest.mark.parametrize(
+    ("outcome", "asks_to_repeat"),
+    [({"is_done": False}, True), ({"is_done": True, "may_lag": True}, True), ({"is_done": True}, False)],
+)
+def test_a_job_that_may_be_behind_needs_a_second_run(outcome, asks_to_repeat):
+    job = {"name": "_replicator/in", "problem": "has a problem", "error": "", **outcome}
+    result = {"job_problems": [job], "rejected": {"count": 0}, "lost": {"count": 0}, "uuid_error": ""}
+    [step] = text.problems(result, "restored")
+    assert ("Once they have caught up" in step) == asks_to_repeat

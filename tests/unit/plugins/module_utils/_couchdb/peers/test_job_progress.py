@@ -29,6 +29,8 @@ RESUMED = statistics(None, newest=0)
         pytest.param([statistics(None, checked) for checked in (1, 2, 3)], [False] * 3, id="no count yet"),
         pytest.param([NO_BATCH] * 3, [False] * 3, id="slow first batch"),
         pytest.param([RESUMED] * 3, [False, False, True], id="idle without a count"),
+        pytest.param([statistics(None, through="5-x")] * 3, [False] * 3, id="stalled without a count"),
+        pytest.param([statistics(0), statistics(9, through="5-x")], [True, True], id="later changes"),
         pytest.param([statistics(7)] * 3, [False] * 3, id="stalled"),
         pytest.param([statistics(7, checked) for checked in (10, 16, 17)], [False, False, True], id="busy source"),
         pytest.param([statistics(900, checked) for checked in (0, 1000)], [False, False], id="large count"),
@@ -36,7 +38,7 @@ RESUMED = statistics(None, newest=0)
 )
 def test_statistics_that_are_forty_seconds_apart(polls, expected):
     now = [0]
-    progress = job_progress.Progress(lambda: now[0])
+    progress = job_progress.Progress(clock=lambda: now[0])
     verdicts = []
     for info in polls:
         verdicts.append(progress.has_caught_up(info))
