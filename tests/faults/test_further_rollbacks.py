@@ -49,10 +49,10 @@ def test_influxdb2_gets_its_points_back_as_the_blocker_says(fleet):
         one.require(OLD)
 
     run = refused(one, "snapshot-restore", influxdb_rollback_data="snapshot", **ROLLBACK)
-    backup = f"/var/lib/dbfleet/backup/influxdb2-{OLD}-{NEW}"
-    assert backup in run.remedy("snapshot-restore")
+    snapshot = f"/var/lib/dbfleet/backup/influxdb2-{OLD}-{NEW}/snapshots/1"
+    assert snapshot in run.remedy("snapshot-restore")
     _restore, copy = blocks("influxdb2.md", "To an earlier 2.x")
-    copy = copy.replace("/var/lib/influxdb/newer/engine", f"{backup}/snapshots/1")
+    copy = copy.replace("/var/lib/influxdb/newer/engine", snapshot)
     one.sh(NODE, f"set -e; INFLUX_TOKEN={TOKEN} INFLUX_ORG={ORG}\n{copy}")
     one.require(OLD)
 

@@ -107,7 +107,7 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
         "upgraded": bool(earlier.get("has_succeeded")),
         "interrupted": bool(facts.get("fleet_is_interrupted")),
         "hooks_pending": bool(facts.get("fleet_hooks_pending")),
-        "unverified": _awaits_verification(facts),
+        "unverified": _awaits_verification(facts, direction),
         "moved": bool(node.get("moved")),
         "name": host,
         "machine": machine_id,
@@ -132,9 +132,9 @@ def _was_rolled_back(facts: Facts, recovery: Recovery) -> bool:
     return bool(undone_after(role_record(facts), last))
 
 
-def _awaits_verification(facts: Facts) -> bool:
-    """Return whether an earlier run has brought the node to its target, but has not verified its data."""
-    if not facts.get("fleet_earlier_upgrade"):
+def _awaits_verification(facts: Facts, direction: str) -> bool:
+    """Return whether an earlier run has left the data unverified. In an upgrade, that counts only at the target."""
+    if direction != "rollback" and not facts.get("fleet_earlier_upgrade"):
         return False
     state: Facts = role_record(facts).get("state", {})
     return bool(state.get("unproved"))

@@ -209,7 +209,7 @@ class Node:
     upgraded: bool = False  # by an earlier run, to its target
     is_interrupted: bool = False
     has_pending_hooks: bool = False
-    is_unverified: bool = False  # the data, after an earlier run's upgrade
+    is_unverified: bool = False  # the data, after an earlier run's upgrade or rollback
     was_rolled_back: bool = False  # from an upgrade that came after last
 
     @property

@@ -114,7 +114,7 @@ def _undoing(entry: PlannedNode, change: Change) -> PlannedNode:
 
 def skip_rolled_back(planned: Sequence[PlannedNode], nodes: Sequence[Node], options: Options) -> list[PlannedNode]:
     """Skip nodes that already run their cluster's rollback target, as after a partial upgrade."""
-    targets = _rollback_targets(planned)
+    targets = _rollback_targets(planned, nodes)
     entries = []
     for entry, node in zip(planned, nodes, strict=True):
         undoes_finished_change = entry.state == UPGRADE and not node.unfinished
@@ -133,7 +133,7 @@ def refuse_without_backup(
 
     Return all entries, and the errors.
     """
-    targets = _rollback_targets(planned)
+    targets = _rollback_targets(planned, nodes)
     errors = []
     for entry, node in zip(planned, nodes, strict=True):
         if entry.state == NOTHING and node.rollback_removed and not _runs_target(node, targets):
@@ -159,7 +159,10 @@ def refuse_further_rollbacks(
         if goes_back_further and node.cluster in unknown_members:
             members = name_list(unknown_members[node.cluster])
             message = f"It is already rolled back to {node.version}, and the version of {members} is unknown"
-            remedy = f"Fix {members} first. To go back further, to {entry.to_version}, exclude {members} with --limit"
+            remedy = (
+                f"Fix {members} first. To undo the previous upgrade too, and return to {entry.to_version},"
+                f" exclude {members} with --limit"
+            )
             errors.append(Finding(node.name, "cluster-incomplete", "error", message, remedy))
     return refuse(planned, errors), errors
 
@@ -192,12 +195,14 @@ def _backup_removed(node: Node) -> Finding:
     )
 
 
-def _rollback_targets(planned: Sequence[PlannedNode]) -> set[_Target]:
+def _rollback_targets(planned: Sequence[PlannedNode], nodes: Sequence[Node]) -> set[_Target]:
     targets = set()
-    for entry in planned:
+    for entry, node in zip(planned, nodes, strict=True):
         if entry.backup_id:  # also of a refused node, which is still to roll back
             old_revision, _new_revision = revisions_of(entry.backup_id)
             targets.add(_Target(entry.cluster, number(entry.to_version), old_revision))
+        elif node.is_unverified:  # its rollback lacks only the verification
+            targets.add(_Target(entry.cluster, number(node.version), ""))
     return targets
 
 

@@ -208,12 +208,13 @@ def older_snapshot_findings(fleet: Fleet, node: InfluxNode) -> list[Finding]:
     later_id = undone_after(node, change)
     if not later_id:
         return []
+    snapshot = f"{fleet.backup_dir_of(later_id)}/snapshots/1"
     message = (
         f"The change {later_id} is already rolled back. This run would also undo the upgrade from {change['source']}"
         f" to {change['target']}, and return to the data from before that upgrade"
     )
     remedy = (
-        f"to get lost points back, copy them from the snapshot in {fleet.backup_dir_of(later_id)}: see docs/rollback.md."
+        f"to get lost points back, copy them from that change's snapshot, normally {snapshot}: see docs/rollback.md."
         f" To return to {change['source']} and its data, add snapshot-restore to fleet_accept"
     )
     return [finding("snapshot-restore", "blocker", message, remedy, subjects=[change["id"]])]

@@ -104,6 +104,18 @@ def test_the_planner_learns_that_a_node_is_rolled_back(changes, expected):
     assert node["rolled_back"] is expected
 
 
+@pytest.mark.parametrize(("unverified", "state"), [([{"id": LATER["id"], "since": 1}], "nothing"), ([], "upgrade")])
+def test_a_member_waits_for_one_whose_rollback_is_unverified(unverified, state):
+    facts = {
+        "fleet_wish": {"accept": [], "target_version": "", "cluster": "a", "rank": 0},
+        "fleet_role": "influxdb",
+        "fleet_node": {"product": "influxdb", "version": "1.4.3", "cluster": "a"},
+        "influxdb_node": {"state": {"unproved": unverified}},
+    }
+    [other] = detection.plan_nodes(["a2"], {"a2": facts}, "rollback")
+    assert states(planner.back(member("a1"), other)) == {"a1": state, "a2": "nothing"}
+
+
 def member(name, cluster="a", **facts):
     return planner.node(name, cluster, **{"version": "1.4.3", "last": EARLIER, **facts})
 
@@ -131,7 +143,9 @@ def test_a_member_is_not_rolled_back_again_while_another_is_unknown(unknown):
     assert states(plan) == {"a1": "refused", "a2": "refused", "b1": "upgrade"}
     [error] = [finding for finding in plan.findings if finding.node == "a1"]
     assert error.id == "cluster-incomplete"
-    assert error.remedy == "Fix a2 first. To go back further, to 1.3.9, exclude a2 with --limit"
+    assert (
+        error.remedy == "Fix a2 first. To undo the previous upgrade too, and return to 1.3.9, exclude a2 with --limit"
+    )
 
 
 @pytest.mark.parametrize(
