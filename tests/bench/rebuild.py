@@ -40,7 +40,9 @@ systemctl start couchdb
 def add_documents(couch, count):
     chance = random.Random(1)
     for first in range(0, count, BATCH):
-        documents = [{"_id": f"{chance.getrandbits(64):x}", "text": chance.randbytes(250).hex()} for _ in range(BATCH)]
+        documents = [
+            {"_id": f"{chance.getrandbits(64):x}", "text": chance.randbytes(250).hex()} for _number in range(BATCH)
+        ]
         couch.post(f"data{first // BATCH % DATABASES}", "_bulk_docs", body={"docs": documents})
 
 

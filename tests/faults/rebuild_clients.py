@@ -99,7 +99,7 @@ def add_view(couch: Couch) -> None:
 
     def is_indexed() -> bool:
         send(couch, ADMIN, f"/{PRIVATE}/_design/app/_view/all?limit=0")
-        rows = [send(couch, ADMIN, f"/{PRIVATE}/_design/app/_view/all?update=false")[1]["rows"] for _ in range(9)]
+        rows = [send(couch, ADMIN, f"/{PRIVATE}/_design/app/_view/all?update=false")[1]["rows"] for _try in range(9)]
         return all(len(listed) == len(KEPT) for listed in rows)
 
     wait_until("the view is built", is_indexed)

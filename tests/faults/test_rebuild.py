@@ -67,7 +67,7 @@ def age(one: Cluster) -> str:
 def balancer_of(one: Cluster) -> Couch:
     """Return the load balancer, once it has noticed the loss."""
     balancer = one.load().balancer
-    wait_until("the balancer avoids the lost member", lambda: all(balancer.up() for _ in range(6)))
+    wait_until("the balancer avoids the lost member", lambda: all(balancer.up() for _try in range(6)))
     return balancer
 
 
@@ -179,7 +179,7 @@ def test_a_running_member_is_rebuilt_from_a_backup_with_an_old_version_and_cooki
     for node in one.hosts:
         succeed(PODMAN.argv("cp", package(NEW)["file"], f"{container_name(one.name, node)}:/root/new.deb"))
         one.sh(node, f"{NEW_COOKIE}; dpkg -i --force-confold /root/new.deb")
-    wait_until("the members see each other", lambda: all(len(connected) == 3 for connected, _ in one.members()))
+    wait_until("the members see each other", lambda: all(len(connected) == 3 for connected, _members in one.members()))
 
     blocked = one.run(**ACCEPTED)
     assert causes(blocked) == ["version-path"]

@@ -88,7 +88,7 @@ class Host:
         return [product for product, databases in names.items() if database in databases]
 
 
-def start_host(fleet, versions=LAB_VERSIONS) -> Host:
+def start_host(fleet, versions) -> Host:
     beside = f"influxdb={versions['influxdb'][0]},haproxy"
     options = ("--product", "couchdb", "--version", versions["couchdb"][0], "--beside", beside)
     couch = fleet(*options, "--untidy", "warnings,logins", kind=Cluster)
@@ -146,7 +146,7 @@ def test_each_database_goes_through_every_playbook_and_the_others_stay(fleet, or
 
 @pytest.mark.sample
 def test_a_run_that_could_mean_either_database_is_refused(fleet):
-    host = start_host(fleet)
+    host = start_host(fleet, LAB_VERSIONS)
     couchdb_run = host.upgrade("couchdb")
     host.upgrade("influxdb")
 
@@ -165,7 +165,7 @@ def test_a_run_that_could_mean_either_database_is_refused(fleet):
 
 
 def test_a_database_that_the_inventory_does_not_list_is_left_alone(fleet):
-    host = start_host(fleet)
+    host = start_host(fleet, LAB_VERSIONS)
     inventory = yaml.safe_load(host.couch.inventory.read_text(encoding="utf-8"))
     del inventory["influxdb"]
     host.couch.inventory.write_text(yaml.safe_dump(inventory), encoding="utf-8")
@@ -181,7 +181,7 @@ def test_a_database_that_the_inventory_does_not_list_is_left_alone(fleet):
 
 
 def test_an_interrupted_upgrade_is_recovered_before_another_server_changes(fleet):
-    host = start_host(fleet)
+    host = start_host(fleet, LAB_VERSIONS)
     host.upgrade("couchdb")
     couchdb_pid = host.pids()["couchdb"]
     host.couch.sh(NODE, "mv /var/lib/dbfleet/swap.json /var/lib/dbfleet/swap-couchdb.json")  # Freeze awaits a new one

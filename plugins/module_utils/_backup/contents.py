@@ -94,7 +94,7 @@ def links_on(path):
             entry = os.path.normpath(os.path.join(parent, name))
             if os.path.islink(entry) and entry not in found:
                 found[entry] = os.readlink(entry)
-                paths.append(os.path.join(parent, found[entry]))
+                paths.append(os.path.join(parent, found[entry]))  # pylint: disable=modified-iterating-list
             parent = os.path.realpath(entry)
     return found
 

@@ -88,7 +88,8 @@ class Certificates(object):
             for link, target in sorted(self._links.items()):
                 destination = os.path.normpath(os.path.join(os.path.dirname(link), target))
                 if is_below(name, destination) and link not in followed and not is_below(link, destination):
-                    found.append((link + name[len(destination) :], followed + (link,)))
+                    through_link = link + name[len(destination) :]
+                    found.append((through_link, followed + (link,)))  # pylint: disable=modified-iterating-list
         return [name for name, _followed in reversed(found)]
 
     def _is_in_use(self, path):

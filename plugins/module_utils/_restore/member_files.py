@@ -20,7 +20,7 @@ from .drill.couchdb_hold import ini_files
 from .outlook.server_files import BackupFiles, ServerFiles  # noqa: F401 (BackupFiles is read by type comments)
 
 try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

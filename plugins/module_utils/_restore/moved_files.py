@@ -20,7 +20,7 @@ from .._host.store import make_dir, read_json, write_json
 from .._host.undo_points import Points
 
 try:
-    from typing import Any, Dict, Iterator, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
 
     from .record import Record  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
@@ -89,8 +89,8 @@ class MovedFiles(object):
         path = _joined(top, relative)
         if files.is_directory(path) and path != self._own:
             for name in list_dir(path):
-                for entry in self._sizes(top, os.path.join(relative, name)):
-                    yield entry
+                for inner_path, size in self._sizes(top, os.path.join(relative, name)):
+                    yield inner_path, size
         elif os.path.isfile(path) or os.path.islink(path):
             yield path_text(relative), os.lstat(path).st_size
 

@@ -163,8 +163,8 @@ def _active_lines(text):
     for section in filter(None, sections):
         _number, header = section[0]
         if not INPUT.match(header) or any(ENABLED.match(line) for _number, line in section):
-            for numbered in section:
-                yield numbered
+            for number, line in section:
+                yield number, line
 
 
 def _listening_hosts(line):

@@ -32,7 +32,7 @@ from .moved_files import MovedFiles
 from .states import BEGUN, SET_ASIDE, STARTED
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
 
     from .record import Record  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing

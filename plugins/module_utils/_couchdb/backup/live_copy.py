@@ -172,7 +172,7 @@ def _write(held, top, writer):
     writer.add_directory(top)
     for directory, _names in _walk(top, held.on_file):
         # Even an empty one, such as Nouveau's, whose service may be unable to create it.
-        if os.path.relpath(directory, top).split(os.sep)[0] not in SHARD_DIRECTORIES:
+        if os.path.relpath(directory, top).partition(os.sep)[0] not in SHARD_DIRECTORIES:
             _add_directory(writer, directory, top)
     for path in sorted(path for path in held.files if path.startswith(top + os.sep)):
         _add_directory(writer, os.path.dirname(path), top)

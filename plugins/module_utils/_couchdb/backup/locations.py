@@ -144,7 +144,7 @@ class Installation(object):
             words = erlang.next_arguments(procfs.read_text(self._on_host(path)), {})
             for flag, value in zip(words, words[1:]):
                 if flag == "-args_file" and value not in paths:
-                    paths.append(value)
+                    paths.append(value)  # pylint: disable=modified-iterating-list
         return [("-args_file", path) for path in paths[1:]]
 
     def _args_file(self):

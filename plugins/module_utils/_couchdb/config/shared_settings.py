@@ -28,7 +28,7 @@ from . import config, ini, live_file
 from .own_settings import NEW_SHA1_PREFIX, OLD_SHA1_PREFIX
 
 try:
-    from typing import Any, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 
     Name = Tuple[str, str]
     Settings = Dict[Name, str]

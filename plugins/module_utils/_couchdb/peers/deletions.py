@@ -29,7 +29,7 @@ from ..api.api import url_path
 from . import since
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
 
     from ..api.client import Client  # noqa: F401
 

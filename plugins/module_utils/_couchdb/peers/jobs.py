@@ -30,7 +30,7 @@ except ImportError:  # Python 2.7
     from urllib import unquote  # type: ignore[attr-defined, no-redef]
 
 try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 
     from ..api.client import Client  # noqa: F401
 

@@ -26,7 +26,7 @@ from ..outlook import couchdb_state
 from .editing import rewrite
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import List  # noqa: F401 (read by type comments)
 
     from ..outlook.server_files import ServerFiles  # noqa: F401
     from ..record import Record  # noqa: F401

@@ -39,8 +39,8 @@ class Node(node_package.ActionModule):
         self.asked.append(module_args)
         return self.answers.pop(0)
 
-    def shell(self, cmd: str) -> dict[str, Any]:
-        assert cmd == """grep -qsF -e 6b -e '"source": "rebuilt"' -- /var/lib/dbfleet/stage/*.json"""
+    def shell(self, command: str) -> dict[str, Any]:
+        assert command == """grep -qsF -e 6b -e '"source": "rebuilt"' -- /var/lib/dbfleet/stage/*.json"""
         return {"rc": 0 if self.has_packages else 2}
 
     def _make_tmp_path(self) -> None:

@@ -316,8 +316,8 @@ def test_the_saved_settings_of_a_container_go_with_its_product(shared):
     own, _foreign = ownership.split(leftovers.find(shared.path("state"), []), shared.path("state"), ["couchdb"])
     [staged] = [item for item in own if item.kind == leftovers.STAGED]
     names = {os.path.basename(part) for part in staged.parts}
-    assert names.issuperset(name.split("/")[0] for name in of_couchdb)
-    assert names.isdisjoint(name.split("/")[0] for name in of_influxdb)
+    assert names.issuperset(name.partition("/")[0] for name in of_couchdb)
+    assert names.isdisjoint(name.partition("/")[0] for name in of_influxdb)
 
 
 def test_the_cleanups_of_both_products_leave_nothing_staged(shared):

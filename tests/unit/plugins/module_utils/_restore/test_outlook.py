@@ -24,11 +24,10 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook i
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook.outlook import Outlook
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook.server_files import BackupFiles
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._restore import test_undo
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._restore.test_node_restore import (  # noqa: F401 (a fixture)
-    Server,
-    quick,
-)
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._restore import test_node_restore, test_undo
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._restore.test_node_restore import Server
+
+quick = test_node_restore.quick
 
 DAY = 86400
 NOW = 1000 * DAY

@@ -43,11 +43,11 @@ def engine(servers):
     return node_container
 
 
-def selected(direction, servers, groups=BOTH, image="", **variables):
+def selected(direction, servers, groups=tuple(BOTH), image="", **variables):
     """Return the product and its container, or the reason of the refusal."""
     packages = {"new": {"name": "", "image": image} if image else variables.pop("package", {}), "old": {}}
     settings = {"fleet_packages": packages, "fleet_target_version": "1.12.4", **variables}
-    fleet = host(direction, node_info(**servers), groups, {"node_container": engine(servers)}, **settings)
+    fleet = host(direction, node_info(**servers), list(groups), {"node_container": engine(servers)}, **settings)
     try:
         selection.select_server(fleet)
     except FleetError as error:
