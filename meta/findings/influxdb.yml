@@ -286,7 +286,8 @@ snapshot-none:
   action: Pause overwrites and deletes, or free disk space.
 snapshot-restore:
   severity: [warning, blocker]
-  meaning: The rollback restores the snapshot. It is a blocker if the node's latest upgrade is already rolled back, so that the snapshot is that of the upgrade before.
+  meaning: The rollback restores the snapshot.
+    It is a blocker if the node's latest upgrade is already rolled back, so that the snapshot is that of the upgrade before.
   action: Check which writes that leaves out. For the blocker, copy the lost points from the newer snapshot, or accept it to undo that earlier upgrade.
 snapshot-space:
   severity: blocker
