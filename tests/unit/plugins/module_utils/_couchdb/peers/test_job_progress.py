@@ -17,6 +17,10 @@ def statistics(pending, checked=0, through="9-x", newest="9-x"):
     return {"changes_pending": pending, "revisions_checked": checked, "through_seq": through, "source_seq": newest}
 
 
+def moving(pending, checked_by_poll):
+    return [statistics(pending, checked) for checked in checked_by_poll]
+
+
 NO_BATCH = statistics(None, through=0, newest=0)
 RESUMED = statistics(None, newest=0)
 
@@ -26,14 +30,14 @@ RESUMED = statistics(None, newest=0)
     [
         pytest.param([statistics(0)], [True], id="nothing pending"),
         pytest.param([statistics(0, through="5-x"), statistics(0)], [False, True], id="earlier batch at work"),
-        pytest.param([statistics(None, checked) for checked in (1, 2, 3)], [False] * 3, id="no count yet"),
+        pytest.param(moving(None, [1, 2, 3]), [False] * 3, id="no count yet"),
         pytest.param([NO_BATCH] * 3, [False] * 3, id="slow first batch"),
         pytest.param([RESUMED] * 3, [False, False, True], id="idle without a count"),
         pytest.param([statistics(None, through="5-x")] * 3, [False] * 3, id="stalled without a count"),
         pytest.param([statistics(0), statistics(9, through="5-x")], [True, True], id="later changes"),
         pytest.param([statistics(7)] * 3, [False] * 3, id="stalled"),
-        pytest.param([statistics(7, checked) for checked in (10, 16, 17)], [False, False, True], id="busy source"),
-        pytest.param([statistics(900, checked) for checked in (0, 1000)], [False, False], id="large count"),
+        pytest.param(moving(7, [10, 16, 17]), [False, False, True], id="busy source"),
+        pytest.param(moving(900, [0, 1000]), [False, False], id="large count"),
     ],
 )
 def test_statistics_that_are_forty_seconds_apart(polls, expected):
