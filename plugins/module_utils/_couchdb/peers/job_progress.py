@@ -153,12 +153,14 @@ def _outcome(entry, progress):
     has_started = state == "completed" or (state == "running" and info)
     if not has_started:
         return {"problem": "has not started yet", "error": "", "is_done": False}
+
+    may_lag = False
+    problems = []
     if progress and state == "running" and not progress.has_caught_up(info):
-        if progress.is_uncertain():
-            problem = "has a filter, and may still be catching up"
-            return {"problem": problem, "error": "", "is_done": True, "may_lag": True}
-        return {"problem": "is still catching up", "error": "", "is_done": False}
-    problem = ""
+        if not progress.is_uncertain():
+            return {"problem": "is still catching up", "error": "", "is_done": False}
+        may_lag = True
+        problems.append("has a filter, and may still be catching up")
     if info.get("doc_write_failures"):
-        problem = "had {0} of its documents rejected by the target".format(info["doc_write_failures"])
-    return {"problem": problem, "error": "", "is_done": True}
+        problems.append("had {0} of its documents rejected by the target".format(info["doc_write_failures"]))
+    return {"problem": ", and ".join(problems), "error": "", "is_done": True, "may_lag": may_lag}

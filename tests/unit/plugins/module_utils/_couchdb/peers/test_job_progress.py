@@ -48,3 +48,11 @@ def test_statistics_that_are_forty_seconds_apart(polls, expected):
         verdicts.append(progress.has_caught_up(info))
         now[0] += 40
     assert verdicts == expected
+
+
+def test_an_uncertain_job_still_names_its_rejected_documents(monkeypatch):
+    monkeypatch.setattr(job_progress, "QUIET_SECONDS", 0)
+    entry = {"state": "running", "info": dict(statistics(900), doc_write_failures=2)}
+    outcome = job_progress._outcome(entry, job_progress.Progress(is_filtered=True))
+    expected = "has a filter, and may still be catching up, and had 2 of its documents rejected by the target"
+    assert (outcome["problem"], outcome["may_lag"]) == (expected, True)
