@@ -9,6 +9,7 @@ import json
 import shutil
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from types import SimpleNamespace
 from urllib.parse import quote
@@ -129,13 +130,13 @@ def busy(server):
         while not has_ended.wait(0.2):
             server.post(DB, {})
 
-    writer = threading.Thread(target=keep_writing)
-    writer.start()
-    try:
-        yield
-    finally:
-        has_ended.set()
-        writer.join()
+    with ThreadPoolExecutor(max_workers=1) as pool:
+        writer = pool.submit(keep_writing)
+        try:
+            yield
+        finally:
+            has_ended.set()
+    writer.result()  # a writer that has failed left the server idle
 
 
 def delete(server, names):
