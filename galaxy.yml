@@ -3,7 +3,7 @@
 ---
 namespace: dbfleet
 name: upgrade
-version: 0.7.0
+version: 0.8.0
 readme: README.md
 authors:
   - dbfleet contributors
