@@ -85,7 +85,7 @@ options:
 requirements:
   - requests on the controller, with O(package.url)
   - gpgv on the controller, with O(package.signing_key)
-  - zstandard on the controller, for packages compressed with zstd
+  - backports.zstd on a controller with Python before 3.14, for packages compressed with zstd
 attributes:
   action:
     support: full

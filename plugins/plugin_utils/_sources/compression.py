@@ -10,6 +10,7 @@ import bz2
 import gzip
 import io
 import lzma
+import sys
 import zlib
 from collections.abc import Callable
 from typing import Any
@@ -19,50 +20,20 @@ from ...module_utils._errors import FleetError
 from .model import damaged
 
 try:
-    import zstandard
+    if sys.version_info >= (3, 14):
+        from compression import zstd
+    else:
+        from backports import zstd
 except ImportError:
-    HAS_ZSTANDARD = False
+    HAS_ZSTD = False
 else:
-    HAS_ZSTANDARD = True
+    HAS_ZSTD = True
 
 _CHUNK = 1 << 20
-_ZSTD_INPUT = 1 << 10  # expands to at most 32 MiB
 _TAIL = 1024
-
-
-class _ZstdReader(io.RawIOBase):
-    """Reads zstd frames. Unlike zstandard's stream_reader, it detects a truncated frame."""
-
-    def __init__(self, source: Any) -> None:
-        super().__init__()
-        self._source = source
-        self._frame = zstandard.ZstdDecompressor().decompressobj()
-        self._output = io.BytesIO()
-
-    def readable(self) -> bool:
-        return True
-
-    def readinto(self, buffer: Any) -> int:
-        count = self._output.readinto(buffer)
-        while count == 0 and self._refill():
-            count = self._output.readinto(buffer)
-        return count
-
-    def _refill(self) -> bool:
-        """Decompress the next piece of input, which may give no output. Return False after the last frame."""
-        # What follows the end of a frame is the start of the next.
-        data = self._frame.unused_data or self._source.read(_ZSTD_INPUT)
-        if not data:
-            if self._frame.eof:
-                return False
-            raise EOFError("the zstd frame is incomplete")
-        if self._frame.eof:
-            self._frame = zstandard.ZstdDecompressor().decompressobj()
-        try:
-            self._output = io.BytesIO(self._frame.decompress(data))
-        except zstandard.ZstdError as error:
-            raise OSError(str(error)) from error
-        return True
+_DAMAGED: tuple[type[Exception], ...] = (OSError, EOFError, lzma.LZMAError, zlib.error)
+if HAS_ZSTD:
+    _DAMAGED += (zstd.ZstdError,)
 
 
 def _open_plain(source: Any) -> Any:
@@ -73,8 +44,8 @@ def _open_gzip(source: Any) -> gzip.GzipFile:
     return gzip.GzipFile(fileobj=source)
 
 
-def _open_zstd(source: Any) -> io.BufferedIOBase:
-    return io.BufferedReader(_ZstdReader(source))
+def _open_zstd(source: Any) -> Any:
+    return zstd.ZstdFile(source)
 
 
 _METHODS: dict[str, Callable[[Any], Any]] = {
@@ -100,10 +71,11 @@ class Payload(io.BufferedIOBase):
             raise FleetError(
                 f"{path} uses the unsupported compression {method}", ", ".join(_METHODS), "Use another build"
             )
-        if method == "zstd" and not HAS_ZSTANDARD:
+        if method == "zstd" and not HAS_ZSTD:
             raise FleetError(
-                f"{path} is compressed with zstd, and the Python library zstandard is missing on the controller",
-                remedy="Install the collection's requirements.txt into the environment that runs Ansible",
+                f"{path} is compressed with zstd, which the controller's Python cannot read",
+                remedy="Install the collection's requirements.txt into the environment that runs Ansible. "
+                "From Python 3.14 on, use a build of Python that has the module compression.zstd",
             )
         self._path = path
         self._stream = _METHODS[method](source)
@@ -129,7 +101,7 @@ class Payload(io.BufferedIOBase):
         """Return up to size bytes."""
         try:
             data: bytes = self._stream.read(size)
-        except (OSError, EOFError, lzma.LZMAError, zlib.error) as error:
+        except _DAMAGED as error:
             raise damaged(self._path, f"decompression failed ({error})") from error
         self._position += len(data)
         self._tail = (self._tail + data[-_TAIL:])[-_TAIL:]

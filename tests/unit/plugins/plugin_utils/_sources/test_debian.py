@@ -16,10 +16,10 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-import zstandard
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._sources import compression
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._sources.reading import digest_of, read_package
 
 REAL = Path(__file__).parents[4] / "fixtures" / "packages" / "influxdb_1.4.3_amd64.deb"
@@ -49,7 +49,7 @@ def ar(members: dict[str, bytes]) -> bytes:
 
 
 def zstd(raw):
-    return zstandard.ZstdCompressor(write_checksum=True).compress(raw)
+    return compression.zstd.compress(raw, options={compression.zstd.CompressionParameter.checksum_flag: True})
 
 
 def deb(control: str = CONTROL, suffix: str = ".gz", data: bytes | None = None) -> bytes:

@@ -20,8 +20,6 @@ REAL = PACKAGES / "influxdb-1.4.3-gzip.rpm"
 
 @pytest.mark.parametrize("how", ["gzip", "xz", "zstd"])
 def test_a_package_of_rpmbuild(how: str) -> None:
-    if how == "zstd":
-        pytest.importorskip("zstandard")
     package = read_package(str(PACKAGES / f"influxdb-1.4.3-{how}.rpm"))
     assert (package.manager, package.name, package.version, package.arch) == ("rpm", "influxdb", "1.4.3", "x86_64")
     assert package.package_version == ("1:1.4.3-1" if how == "zstd" else "0:1.4.3-1")
@@ -31,8 +29,8 @@ def test_a_package_of_rpmbuild(how: str) -> None:
 
 
 def test_a_controller_that_cannot_unpack_it_says_what_it_lacks(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(compression, "HAS_ZSTANDARD", False)
-    with pytest.raises(FleetError, match="zstandard is missing"):
+    monkeypatch.setattr(compression, "HAS_ZSTD", False)
+    with pytest.raises(FleetError, match=r"zstd, which the controller's Python cannot read.*requirements.txt"):
         read_package(str(PACKAGES / "influxdb-1.4.3-zstd.rpm"))
 
 
