@@ -9,11 +9,11 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
-from multiprocessing.pool import ThreadPool
 
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
+from ..._host.threads import thread_pool
 from ..._text import plural
 from .client import ARGUMENTS
 
@@ -114,7 +114,7 @@ def for_each(params, process, report=silent):
 def _run_parallel(names, parallel, work, report):
     # type: (List[str], int, Callable[[str], None], Callable[[], Any]) -> None
     """Run work for each name in threads, and call report until all have finished. An exception from report aborts."""
-    pool = ThreadPool(max(1, min(parallel, len(names))))
+    pool = thread_pool(max(1, min(parallel, len(names))))
     try:
         working = pool.map_async(work, names, chunksize=1)
         while not working.ready():

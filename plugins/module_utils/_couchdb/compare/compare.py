@@ -22,11 +22,11 @@ import contextlib
 import os
 import shutil
 import tempfile
-from multiprocessing.pool import ThreadPool
 
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
+from ..._host.threads import thread_pool
 from ..api import pair
 from ..api.names import BUILT_IN
 from .compare_content import different_content
@@ -139,7 +139,7 @@ class Comparison(object):
         begun = self._clock()
         for side in self._sides:
             side.parts = 1 + max(document_counts) // PART
-        pool = ThreadPool(len(self._sides))
+        pool = thread_pool(len(self._sides))
         try:
             running = [pool.apply_async(side.read) for side in self._sides]
             while running:

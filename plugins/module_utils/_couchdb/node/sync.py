@@ -23,11 +23,11 @@ __metaclass__ = type
 
 import collections
 import itertools
-from multiprocessing.pool import ThreadPool
 
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
+from ..._host.threads import thread_pool
 from ..._http import connection
 from ..api.client import CLUSTER_ARGUMENTS, NODE_LOCAL_ARGUMENTS
 from .cluster import member_problems
@@ -452,7 +452,7 @@ def compare(params, connect, check_mode, clock, sleep):
         raise FleetError("No nodes are given", "the address of every member", "set nodes", reason="members")
     nodes = [_node(params, address, connect, clock, sleep) for address in params["nodes"]]
     begun_round = params.get("round") or {}
-    pool = ThreadPool(min(len(nodes), MAX_THREADS))
+    pool = thread_pool(min(len(nodes), MAX_THREADS))
     try:
         observer = Observer(
             nodes, pool.map, params["node"], params["all_pairs"], params["databases"], begun_round.get("goals")

@@ -10,9 +10,9 @@ __metaclass__ = type
 
 import collections
 import socket
-from multiprocessing.pool import ThreadPool
 
 from ..._errors import FleetError
+from ..._host.threads import thread_pool
 from ..._http import connection
 
 try:
@@ -36,7 +36,7 @@ def read_writers(params, connect):
     seconds = params["seconds"]
     # The server responds only after the sampling period.
     targets = [dict(target, timeout=target["timeout"] + seconds) for target in connection.targets(params, "data_nodes")]
-    pool = ThreadPool(len(targets))
+    pool = thread_pool(len(targets))
     try:
         samples = pool.map(lambda target: _sample(connect(target), seconds), targets)
     finally:

@@ -21,10 +21,10 @@ __metaclass__ = type
 import threading
 import time
 from collections import Counter
-from multiprocessing.pool import ThreadPool
 
 from ..._errors import FleetError, name_list
 from ..._host.progress import speed
+from ..._host.threads import thread_pool
 from ..api.metadata import INTERNAL
 from .cluster import read_cluster
 from .damage import damaged_replicas
@@ -371,7 +371,7 @@ class Rebalance(object):
                 if self._free_space:
                     self._free_space[step.destination] -= size
 
-        pool = ThreadPool(self._params["copies"])
+        pool = thread_pool(self._params["copies"])
         try:
             copying = pool.map_async(copy, steps, chunksize=1)
             is_done = False

@@ -11,10 +11,10 @@ __metaclass__ = type
 import resource
 import time
 import traceback
-from multiprocessing.pool import ThreadPool
 
 from ..._errors import FleetError
 from ..._host.paths import path_text
+from ..._host.threads import thread_pool
 from ..._host.workers import Throttle
 from ..._http import connection
 from ..api.query import retried
@@ -174,7 +174,7 @@ class Job(object):
         """Process the spans that are due, in order."""
         _soft_limit, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (hard_limit, hard_limit))
-        self._pool = ThreadPool(len(self.readers))
+        self._pool = thread_pool(len(self.readers))
         try:
             for span in self.due:
                 self._stop_if_cancelled()
