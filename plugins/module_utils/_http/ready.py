@@ -29,6 +29,7 @@ except ImportError:  # Python 2.7
 from ansible.module_utils.common.text.converters import to_native
 
 from .._errors import FleetError
+from .._host import procfs
 from .._release import number
 from .._runtime.current import runtime
 from . import routing
@@ -221,8 +222,7 @@ class Probe(object):
 def own_certificate(path):
     # type: (str) -> bytes
     """Return the first certificate of a PEM file, which may also contain the key and intermediates."""
-    with open(path) as source:
-        match = PEM.search(source.read())
+    match = PEM.search(procfs.read(path))
     if not match:
         raise IOError("there is no certificate in {0}".format(path))
     return ssl.PEM_cert_to_DER_cert(match.group(0))

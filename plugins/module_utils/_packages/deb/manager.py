@@ -15,7 +15,7 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
 from ..._host.command import run_command
-from ..._host.procfs import read_text
+from ..._host.procfs import read, read_text
 from ..layout import ASIDE, DIRECTORY, FILE, LINK, Change, kind_of
 from ..package_manager import DISPENSABLE, Fields, Installed, PackageManager
 from .conffiles import DebConffiles, listed_files
@@ -113,8 +113,7 @@ class Dpkg(PackageManager):
         """Return the digests in a package's md5sums."""
         for path in self._info_files(name, ".md5sums"):
             try:
-                with open(path) as md5sums:
-                    return {line.split()[0] for line in md5sums if line.strip()}
+                return {line.split()[0] for line in read(path).splitlines() if line.strip()}
             except (IOError, OSError):
                 continue
         return set()

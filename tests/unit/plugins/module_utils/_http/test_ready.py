@@ -185,6 +185,13 @@ def test_tls_with_the_own_certificate(serve, certificate):
     assert probe_of(serve(READY, tls=True), "https", certificate=certificate).request() == ProbeResult(204, "1.4.3", "")
 
 
+def test_a_certificate_with_a_comment_that_is_not_utf8(serve, tmpdir):
+    commented = tmpdir.join("server.pem")
+    with open(OWN, "rb") as plain:
+        commented.write_binary(b"subject=O = M\xfcller\n" + plain.read())
+    assert probe_of(serve(READY, tls=True), "https", certificate=str(commented)).request().status == 204
+
+
 def test_tls_with_another_certificate(serve):
     found = probe_of(serve(READY, tls=True), "https", certificate=ANOTHER).request()
     assert found.status == 0 and found.error == "the server's certificate is not the one in " + ANOTHER

@@ -347,7 +347,9 @@ def test_a_tainting_package_is_rebuilt_once_unless_a_swap_depends_on_it(host):
 class TestDpkg(object):
     def test_md5sums_identifies_the_edited_files(self, host):
         lines = ["{0}  {1}\n".format(one.digest, one.path[1:]) for one in host.records.listed("db")]
-        write(host.root + "/var/lib/dpkg/info/db.md5sums", "".join(lines))
+        with open(host.root + "/var/lib/dpkg/info/db.md5sums", "wb") as md5sums:
+            md5sums.write("".join(lines).encode("utf-8"))
+            md5sums.write(b"0" * 32 + b"  usr/share/db/not-utf8-\xfc\n")
         host.taint()
         assert host.unprotected() == ["edited", "plain", "with space"]
 
