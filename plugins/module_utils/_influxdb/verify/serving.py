@@ -20,7 +20,6 @@ import collections
 import hashlib
 import itertools
 import operator
-import os
 import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
@@ -389,6 +388,14 @@ def _values_by_tag(tag_keys, probes):
     return values_by_tag
 
 
+def _common_prefix(first, second):
+    # type: (str, str) -> str
+    for position, (one, other) in enumerate(zip(first, second)):
+        if one != other:
+            return first[:position]
+    return min(first, second)
+
+
 def _any_of(tag, values):
     # type: (str, List[str]) -> str
     """Return a condition that sorted values meet, and few others."""
@@ -396,7 +403,7 @@ def _any_of(tag, values):
         comparisons = [u"{0}={1}".format(tag, literal(value)) for value in values]
         return u"({0})".format(u" OR ".join(comparisons))
 
-    common = os.path.commonprefix([values[0], values[-1]])  # noqa: RUF071 (not paths)
+    common = _common_prefix(values[0], values[-1])
     rests = [value[len(common) :] for value in values]
     length = _prefix_length(rests)
     prefixes = {rest[:length] for rest in rests if len(rest) > length}
