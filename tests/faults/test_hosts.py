@@ -8,9 +8,12 @@ import hashlib
 import json
 from collections.abc import Callable
 
+import defaults
 import pytest
 from conftest import Fleet, lab, packages, refused
 from runs import Run
+
+from dbfleet_lab.containers.images import NEWEST_PYTHON
 
 
 def upgraded(one: Fleet, run: Run) -> None:
@@ -27,6 +30,19 @@ def test_authentication_and_https_with_a_private_ca(fleet: Callable[..., Fleet])
     run = one.run()
     upgraded(one, run)
     assert not run.exposed("lab-admin-pw")
+
+
+@pytest.mark.sample
+@pytest.mark.smoke
+def test_a_host_with_the_newest_python(fleet):
+    one = fleet("--nodes", "1", "--image", "newhost")
+    one.sh("influx1", "rm /usr/bin/python3*")
+    assert one.sh("influx1", f"{NEWEST_PYTHON} --version").startswith(f"Python {defaults.PYTHON}.")
+    with one.writer("influx1") as writer:
+        upgraded(one, one.run())
+        rollback = one.run(playbook="rollback", fleet_hosts="influxdb")
+        assert (rollback.code, one.version("influx1")) == (0, "1.3.9"), rollback.text
+    assert writer.lost() == []
 
 
 def test_an_inventory_that_lists_localhost_without_an_interpreter(fleet: Callable[..., Fleet]) -> None:
@@ -93,8 +109,8 @@ def test_a_package_from_a_repository_without_a_rollback_or_backup(fleet: Callabl
 
 
 def test_a_newer_core(fleet: Callable[..., Fleet]) -> None:
-    """2.22 masks secrets itself. A password that is also a database's name must not change any result."""
-    one = fleet("--nodes", "1", "--auth", core="2.22", influxdb_admin_password="metrics")
+    """From 2.22, ansible-core masks secrets itself. A password that is also a database's name must not change any result."""
+    one = fleet("--nodes", "1", "--auth", influxdb_admin_password="metrics")
     one.sh(
         "influx1", """influx -username admin -password lab-admin-pw -execute "SET PASSWORD FOR admin = 'metrics'" """
     )

@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from shlex import quote
 
+from dbfleet_lab import conda
 from dbfleet_lab.cache import LAB_DIR, Cache, digest, staged
 from dbfleet_lab.containers.host import debian_mirror
 from dbfleet_lab.containers.podman import LABEL, Podman
@@ -18,6 +19,8 @@ from dbfleet_lab.shell import as_root, run
 RECIPES = LAB_DIR / "images"
 # mmdebstrap's helpers are Python programs that need the system's Python, not that of a virtual environment.
 SYSTEM_PATH = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin"}
+NEWEST_PYTHON_PREFIX = "/opt/python"
+NEWEST_PYTHON = f"{NEWEST_PYTHON_PREFIX}/bin/python3"
 EQUIP = """\
 export DEBIAN_FRONTEND=noninteractive
 apt-get update && apt-get satisfy --yes --no-install-recommends "$@" && rm -rf /var/lib/apt/lists/* && apt-get clean"""
@@ -93,6 +96,14 @@ class Image:
         python = "python3.13" if self.suite == "trixie" else "python3.11"
         return [f"{cache.part('bytecode')}:/var/cache/dbfleet-lab", f"{custom}:/etc/{python}/{custom.name}:ro"]
 
+    def interpreter(self) -> list[str]:
+        """Return the volume that supplies the image's Python, if Debian has no package of it."""
+        if self.python != NEWEST_PYTHON:
+            return []
+        version = (LAB_DIR.parents[1] / ".python-version").read_text(encoding="ascii").strip()
+        prefix = conda.program("python", version).parents[1]
+        return [f"{prefix}:{NEWEST_PYTHON_PREFIX}:ro"]
+
     def tree(self, cache: Cache) -> Path:
         """The root file system as a tar file, kept so that an image lost by a prune is back in seconds."""
         final = cache.part("images") / f"{self.name}-{self.digest}"
@@ -135,4 +146,6 @@ IMAGES = {
         replace(DEBIAN12, name="engines", suite="trixie", privileged=True, on_request=True),
     )
 }
+# It keeps the name, and so the tag, of the image that it runs.
+IMAGES["newhost"] = replace(DEBIAN12, python=NEWEST_PYTHON, on_request=True)
 PREBUILT = tuple(name for name, image in IMAGES.items() if not image.on_request)

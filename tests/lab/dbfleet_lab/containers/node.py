@@ -113,7 +113,7 @@ class Node:
             *([] if restartable else ["--rm"]),
             *["--label", f"{LABEL}=1", *(f"--label={LABEL}.{key}={value}" for key, value in labels.items())],
             *(f"--cap-add={capability}" for capability in self.capabilities),
-            *(f"--volume={volume}" for volume in shared + libraries),
+            *(f"--volume={volume}" for volume in shared + libraries + self.kind.interpreter()),
             *start,
         )
         if shared:
