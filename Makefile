@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 # Tool environments are created on demand in CACHE, outside the checkout.
-PYTHON ?= python3
+PYTHON := tests/tools/python
 CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/dbfleet-tools
 LAB := tests/lab/lab
 export PYTHONDONTWRITEBYTECODE := 1
@@ -60,21 +60,21 @@ docs: ## generate docs/reference, the roles' task lists and CHANGELOG.md
 	@"$$($(PYTHON) tests/tools/venvs.py lint)/python" tests/tools/docs.py
 
 record-release: ## add a release to the changelog and the compatibility tests, and raise the version (COMMIT=TAG)
-	@"$$($(PYTHON) tests/tools/venvs.py units 3.11)/python" tests/tools/release.py $(COMMIT)
+	@"$$($(PYTHON) tests/tools/venvs.py units)/python" tests/tools/release.py $(COMMIT)
 
 docs-lint: ## plugin documentation, changelog fragments, generated files, links and names in the docs
 	@$(PYTHON) tests/tools/docs_lint.py
 
-units: ## unit tests on the newest Python (PYTHONS="3.11", TESTS="tests/unit/...")
+units: ## unit tests on the default Python (PYTHONS="2.7 3.10", TESTS="tests/unit/...")
 	@$(PYTHON) tests/tools/units.py
 
-units-oldest: ## unit tests of node code on Python 2.7
+units-oldest: ## unit tests of node code on Python 2.7, and of controller code on 3.10
 	@$(PYTHON) tests/tools/units.py --oldest
 
 units-fast: ## unit tests without the slow ones and tests/unit/lab (TESTS="tests/unit/...")
 	@$(PYTHON) tests/tools/dev.py --units
 
-units-extra: ## unit tests on the Pythons in between, and those of the lab
+units-extra: ## unit tests of node code on Python 3.6, the exhaustive ones on 2.7, and those of the lab
 	@$(PYTHON) tests/tools/units.py --extra
 
 integration: lab-setup ## tests against real InfluxDB and CouchDB on loopback (TESTS="tests/integration/...", DBFLEET_INFLUXD=BINARY)

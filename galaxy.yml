@@ -29,6 +29,7 @@ build_ignore:
   - .gitignore
   - .hypothesis
   - .pytest_cache
+  - .python-version
   - .venv
   - .yamllint
   - Makefile

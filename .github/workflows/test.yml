@@ -16,7 +16,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: sudo make test
@@ -30,7 +30,7 @@ jobs:
       matrix:
         core: ["2.16", "2.17", "2.18", "2.19", "2.20", "2.21", "2.22"]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: sudo make sanity package CORES=${{ matrix.core }}

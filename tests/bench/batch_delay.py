@@ -15,6 +15,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+import defaults
 import simulated
 from fleet_cost import NODE, SETTINGS
 
@@ -62,7 +63,7 @@ def main():
     parser.add_argument("cases", nargs="*", default=list(cases(1)))
     parser.add_argument("--nodes", type=int, default=5)
     parser.add_argument("--forks", type=int, default=10)
-    parser.add_argument("--core", default="2.19", help="the version of ansible-core")
+    parser.add_argument("--core", default=defaults.CORE, help="the version of ansible-core")
     options = parser.parse_args()
     installation = simulated.install(options.core, "batch-delay")
     for name in options.cases:

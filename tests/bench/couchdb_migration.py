@@ -4,7 +4,7 @@
 
 """Measure how the collection's CPU time and memory grow with the size of a CouchDB migration, on loopback and tmpfs.
 
-python3 tests/bench/couchdb_migration.py [databases|documents] [--preload]
+tests/tools/python tests/bench/couchdb_migration.py [databases|documents] [--preload]
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ def measure(collections, preload, databases, documents):
         with ThreadPoolExecutor() as pool:
             list(pool.map(lambda server: fill(server, databases, documents), [old, new] if preload else [old]))
         output = subprocess.check_output(
-            [venvs.environment("units", "3.11") / "bin" / "python", "-B", "-c", WORKER],
+            [venvs.environment("units") / "bin" / "python", "-B", "-c", WORKER],
             input=json.dumps([{"port": one.port, "user": one.user, "password": one.password} for one in (old, new)]),
             env={"PYTHONPATH": os.pathsep.join(map(str, [collections, TESTS / "integration"])), "LC_ALL": "C.UTF-8"},
             text=True,

@@ -14,6 +14,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+import defaults
 import simulated
 
 SETTINGS = {"fleet_target_version": "1.4.3", "fleet_package": {"repository": "influxdb"}}
@@ -46,7 +47,7 @@ def measure(installation, count, directory):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("hosts", type=int, nargs="*", default=[50, 500])
-    parser.add_argument("--core", default="2.19", help="the version of ansible-core")
+    parser.add_argument("--core", default=defaults.CORE, help="the version of ansible-core")
     options = parser.parse_args()
     installation = simulated.install(options.core, "fleet-cost")
     costs = []

@@ -4,7 +4,7 @@
 
 """Measure the transfer and the comparison by value on loopback against influx_inspect export and influx -import.
 
-python3 tests/bench/migration_cost.py OSS_BINARIES CLUSTER_BINARIES
+tests/tools/python tests/bench/migration_cost.py OSS_BINARIES CLUSTER_BINARIES
 """
 
 from __future__ import annotations
@@ -61,7 +61,7 @@ class Bench:
         for node in self.nodes:
             del node.config["data"]  # the default compaction settings
             node.restart()
-        self.python = venvs.environment("units", "3.11") / "bin" / "python"
+        self.python = venvs.environment("units") / "bin" / "python"
         self.environment = {"PYTHONPATH": str(common.collections_path(common.copy_tree("migration")))}
 
     def measure(self, database, shape):

@@ -21,7 +21,7 @@ def bench() -> bool:
     collection = common.copy_tree("bench-verification")
     roots = [common.collections_path(collection), collection / "tests" / "lab", collection / "tests" / "bench"]
     roots.append(common.REPOSITORY / "tests" / "tools")  # they build the collection from the checkout
-    python = venvs.environment("units", "3.11") / "bin" / "python"
+    python = venvs.environment("units") / "bin" / "python"
     arguments = ["--directory", str(common.CACHE / "verification-data"), *sys.argv[2:]]
     environment = {"PYTHONPATH": os.pathsep.join(map(str, roots))}
     common.run(python, "-m", f"dbfleet_bench.{sys.argv[1]}", *arguments, cwd=Path.cwd(), env=environment)

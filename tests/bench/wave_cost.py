@@ -7,6 +7,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+import defaults
 import simulated
 
 SETTINGS = {"fleet_target_version": "1.4.3", "fleet_package": {"repository": "influxdb"}, "fleet_wave_limit": 1}
@@ -23,7 +24,7 @@ def cpu_per_wave(installation, waves, directory):
 
 
 if __name__ == "__main__":
-    collection, costs = simulated.install("2.19", "waves"), []
+    collection, costs = simulated.install(defaults.CORE, "waves"), []
     for count in (3, 30):
         with tempfile.TemporaryDirectory() as scratch:
             costs.append(cpu_per_wave(collection, count, Path(scratch)))

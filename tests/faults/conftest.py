@@ -23,6 +23,7 @@ TESTS = Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS / "tools"), str(TESTS / "lab")]
 
 import common  # noqa: E402  (the path above is needed first)
+import defaults  # noqa: E402
 import user  # noqa: E402  (the path above is needed first)
 from runs import Run, launch  # noqa: E402
 
@@ -35,8 +36,8 @@ from dbfleet_lab.shell import PATIENCE, wait_until  # noqa: E402
 
 LAB = TESTS / "lab" / "lab"
 PODMAN = Podman(Cache.of_user())
-CORE = os.environ.get("CORE", "2.16")
-"""The controller's ansible-core. Defaults to the oldest, because Molecule uses a later one."""
+CORE = os.environ.get("CORE", defaults.CORE)
+"""The controller's ansible-core."""
 WORKER = os.environ.get("PYTEST_XDIST_WORKER", "alone")
 """The xdist worker's id, which keeps fleet and directory names unique."""
 ON_ALL_HOSTS = ("rollback", "recover", "status", "backup", "cleanup", "fleet")
@@ -232,7 +233,7 @@ def fleets(folder: Path, prefix: str) -> Iterator[Callable[..., Fleet]]:
         name = f"{prefix}{len(names)}-{common.WORK.name[:4]}"
         names.append(name)
         if re.search("oldhost|centos6", " ".join(options)):
-            core = "2.16"  # the last that manages Python 2.7
+            core = defaults.OLDEST_CORE
         inventory = folder / f"{name}.yml"
         lab("up", name, "--quick", "--inventory", str(inventory), *options)
         return kind(name, inventory, folder, core, variables=variables)

@@ -7,7 +7,8 @@ from __future__ import annotations
 from collections.abc import Callable
 
 import pytest
-from conftest import Fleet, lab, packages
+from conftest import CORE, Fleet, lab, packages
+from defaults import OLDEST_CORE
 
 CONFIG = "/etc/influxdb/influxdb.conf"
 BAD = {
@@ -32,7 +33,7 @@ def update(pair: Fleet) -> None:
 
 
 @pytest.mark.parametrize(
-    ("mode", "images", "core"), [("auto", "oldhost=1,centos6=1", "2.16"), ("manual", "debian12=1,rhel8=1", "2.19")]
+    ("mode", "images", "core"), [("auto", "oldhost=1,centos6=1", OLDEST_CORE), ("manual", "debian12=1,rhel8=1", CORE)]
 )
 def test_writes_and_edits_survive_a_version_that_cannot_start(
     fleet: Callable[..., Fleet], mode: str, images: str, core: str

@@ -13,6 +13,7 @@ import json
 import os
 from pathlib import Path
 
+import defaults
 import influxdb2_fleet
 import pytest
 import test_cloudant_db as couchdb
@@ -23,7 +24,7 @@ from conftest import CORE, installation
 from test_cloudant_local import local  # noqa: F401  # pylint: disable=unused-import
 
 pytestmark = [
-    pytest.mark.skipif(CORE != "2.16", reason="each payload has Ansible's own code, whose size differs"),
+    pytest.mark.skipif(CORE != defaults.CORE, reason="each payload has Ansible's own code, whose size differs"),
     pytest.mark.skipif("DBFLEET_LAB_PACKAGES" in os.environ, reason="recorded with the lab's own packages"),
 ]
 

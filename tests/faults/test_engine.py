@@ -6,6 +6,7 @@ import json
 import re
 from functools import cache
 
+import defaults
 import pytest
 import simulated
 from conftest import CORE, TESTS, WORKER
@@ -270,7 +271,7 @@ STEP_PLAY = """
 
 @pytest.mark.sample
 @pytest.mark.smoke
-@pytest.mark.parametrize("core", ["2.16", "2.19", "2.22"])
+@pytest.mark.parametrize("core", [defaults.OLDEST_CORE, "2.19", defaults.CORE])
 def test_a_step_sets_facts_as_set_fact_does_and_a_rescue_gets_those_of_a_failed_one(tmp_path, core):
     """How it does so differs between these versions.
 

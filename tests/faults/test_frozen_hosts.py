@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
+import defaults
 import pytest
 from conftest import PODMAN, Fleet, succeed
 from swaps import swap
@@ -78,7 +79,7 @@ def test_status_with_sudo_outlasts_a_stall_and_reports_a_freeze(fleet: Callable[
     assert [node["health"] for node in run.status_nodes] == ["unreachable"], run.text
 
 
-@pytest.mark.parametrize("core", ["2.16", "2.19"])
+@pytest.mark.parametrize("core", [defaults.OLDEST_CORE, defaults.CORE])
 def test_a_hook_gets_a_new_login_by_resetting_the_connection(fleet: Callable[..., Fleet], core: str) -> None:
     one = fleet("--nodes", "1", core=core)
     note_login = {"ansible.builtin.raw": "echo $SSH_CONNECTION >> /run/logins", "become": False}

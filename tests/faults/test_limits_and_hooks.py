@@ -6,6 +6,7 @@ import json
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from threading import Thread
 
+import defaults
 import pytest
 from conftest import TESTS, wait_for_workers
 from test_cloudant_db import Cluster
@@ -36,7 +37,7 @@ def webhook():
         server.shutdown()
 
 
-@pytest.mark.parametrize(("product", "core"), [("influxdb", "2.16"), ("couchdb", "2.22")])
+@pytest.mark.parametrize(("product", "core"), [("influxdb", defaults.OLDEST_CORE), ("couchdb", defaults.CORE)])
 def test_a_limited_run_with_hooks_is_killed_and_resumed(fleet, product, core):
     if product == "influxdb":
         nodes = fleet(

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A node like an LXC container on Proxmox, with a home-made CA, managed from Python 3.14."""
+"""A node like an LXC container on Proxmox, with a home-made CA."""
 
 import subprocess
 
@@ -48,7 +48,7 @@ def serve_with_a_plain_ca(one):
 
 
 def test_an_upgrade_and_a_rollback_with_a_plain_ca_and_the_uptime_of_a_container(fleet):
-    one = fleet("--nodes", "1", "--version", V1, "--auth", "--https", core="2.22-py3.14", kind=Fleet2)
+    one = fleet("--nodes", "1", "--version", V1, "--auth", "--https", kind=Fleet2)
     PODMAN.run("exec", "--privileged", container_name(one.name, NODE), "sh", "-c", LXC_UPTIME)
     ca = serve_with_a_plain_ca(one)
 

@@ -8,6 +8,7 @@ import json
 import socket
 from contextlib import contextmanager
 
+import defaults
 import pytest
 import test_cloudant_db as couchdb
 import test_cloudant_lb as haproxy
@@ -91,7 +92,7 @@ def test_influxdb_on_loopback_behind_a_bastion(fleet):
         assert "1.4.3" in one.sh(node, "curl -skI https://127.0.0.1:8086/ping")
 
 
-@pytest.mark.parametrize("core", ["2.16", "2.19", "2.22"])
+@pytest.mark.parametrize("core", [defaults.OLDEST_CORE, "2.19", defaults.CORE])
 def test_routes(fleet, tmp_path, core):
     """Each query returns the databases of the right node, or is refused."""
     one = fleet("--nodes", "2", "--auth", "--https")

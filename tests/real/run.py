@@ -12,12 +12,13 @@ TESTS = Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS / "tools"), str(TESTS / "lab")]
 
 import common  # noqa: E402  (the path above is needed first)
+import defaults  # noqa: E402
 import user  # noqa: E402
 
 
 def real() -> bool:
     """Install the collection and run the upgrades that its path table allows."""
-    there = user.install(os.environ.get("CORE", "2.19"), "real")
+    there = user.install(os.environ.get("CORE", defaults.CORE), "real")
     sys.path.insert(0, str(there.folder))
     from dbfleet_real.cli import rehearse_all
 

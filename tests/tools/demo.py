@@ -2,8 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Upgrade three nodes with data from InfluxDB 1.3.9 to 1.4.3, and leave them running for inspection."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import subprocess
@@ -12,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import common
+import defaults
 import user
 from common import ToolError
 
@@ -87,8 +86,8 @@ def demo() -> bool:
     common.run(LAB, "setup")
     say(f"Start {NODES} nodes with Debian's InfluxDB 1.6.7 stamped as {OLD} (the first build takes a few minutes)")
     common.run(LAB, "up", FLEET, "--tidy", "--nodes", str(NODES), "--version", OLD, "--inventory", inventory)
-    say("Build and install the collection")
-    installation = user.install("2.19", FLEET)
+    say(f"Build and install the collection, for ansible-core {defaults.CORE} on Python {defaults.PYTHON}")
+    installation = user.install(defaults.CORE, FLEET)
     say(f"Upgrade to {NEW}")
     upgrade(installation, inventory, reports)
     say("Done")

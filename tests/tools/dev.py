@@ -4,8 +4,6 @@
 
 """Creates .venv, an environment in which this checkout imports as the collection: make dev."""
 
-from __future__ import annotations
-
 import sys
 
 import common

@@ -4,8 +4,6 @@
 
 """Generates docs/reference, the roles' task lists and CHANGELOG.md from the source: make docs."""
 
-from __future__ import annotations
-
 import json
 import re
 

@@ -4,8 +4,6 @@
 
 """Checks the Markdown against the source. Each check yields one line per problem."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from urllib.parse import unquote

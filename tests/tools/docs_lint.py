@@ -2,8 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Check the documentation of plugins and roles, the links between them, and the changelog's fragments."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 

@@ -9,8 +9,6 @@ tests/faults/transcripts/NAME.txt, except where "..." leaves some out. Durations
 as they do between two recordings.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

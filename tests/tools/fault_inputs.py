@@ -9,8 +9,6 @@ and pages of the manual that it or conftest.py names, directly or through anothe
 A name that is computed at run time is not seen.
 """
 
-from __future__ import annotations
-
 import ast
 import hashlib
 import os
@@ -19,6 +17,7 @@ from functools import cache
 from pathlib import Path, PurePosixPath
 
 SHARED = (
+    ".python-version",
     "docs/examples/",
     "galaxy.yml",
     "meta/",

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Replaces get-pip for ansible-test with Python's bundled pip. Runs on Python 2.7 to 3.14."""
+"""Replaces get-pip for ansible-test with Python's bundled pip. Runs on Python 2.7 and later."""
 
 from __future__ import absolute_import, division, print_function
 

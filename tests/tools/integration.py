@@ -7,8 +7,6 @@ An argument selects the tests by their marks, as "pytest -m" does.
 TESTS="tests/integration/test_x.py -k name" narrows the tests; DBFLEET_INFLUXD=/path/to/influxd replaces the lab's build.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 
@@ -21,7 +19,7 @@ def integration() -> bool:
     """Run pytest in a copy of the tree, with the collection and the lab importable."""
     collection = common.copy_tree("integration")
     roots = [common.collections_path(collection), collection / "tests" / "lab", common.PYTEST_PLUGINS]
-    tools = venvs.environment("units", "3.11") / "bin"
+    tools = venvs.environment("units") / "bin"
     environment = {
         **common.ansible_settings(tools, roots[0]),
         **units.scratch(),

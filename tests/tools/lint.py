@@ -6,8 +6,6 @@
 --format formats the Python code of the checkout instead: node code with Black, and the rest with ruff.
 """
 
-from __future__ import annotations
-
 import sys
 from functools import partial
 from pathlib import Path

@@ -6,8 +6,6 @@ Each scenario gets DBFLEET_LAB (the lab command), ANSIBLE_COLLECTIONS_PATH (the 
 MOLECULE_EPHEMERAL_DIRECTORY.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from concurrent.futures import ThreadPoolExecutor

@@ -4,8 +4,6 @@
 
 """A mypy plugin that reports record.get("misspelled") on a TypedDict. mypy itself only checks record["key"]."""
 
-from __future__ import annotations
-
 from mypy.nodes import StrExpr
 from mypy.plugin import Plugin
 from mypy.plugins.default import typed_dict_get_callback

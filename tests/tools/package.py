@@ -2,8 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Build the collection, import it as Galaxy does, install it, and check it with each ansible-core."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -9,8 +9,6 @@ a phase is NAME or NAME:PREREQUISITE. A failure skips only the phases that depen
 skipped tests and the errors are repeated below the table, because CI may show only the end of the log.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 import time

@@ -1,6 +1,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Find a Python by version."""
+"""Find a Python by version. As a program, print the path of the default Python.
+
+The system's python3 runs this file, so it and what it imports must work on Python 3.10.
+"""
 
 from __future__ import annotations
 
@@ -10,6 +13,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import common
+import defaults
 
 
 def candidates(version: str) -> Iterator[Path]:
@@ -36,14 +40,18 @@ def real_interpreter(program: Path, version: str) -> Path | None:
     return Path(path) if result.returncode == 0 and found == version else None
 
 
-def find_first(versions: list[str]) -> tuple[str, Path]:
-    """Return the first of several acceptable versions that is installed, or else install the first."""
-    for version in versions:
-        for candidate in candidates(version):
-            if program := real_interpreter(candidate, version):
-                return version, program
-    return versions[0], common.conda_program("python", versions[0])
-
-
 def find_python(version: str) -> Path:
-    return find_first([version])[1]
+    """Return this Python, from conda-forge if the machine lacks it."""
+    for candidate in candidates(version):
+        if program := real_interpreter(candidate, version):
+            return program
+    return common.conda_program("python", version)
+
+
+def show_default() -> bool:
+    print(find_python(defaults.PYTHON))
+    return True
+
+
+if __name__ == "__main__":
+    common.main(show_default)

@@ -8,8 +8,6 @@ interface.txt lists the public names that no other recorded release has. release
 A new release also gets its entry in changelogs/changelog.yaml, and galaxy.yml moves on to the next version.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import sys

@@ -7,8 +7,6 @@
 release.py starts this with the release importable as the collection. The inputs are in tests/fixtures/released.
 """
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

@@ -7,8 +7,6 @@
 A step links to its function's file, without a line number. So only a change of the tasks, or a function's move, outdates a list.
 """
 
-from __future__ import annotations
-
 import inspect
 import re
 import sys

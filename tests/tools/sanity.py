@@ -6,8 +6,6 @@ ansible-test gets its own home directory, seeded with a get-pip replacement, bec
 host from which it downloads pip.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil
@@ -17,17 +15,17 @@ from functools import partial
 from pathlib import Path
 
 import common
+import defaults
 import pythons
 import venvs
 from common import ToolError
 
-CORES = ["2.16", "2.22"]
-"""The oldest and the newest. Upgrades are tested on the oldest and on 2.19, which is between them."""
+CORES = [defaults.OLDEST_CORE, defaults.CORE]
 PYLINT = "2.21"
 """The pylint of 2.22 needs a download from GitHub, which a package mirror cannot serve."""
 # The node Pythons that each ansible-core must check in addition to its own. The workflow runs every ansible-core, so
 # each Python needs only one of them.
-NODE_PYTHONS = {"2.16": ["2.7", "3.6"], "2.17": ["3.7"], "2.18": ["3.8"], "2.19": ["3.9"], "2.20": ["3.14"]}
+NODE_PYTHONS = {"2.16": ["2.7", "3.6"], "2.17": ["3.7"], "2.18": ["3.8"], "2.19": ["3.9"]}
 BASIC = ["--python=2.7", *(f"--skip-test={name}" for name in ("ansible-doc", "shellcheck", "yamllint"))]
 """One node Python, without the checks that "make lint" and "make package" also do."""
 GET_PIP = common.REPOSITORY / "tests" / "tools" / "get_pip.py"

@@ -2,8 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A fleet without servers, for the engine alone: simulated_role replaces the role influxdb, and a node is a directory."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys

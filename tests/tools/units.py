@@ -1,12 +1,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run the unit tests on the newest Python, with --oldest on the oldest, or with --extra on the rest of the matrix.
+"""Run the unit tests on the default Python, with --oldest on the oldest ones, or with --extra on the rest of the matrix.
 
-PYTHONS="2.7 3.11" chooses the Pythons, TESTS="tests/unit/plugins/modules/test_x.py" the tests. With either,
-nothing is left out, except that old Pythons only run the tests of node code.
+PYTHONS="2.7 3.10" chooses the Pythons, TESTS="tests/unit/plugins/modules/test_x.py" the tests. With either,
+nothing is left out, except that the nodes' Pythons only run the tests of node code.
 """
-
-from __future__ import annotations
 
 import os
 import resource
@@ -16,11 +14,14 @@ from functools import partial
 from pathlib import Path
 
 import common
+import defaults
 import venvs
 
 NODE_TESTS = ["tests/unit/plugins/module_utils", "tests/unit/plugins/modules"]
 ALL_TESTS = ["tests/unit"]
 LAB_TESTS = "tests/unit/lab"
+TOOL_TESTS = [LAB_TESTS, "tests/unit/real", "tests/unit/tools"]
+"""Their subjects run only on the default Python."""
 EXHAUSTIVE = "every_effect or any_point"
 """Selects the tests that kill a change at each of its steps."""
 IN_PARALLEL = ["--numprocesses=auto", "--maxprocesses=8", "--dist=worksteal"]
@@ -31,6 +32,12 @@ SCRATCH_BYTES = 2 << 30
 def runs_controller_code(version: str) -> bool:
     """Return whether this Python is new enough for the controller."""
     return tuple(map(int, version.split("."))) >= (3, 10)
+
+
+def environment_of(version: str) -> Path:
+    """Return this Python's environment, with the default ansible-core if that runs on it, or else the oldest."""
+    is_new = tuple(map(int, version.split("."))) >= (3, 13)
+    return venvs.environment("units" if is_new else "units-old", version)
 
 
 def make_packages(collection: Path) -> None:
@@ -48,7 +55,7 @@ def make_packages(collection: Path) -> None:
 
 def node_ansible(directory: Path) -> Path:
     """Expose only the oldest ansible-core's module_utils, as on a node with an old Python."""
-    [core] = (venvs.environment("core-2.16") / "lib").glob("python3*/site-packages/ansible")
+    [core] = (venvs.environment(f"core-{defaults.OLDEST_CORE}") / "lib").glob("python3*/site-packages/ansible")
     target = directory / "ansible"
     target.mkdir()
     # Besides module_utils, the package that Ansible sends to a node contains only the version.
@@ -71,16 +78,15 @@ def scratch() -> dict[str, str]:
     return {"TMPDIR": str(memory)} if roomy else {}
 
 
-def run_tests(version: str, collection: Path, options: list[str]) -> None:
+def run_tests(version: str, collection: Path, tests: list[str], options: list[str]) -> None:
     """Run the tests that this Python supports."""
     roots = [common.collections_path(collection), common.PYTEST_PLUGINS]
-    tests = common.chosen("TESTS", ALL_TESTS)
     if not runs_controller_code(version):
         roots.append(node_ansible(common.empty_directory("node")))
         tests = node_tests(tests, collection)
         if not tests:
             raise common.ToolError(f"Python {version} runs only tests of node code, and none is selected")
-    python = venvs.environment("units", version) / "bin" / "python"
+    python = environment_of(version) / "bin" / "python"
     environment = {
         **scratch(),
         "PYTHONPATH": os.pathsep.join(map(str, roots)),
@@ -108,17 +114,18 @@ def limit_open_files() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(soft, 2048), hard))
 
 
-def matrix(arguments: list[str]) -> dict[str, list[str]]:
-    """Return pytest's options for each Python that runs."""
-    oldest, node, controller, newest = venvs.acceptable_pythons("units")
+def matrix(arguments: list[str]) -> dict[str, tuple[list[str], list[str]]]:
+    """Return the tests and pytest's options for each Python that runs."""
     if arguments == ["--extra"]:
-        found = {node: [], controller: [f"--ignore={path}" for path in NODE_TESTS], oldest: ["-k", EXHAUSTIVE]}
+        found = {"3.6": (ALL_TESTS, []), "2.7": (ALL_TESTS, ["-k", EXHAUSTIVE]), defaults.PYTHON: ([LAB_TESTS], [])}
     elif arguments == ["--oldest"]:
-        found = {oldest: ["-k", f"not ({EXHAUSTIVE})"]}
+        controller_only = [f"--ignore={path}" for path in NODE_TESTS + TOOL_TESTS]
+        found = {"2.7": (ALL_TESTS, ["-k", f"not ({EXHAUSTIVE})"]), "3.10": (ALL_TESTS, controller_only)}
     else:
-        found = {newest: [f"--ignore={LAB_TESTS}", *IN_PARALLEL]}
+        found = {defaults.PYTHON: (ALL_TESTS, [f"--ignore={LAB_TESTS}", *IN_PARALLEL])}
     if os.environ.get("PYTHONS") or os.environ.get("TESTS"):
-        return {version: [] for version in common.chosen("PYTHONS", list(found))}
+        tests = common.chosen("TESTS", ALL_TESTS)
+        return {version: (tests, []) for version in common.chosen("PYTHONS", list(found))}
     return found
 
 
@@ -128,8 +135,8 @@ def units() -> bool:
     collection = common.copy_tree("units")
     make_packages(collection)
     runs = {}
-    for version, options in matrix(sys.argv[1:]).items():
-        runs[f"unit tests on Python {version}"] = partial(run_tests, version, collection, options)
+    for version, (tests, options) in matrix(sys.argv[1:]).items():
+        runs[f"unit tests on Python {version}"] = partial(run_tests, version, collection, tests, options)
     return common.attempt_all(runs)
 
 

@@ -2,8 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Install the built collection with its Python dependencies and run its playbooks, as a user would."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess
@@ -65,7 +63,7 @@ def release(installation: Installation, commit: str) -> Installation:
 
 
 def install(core: str, program: str) -> Installation:
-    """Build and install the collection for an ansible-core version such as "2.19", or "2.22-py3.14" to choose its Python.
+    """Build and install the collection for an ansible-core version such as "2.16", or "2.16-py3.10" to choose its Python.
 
     `program` names the caller, so that concurrent callers get separate installations.
     """

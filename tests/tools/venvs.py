@@ -2,13 +2,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Create the tools' virtual environments on first use.
 
-tests/requirements/NAME.txt defines an environment; its "# python:" line lists the supported Pythons, preferred first.
+tests/requirements/NAME.txt defines an environment; it gets the default Python, unless a line "# python:" names another.
 The cached directory's name contains a digest of the requirements, so a change creates a new environment.
 
 venvs.py NAME [PYTHON] prints the environment's bin directory.
 """
-
-from __future__ import annotations
 
 import fcntl
 import hashlib
@@ -20,6 +18,7 @@ import sys
 from pathlib import Path
 
 import common
+import defaults
 import pythons
 from common import ToolError
 
@@ -38,17 +37,16 @@ def read_requirements(file: Path) -> str:
     return text + "".join(read_requirements(file.parent / path) for path in included)
 
 
-def acceptable_pythons(name: str) -> list[str]:
-    """Return the Pythons that the environment may be made with, best first."""
+def python_version(name: str) -> str:
+    """Return the version of an environment's Python."""
     match = re.search(r"^# python: (.+)$", requirement_file(name).read_text(encoding="utf-8"), flags=re.MULTILINE)
-    if not match:
-        raise ToolError(f"{requirement_file(name)} has no line '# python: X.Y ...'")
-    return match.group(1).split()
+    return match[1] if match else defaults.PYTHON
 
 
 def environment(name: str, version: str | None = None, owner: str = "") -> Path:
     """Return the directory of an environment, and create it if needed. Each owner gets a separate one."""
-    version, python = pythons.find_first([version] if version else acceptable_pythons(name))
+    version = version or python_version(name)
+    python = pythons.find_python(version)
     digest = hashlib.sha256((owner + str(python) + read_requirements(requirement_file(name))).encode()).hexdigest()[:12]
     directory = common.CACHE / "venv" / f"{name}-py{version}-{digest}"
     directory.parent.mkdir(parents=True, exist_ok=True)
@@ -66,7 +64,7 @@ def make(directory: Path, version: str, python: Path, requirements: Path) -> Non
     """Create an environment and install its requirements with uv, which is three times as fast, or else with pip."""
     if tuple(map(int, version.split("."))) < (3, 8):
         # An old Python's pip cannot use current indexes. virtualenv provides a newer one.
-        maker = environment("core-2.16") / "bin" / "python"
+        maker = environment(f"core-{defaults.OLDEST_CORE}") / "bin" / "python"
         common.run(maker, "-m", "virtualenv", "--quiet", "--python", python, directory)
     elif requirements == requirement_file("uv"):
         if subprocess.run([python, "-c", "import ensurepip"], capture_output=True, check=False).returncode != 0:

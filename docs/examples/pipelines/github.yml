@@ -14,7 +14,7 @@ jobs:
   plan:
     runs-on: self-hosted
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: |
           python3 -m venv .venv
           echo "$PWD/.venv/bin" >> "$GITHUB_PATH"
@@ -23,7 +23,7 @@ jobs:
       - run: exec ansible-playbook dbfleet.upgrade.influxdb -i inventory.yml -e fleet_plan_only=true
       - run: cat fleet-report/report.md >> "$GITHUB_STEP_SUMMARY"
         if: always()
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with: {name: plan, path: fleet-report}
 
   upgrade:
@@ -32,8 +32,8 @@ jobs:
     environment: databases
     timeout-minutes: 720
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v7
+      - uses: actions/download-artifact@v8
         with: {name: plan, path: fleet-report}
       - run: |
           python3 -m venv .venv
@@ -43,6 +43,6 @@ jobs:
       - run: exec ansible-playbook dbfleet.upgrade.influxdb -i inventory.yml -e fleet_plan=fleet-report/plan.json
       - run: cat fleet-report/report.md >> "$GITHUB_STEP_SUMMARY"
         if: always()
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with: {name: report, path: fleet-report}

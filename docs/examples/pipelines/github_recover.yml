@@ -20,7 +20,7 @@ jobs:
     if: github.event.workflow_run.conclusion != 'success'
     runs-on: self-hosted
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: |
           python3 -m venv .venv
           echo "$PWD/.venv/bin" >> "$GITHUB_PATH"

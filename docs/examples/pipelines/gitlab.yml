@@ -3,7 +3,7 @@
 stages: [plan, upgrade]
 
 default:
-  image: python:3.12
+  image: python:3.15
   before_script:
     - python3 -m venv .venv
     - . .venv/bin/activate

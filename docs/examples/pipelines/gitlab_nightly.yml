@@ -1,7 +1,7 @@
 ---
 # Continues a rollout on a schedule, and undoes one night on request. Copy this to .gitlab-ci.yml.
 default:
-  image: python:3.12
+  image: python:3.15
   before_script:
     - python3 -m venv .venv
     - . .venv/bin/activate

@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 
 import common
+import defaults
 import user
 
 from dbfleet_bench import cluster, cost, couchdb, downtime, influxdb2, legacy, machine, page, rotation, sync, transfer
@@ -83,7 +84,11 @@ def parse(words: list[str]) -> argparse.Namespace:
         add(name, type=kind, default=default, metavar=metavar, help=f'{what} (default: {shown}; "": none)')
     add("--transfer", type=positive, metavar="N", help="thousands of values to transfer; needs vendor packages")
     add("--influxdb2", choices=SIZES, help="size of the production data for InfluxDB 2; needs vendor packages")
-    add("--core", default=os.environ.get("CORE", "2.19"), help="ansible-core of the controller (default: 2.19)")
+    add(
+        "--core",
+        default=os.environ.get("CORE", defaults.CORE),
+        help="ansible-core of the controller (default: %(default)s)",
+    )
     add("--output", type=Path, default=common.CACHE / "bench", help="output directory (default: %(default)s)")
     return parser.parse_args(words)
 

@@ -14,7 +14,7 @@ from pathlib import Path
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.shell import run
 
-RATTLER = "py-rattler==0.30.0"
+RATTLER = "py-rattler==0.30.2"
 # Runs in a temporary virtual environment, so that the lab itself needs only the standard library.
 INSTALL = """
 import asyncio, os, sys, rattler

@@ -13,6 +13,7 @@ from pathlib import Path
 from types import ModuleType
 
 import common
+import defaults
 import user
 
 from dbfleet_bench import machine
@@ -40,7 +41,7 @@ def main() -> bool:
     parser.add_argument("rows", nargs="*", default=known, metavar="ROW", help=f"{', '.join(known)} (default: all)")
     parser.add_argument("--small", action="store_true", help="try the benchmark with little data")
     parser.add_argument("--indexes", nargs="+", choices=INDEXES, default=INDEXES, help="for the rows with much data")
-    parser.add_argument("--core", default="2.19", help="ansible-core of the controller (default: %(default)s)")
+    parser.add_argument("--core", default=defaults.CORE, help="ansible-core of the controller (default: %(default)s)")
     parser.add_argument("--directory", type=Path, help="the results go to its subdirectory whole")
     options = parser.parse_args()
     if unknown := sorted(set(options.rows) - set(known)):

@@ -29,7 +29,7 @@ def compare(packages: Sequence[Path]) -> None:
 
 
 def _run(what: str, packages: Sequence[Path]) -> None:
-    tools = run([sys.executable, str(CHECKOUT / "tests/tools/venvs.py"), "units", "3.11"], timeout=None).stdout.strip()
+    tools = run([sys.executable, str(CHECKOUT / "tests/tools/venvs.py"), "units"], timeout=None).stdout.strip()
     with tempfile.TemporaryDirectory() as collections:
         place = Path(collections, "ansible_collections/dbfleet")
         place.mkdir(parents=True)
