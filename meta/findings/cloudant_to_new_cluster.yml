@@ -6,9 +6,9 @@ cluster-same:
   meaning: Both groups lead to the same cluster.
   action: List the new nodes in the playbook's target group, `couchdb_new` or `cloudant_new`.
 database-deleted:
-  severity: warning
-  meaning: A database was deleted in the old cluster after its copy began.
-  action: Delete it in the new cluster too.
+  severity: [blocker, warning]
+  meaning: A database was deleted in the old cluster after its copy began, and the new cluster still has it. A warning until the finish.
+  action: Delete it in the new cluster too, or accept to keep it.
 databases-left:
   severity: info
   meaning: Internal databases of Cloudant Local are skipped.
@@ -17,6 +17,12 @@ databases-none:
   severity: error
   meaning: No database matches the patterns.
   action: Check `cloudant_to_new_cluster_databases` and the user's rights.
+destructive-copy:
+  severity: blocker
+  meaning: >-
+    A copy would delete documents in a database that the applications may already use in the new cluster, or that was emptied in the old one
+    after its verification. After the finish, changed design documents count too.
+  action: To keep the new cluster's data, save any late writes and delete the database in the old cluster. Accept to apply its changes.
 document-conflicts:
   severity: blocker
   meaning: The comparison found new conflicts, which can hide migrated revisions.
@@ -33,6 +39,10 @@ functions-differ:
   severity: blocker
   meaning: The comparison found a validation, filter or update function that fails or decides differently.
   action: Use the same query server, or fix the function in the old cluster.
+late-writes:
+  severity: blocker
+  meaning: The old cluster has writes to a finished database that the new cluster lacks.
+  action: Stop the client. Accept to copy its writes, or delete the documents in the old cluster to discard them.
 local-documents-differ:
   severity: blocker
   meaning: The comparison found missing or different `_local` documents.
@@ -115,12 +125,12 @@ settings-unchecked:
   action: Compare the settings yourself, then accept the finding.
 source-changed:
   severity: warning
-  meaning: A verified database changed in the old cluster, and is compared again.
+  meaning: A verified database changed in the old cluster before the finish, and is compared again.
   action: After the switch, find what still writes there.
 target-changed:
   severity: blocker
-  meaning: A finished database was deleted, recreated or purged in the new cluster.
-  action: Leave it out, or accept to copy it again.
+  meaning: A finished database was deleted or recreated in the new cluster, or has lost documents there without a purge.
+  action: Delete it in the old cluster too, leave it out, or accept to copy it again.
 users-security:
   severity: blocker
   meaning: The security object of `_users` differs and is locked.

@@ -60,6 +60,11 @@ options:
       RV(recent).
     type: dict
     default: {}
+  source_since:
+    description: By database name, a sequence of O(source). If it is set, the module returns only RV(unreplicated), for the changes after
+      that sequence. A database without a sequence is read from the start.
+    type: dict
+    version_added: 0.8.0
 seealso:
   - module: dbfleet.upgrade.couchdb_replication
 notes:
@@ -247,6 +252,12 @@ rehashed:
   returned: success
   type: dict
   version_added: 0.2.0
+unreplicated:
+  description: What a replication would change in O(target), as C(writes), C(deletions) and C(designs) (written design documents). Each has
+    the number of C(documents) and the C(first) ten ids.
+  returned: with O(source_since), in place of the other results
+  type: dict
+  version_added: 0.8.0
 marks:
   description: Records of C(source) and C(target) from before the comparison, by which later changes are detected.
   returned: success
@@ -257,6 +268,7 @@ import time
 
 from ..module_utils._couchdb.api.client import connect
 from ..module_utils._couchdb.api.pair import silent
+from ..module_utils._couchdb.compare import unreplicated
 from ..module_utils._couchdb.compare.compare import SPEC, compare
 from ..module_utils._errors import run_module
 from ..module_utils._host.job import monotonic
@@ -272,6 +284,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 def execute(params, check_mode, report=silent):
     # type: (Dict[str, Any], bool, Report) -> Dict[str, Any]
     """Compare the source with the target. Check mode leaves out the comparison of functions."""
+    if params["source_since"] is not None:
+        return unreplicated.count(params, connect, report)
     compares_functions = params["functions"] and not check_mode
     return compare(dict(params, functions=compares_functions), connect, monotonic, time.sleep, report)
 

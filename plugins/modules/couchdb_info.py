@@ -24,7 +24,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.attributes.read_only
 options:
   details:
-    description: Shell patterns of the databases to describe in RV(details). Each database takes about six requests.
+    description: Shell patterns of the databases to describe in RV(details). Each database takes about seven requests.
     type: list
     elements: str
     default: []
@@ -152,7 +152,8 @@ service:
   version_added: 0.2.0
 details:
   description: For each database in O(details), its C(mark) as in M(dbfleet.upgrade.couchdb_compare), C(written), C(empty), C(bytes)
-    including views, the features that its C(search) indexes need, and whether it relies on C(cloudant_security).
+    including views, the features that its C(search) indexes need, and whether it relies on C(cloudant_security). Since 0.8.0, C(emptied)
+    says that it has no live documents except design documents, and C(finish_marker) is null unless a migration into it has finished.
   returned: success
   type: dict
 hash_formats:

@@ -35,6 +35,12 @@ options:
       - Their security object is not copied, and what has changed in O(target) since is not overwritten.
     type: dict
     default: {}
+  force:
+    description: Whether to write to a database whose migration from O(source) has finished. Otherwise the task fails with RV(reason)
+      V(finished), because the applications may have changed this metadata.
+    type: bool
+    default: false
+    version_added: 0.8.0
 seealso:
   - module: dbfleet.upgrade.couchdb_replication
 notes:

@@ -79,6 +79,18 @@ options:
     type: list
     elements: str
     default: []
+  force:
+    description: Whether to write to a database whose migration from O(source) has finished. Otherwise the task fails with RV(reason)
+      V(finished), because a job would also delete what was deleted in O(source) since.
+    type: bool
+    default: false
+    version_added: 0.8.0
+  finished:
+    description: With O(state=absent), the databases whose migration has finished, each with the sequence of O(source) up to which it was
+      verified. The target database gets the document C(_local/dbfleet-migration-finished), and needs O(force) from then on.
+    type: dict
+    default: {}
+    version_added: 0.8.0
   restart_id:
     description: Required with O(state=restarted). It is written to each job as the header C(X-Dbfleet-Restore), which gives the job
       new checkpoints. A job that has this value is not restarted again.
@@ -222,7 +234,7 @@ restore:
   version_added: 0.7.0
 reason:
   description: V(system) for a cluster-local database, V(properties) if only one side is partitioned, V(job) for a stalled job,
-    or a value from the notes.
+    V(finished) without O(force), or a value from the notes.
   returned: failure
   type: str
 """

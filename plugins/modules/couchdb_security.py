@@ -27,6 +27,13 @@ attributes:
   diff_mode:
     support: full
     description: Shows the target's object before and after. Not available with O(databases).
+options:
+  force:
+    description: Whether to write to a database whose migration from O(source) has finished. Otherwise the task fails with RV(reason)
+      V(finished), because the old object can give back access that was revoked.
+    type: bool
+    default: false
+    version_added: 0.8.0
 seealso:
   - module: dbfleet.upgrade.couchdb_replication
 notes:

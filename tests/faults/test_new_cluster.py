@@ -95,6 +95,25 @@ def test_killed_while_it_copies_and_written_to_after_the_comparison(move: Move) 
     assert move.new.get("accounts", "late")["from"] and move.jobs() == []
 
 
+def test_the_last_job_runs_again_after_the_old_cluster_was_emptied(move: Move) -> None:
+    assert move.run(**FINISH).statuses() == {OLD: "done"}
+    move.new.put("accounts", "newer", body={})
+    migrated = move.revisions(move.new, "accounts")
+    rows = move.old.get("accounts", "_all_docs")["rows"]
+    tombstones = [{"_id": row["id"], "_rev": row["value"]["rev"], "_deleted": True} for row in rows]
+    move.old.post("accounts", "_bulk_docs", body={"docs": tombstones})
+    again = move.run(**FINISH)
+    assert (again.code, again.statuses()) == (0, {OLD: "nothing"}), again.text
+
+    move.old.put("empty", "late", body={})
+    refused = move.run(**FINISH)
+    assert (refused.code, refused.statuses()) == (2, {OLD: "refused"}), refused.text
+    copied = move.run(fleet_accept=["late-writes"], **FINISH)
+    assert (copied.code, copied.statuses()) == (0, {OLD: "done"}), copied.text
+    move.is_moved("empty")
+    assert move.revisions(move.new, "accounts") == migrated
+
+
 def test_a_controller_that_is_killed_in_one_phase_after_the_other(move: Move) -> None:
     for moment, variables in (
         (step("cloudant_to_new_cluster.replicate_smallest"), {}),

@@ -67,6 +67,10 @@ class Migration:
         urls = [hosts.url(side) for side in self.sides.values()]
         request = {"patterns": patterns.split(), "urls": urls, "finish": step == "finish", "accept": accept}
         scene = batch.plan_batch(state.load(self.stored), old, new, request)
+        if since := scene["source_since"]:
+            inspected = self.call("compare", databases=list(since), source_since=since)["databases"]
+            request["unreplicated"] = {name: result["unreplicated"] for name, result in inspected.items()}
+            scene = batch.plan_batch(state.load(self.stored), old, new, request)
         found = findings.preflight(scene, old, new, [{"problems": []}] * 2)
         messages = {one["id"]: f"{one['message']}. {one['remedy']}" for one in found}
         if any(
@@ -87,25 +91,33 @@ class Migration:
         status = "failed" if verdict["objection"] else "done" if scene["finish"] else "waiting"
         if status == "done":
             self._save(state.finished(scene))
-            self.call("replication", databases=scene["jobs"], state="absent", former_sources=scene["state"]["sources"])
+            finished = state.to_mark(scene)
+            names = sorted({*scene["jobs"], *finished})
+            sources = scene["state"]["sources"]
+            self.call("replication", databases=names, state="absent", finished=finished, former_sources=sources)
         return Run(status, scene, messages, verdict["objection"], verdict["detail"], verdict["record"])
 
     def _copy(self, scene: Json, quiet: bool) -> None:
-        self.call("replication", databases=scene["pending"], state="completed", in_use=scene["in_use"])
+        self._replicate(scene, scene["pending"])
         baselines = batch.baselines(scene)
         self.call(
             "metadata",
             databases=[name for name in scene["pending"] if quiet or name not in baselines],
             baselines=baselines,
+            force=batch.rewrites_finished(scene),
         )
         for side in self.sides.values():
             module("views", **side, databases=scene["pending"])
+
+    def _replicate(self, scene: Json, names: list[str], **arguments: Any) -> None:
+        force = batch.rewrites_finished(scene)
+        self.call("replication", databases=names, state="completed", in_use=scene["in_use"], force=force, **arguments)
 
     def _compare(self, scene: Json) -> Json:
         arguments = {"wait": 0, "target_since": batch.target_since(scene), "may_fail": True}
         first = self.call("compare", databases=scene["pending"], **arguments)
         lacking = results.incomplete(first)
-        self.call("replication", databases=lacking, state="completed", since_seq="0", in_use=scene["in_use"])
+        self._replicate(scene, lacking, since_seq="0")
         return {
             "databases": first["databases"] | self.call("compare", databases=lacking, **arguments)["databases"],
             "recopied": lacking,

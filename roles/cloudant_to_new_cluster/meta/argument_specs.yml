@@ -144,7 +144,7 @@ argument_specs:
     author: dbfleet contributors
     options: *options
   finish:
-    short_description: Finish the batch and remove the replication documents
+    short_description: Mark the databases as finished, and remove the replication documents
     description:
       - Requires that C(compare) has passed in the same run.
     author: dbfleet contributors

@@ -119,10 +119,13 @@ def test_batches_and_late_writes(old, new, migration):
     assert migration.run("finish", "billing").status == "done" and new.get("/billing")["doc_count"] == 5
     old.put("/shop/late", {})
     run = migration.run("copy", "shop billing")
-    assert (run.status, run.scene["pending"]) == ("done", ["shop"]) and "shop" in run.findings["source-changed"]
+    assert run.status == "refused" and "shop (1 document such as late)" in run.findings["late-writes"]
+    run = migration.run("copy", "shop billing", "late-writes")
+    assert (run.status, run.scene["pending"]) == ("done", ["shop"])
     assert new.get("/shop/late") and jobs(new) == []
     update(old, "/shop/p0:0", n="late")
-    assert "new conflict" in migration.run("copy", "shop").objection
+    assert "new conflict" in migration.run("copy", "shop", "late-writes").objection
+    assert "not verified" in migration.run("copy", "shop").findings["late-writes"]
     new.delete("/billing")
     assert "billing" in migration.run("copy", "billing").findings["target-changed"]
     assert migration.run("finish", "billing", "target-changed").status == "done"
@@ -174,10 +177,12 @@ def test_changes_to_the_old_cluster_between_runs(old, new, migration):
     purge(old, "p0:0")
     old.delete("/gone")
     new.put("/shop/by-the-application", {})
-    run = migration.run("finish", "shop gone")
+    assert migration.run("finish", "shop gone").status == "refused"
+    run = migration.run("finish", "shop gone", "database-deleted")
     assert "1 document only in the new cluster (p0:0)" in run.objection and '"bob"' in run.objection
     assert "gone" in run.findings["database-deleted"]
     purge(new, "p0:0")
+    new.delete("/gone")
     migration.call("security", database="shop")
     migration.sides["source"]["host"] = "localhost"
     assert migration.run("finish", "shop").status == "done"
@@ -372,12 +377,11 @@ def test_a_released_state_file(old, new, migration):
     migration.stored = {"cluster": new.get("/")["uuid"], "compared": {"shop": [5, 5]}, "state": "moved"}
     update(new, "/shop/p0:0", n="by the application")
     old.put("/shop/_revs_limit", 5000)
-    assert [migration.run("copy", name).status for name in ("shop", "shop", "billing")] == [
-        "done",
-        "nothing",
-        "waiting",
-    ]
-    assert new.get("/shop/_revs_limit") == 5000
+    assert [migration.run("copy", name).status for name in ("shop", "billing")] == ["nothing", "waiting"]
+    assert new.get("/shop/_revs_limit") == 1000
+    old.put("/shop/late", {})
+    assert migration.run("copy", "shop").status == "refused"
+    assert migration.run("copy", "shop", "late-writes").status == "done" and new.get("/shop/late")
 
 
 @pytest.mark.extra

@@ -23,6 +23,8 @@ REPLICATOR = "_replicator"
 AUTH_DESIGN = "_design/_auth"
 BUILT_IN = {USERS: AUTH_DESIGN, REPLICATOR: "_design/_replicator"}
 """Design documents that every server writes itself, with content that depends on its version."""
+FINISH_MARKER = "_local/dbfleet-migration-finished"
+"""See migrate/finish_marker.py."""
 SCRATCH = "dbfleet_function_check_"
 """How the names of a comparison's temporary databases begin."""
 

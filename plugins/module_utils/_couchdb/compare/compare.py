@@ -51,6 +51,7 @@ SPEC = pair.spec(
     views={"type": "bool", "default": True},
     functions={"type": "bool", "default": True},
     target_since={"type": "dict", "default": {}},
+    source_since={"type": "dict"},
 )
 PAUSE = 1.0
 """Seconds between two passes over the rows."""

@@ -13,6 +13,7 @@ import re
 from ..._errors import FleetError
 from ..._version_rules.couchdb import CLUSTERED_PURGE, CREATION_TIME, LOCAL_DOCS, SHARD_UUIDS
 from ..api.api import url_path
+from ..api.names import FINISH_MARKER
 from .view_digest import hashed, is_partitioned
 
 try:
@@ -103,7 +104,8 @@ def local_documents(client, database):
         body = dict(row.get("doc") or {}, _id=row["id"])
         body.pop("_rev", None)
         is_checkpoint = CHECKPOINT.match(row["id"]) and ("session_id" in body or "last_seq" in body)
-        if not is_checkpoint and not INTERNAL.match(row["id"]):
+        is_internal = INTERNAL.match(row["id"]) or row["id"] == FINISH_MARKER
+        if not is_checkpoint and not is_internal:
             yield body
 
 

@@ -19,6 +19,7 @@ from ..compare import validation
 from ..compare.metadata import Metadata, effective_security
 from ..compare.view_digest import VIEW, indexes
 from ..observe import access, settings
+from . import finish_marker
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -148,6 +149,7 @@ def _details(client, database, info, since):
     try:
         metadata = Metadata(client, database, info)
         designs = client.designs(database)
+        marker = finish_marker.read(client, database)
     except FleetError:
         if client.info_unless_deleted(database) is None:
             return {}
@@ -162,6 +164,8 @@ def _details(client, database, info, since):
         "cloudant_security": "cloudant" in security and not security.get("couchdb_auth_only"),
         "search": _search_features(designs),
         "empty": _is_empty(database, info, designs),
+        "emptied": info["doc_count"] <= len(designs),
+        "finish_marker": marker,
     }
 
 

@@ -33,6 +33,7 @@ from ..compare.metadata import (
     properties,
 )
 from ..compare.view_digest import hashed, is_partitioned
+from . import finish_marker
 
 try:
     from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
@@ -41,7 +42,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SPEC = pair.spec(parallel=10, baselines={"type": "dict", "default": {}})
+SPEC = pair.spec(parallel=10, baselines={"type": "dict", "default": {}}, force=finish_marker.FORCE)
 BATCH = 100
 """_local documents per write."""
 
@@ -55,7 +56,9 @@ def copy(params, connect, check_mode):
         baseline = options["baselines"].get(options["database"])
         source = connect(options["source"])
         target = connect(options["target"])
-        return MetadataCopy(source, target, pair.databases(options), baseline).run(check_mode)
+        return MetadataCopy(source, target, pair.databases(options), baseline).run(
+            check_mode, bool(options.get("force"))
+        )
 
     return pair.for_each(params, copy_database)
 
@@ -134,16 +137,19 @@ class MetadataCopy(object):
         self._in_source = Metadata(source, databases.source)
         self._in_target = Metadata(target, databases.target)
 
-    def run(self, check_mode):
-        # type: (bool) -> Dict[str, Any]
+    def run(self, check_mode, force):
+        # type: (bool, bool) -> Dict[str, Any]
         """Copy what differs and may be overwritten. Return the limits, the number of _local documents, and security."""
         limits = self._limits_to_copy()
         local_ids = self._local_ids_to_copy()
         copies_security = self._should_copy_security()
+        changed = bool(limits or copies_security or local_ids)
+        if changed and not force:
+            finish_marker.require_unfinished(self._source, self._target, self._databases)
         if not check_mode:
             self._write(copies_security, limits, local_ids)
         return {
-            "changed": bool(limits or copies_security or local_ids),
+            "changed": changed,
             "limits": limits,
             "security": copies_security,
             "local": len(local_ids),

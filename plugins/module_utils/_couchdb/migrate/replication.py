@@ -32,7 +32,7 @@ from ..api.api import url_path
 from ..api.database_api import ALL_REPLICAS
 from ..api.names import REPLICATOR, USERS, document_name, is_cluster_local
 from ..compare import validation
-from . import unreadable
+from . import finish_marker, unreadable
 from .metadata_copy import create_target, not_stored
 from .replication_document import REFUSED_BEFORE, definition, meaning, wanted
 from .replication_jobs import COUNTS, HEALTHY, JobList, info_of, job_of, progress_of, state_name
@@ -57,6 +57,8 @@ SPEC = pair.spec(
     limit={"type": "int", "default": 600},
     in_use={"type": "list", "elements": "str", "default": []},
     former_sources={"type": "list", "elements": "str", "default": []},
+    force=finish_marker.FORCE,
+    finished={"type": "dict", "default": {}},
     restart_id={"type": "str"},
     job_ids={"type": "list", "elements": "str", "default": []},
     restore={"type": "dict"},
@@ -177,6 +179,8 @@ class Replication(object):
     def remove(self, check_mode):
         # type: (bool) -> Result
         """Delete our documents for the source's present and former URLs, and any exemption from validation."""
+        # The marker comes first: after an interruption, the remaining document makes the role repeat this call.
+        is_newly_marked = self._mark_finished(check_mode)
         source_urls = [self._source.url] + self._params["former_sources"]
         names = {document_name(url, self._databases.source, self._databases.target) for url in source_urls}
         existing = [name for name in sorted(names) if self._target.document(REPLICATOR, name)]
@@ -184,7 +188,16 @@ class Replication(object):
             for name in existing:
                 self._delete(name)
         had_exemption = self._restore_validation(check_mode)
-        return self._result_without_job("absent", changed=bool(existing) or had_exemption)
+        return self._result_without_job("absent", changed=bool(existing) or had_exemption or is_newly_marked)
+
+    def _mark_finished(self, check_mode):
+        # type: (bool) -> bool
+        """Mark the target if the caller lists it as finished, and return whether that changes it."""
+        if self._databases.source not in self._params.get("finished", ()):
+            return False
+        source_seq = self._params["finished"][self._databases.source]
+        former_urls = self._params["former_sources"]
+        return finish_marker.write(self._source, self._target, self._databases, former_urls, source_seq, check_mode)
 
     def complete(self, check_mode, poller, report):
         # type: (bool, Poller, pair.Report) -> Result
@@ -363,6 +376,8 @@ class Replication(object):
                 remedy="set the target's username and password to those of an administrator",
                 reason="credentials",
             )
+        if not self._params.get("force"):
+            finish_marker.require_unfinished(self._source, self._target, self._databases)
         create_target(self._source, self._target, self._databases, check_mode)
 
     def _start(self):

@@ -10,6 +10,7 @@ __metaclass__ = type
 
 from ..api import pair
 from ..compare.metadata import effective_security
+from . import finish_marker
 from .metadata_copy import not_stored
 
 try:
@@ -18,7 +19,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-SPEC = pair.spec(parallel=10)
+SPEC = pair.spec(parallel=10, force=finish_marker.FORCE)
 
 
 def copy(params, connect, check_mode):
@@ -35,6 +36,8 @@ def _copy_for_database(params, connect, check_mode):
     current = target.security(databases.target)
     wanted = source.security(databases.source)
     changed = current != wanted
+    if changed and not params.get("force"):
+        finish_marker.require_unfinished(source, target, databases)
     if changed and not check_mode:
         target.set_security(databases.target, wanted)
         stored = target.security(databases.target)

@@ -6,11 +6,11 @@
 
 A batch is the databases that the run's patterns select. A database is pending, to be copied and compared, unless it was
 verified and neither side has changed since. Another server version or query server, or a difference that is no longer
-accepted, also ends a verification. Once a database is finished, its target belongs to the applications: there, only a
-deletion, a recreation, a purge or fewer documents make it pending again.
+accepted, also ends a verification. Once a database is finished, its target belongs to the applications. It is pending
+again only together with a blocker (after_switch.py).
 
-The decision rests on the marks in the state file (state.py) and on couchdb_info. No document is read, and a state file
-that was written for another new cluster is ignored.
+The decision rests on the marks in the state file (state.py), on the finish markers in the new cluster, and on
+couchdb_info. No document is read, and a state file that was written for another new cluster is ignored.
 """
 
 from __future__ import annotations
@@ -20,9 +20,11 @@ from typing import NamedTuple
 
 from ....module_utils._couchdb.api.names import USERS, is_cluster_local, matching
 from ....module_utils._couchdb.compare.view_digest import hashed
+from ....module_utils._couchdb.migrate import finish_marker
 from ....module_utils._verdict import accepted_ids
 from ..._records import Facts, Result
 from ..._records.node import NodeInfo, NodeSummary
+from . import after_switch
 from .state import changes, load
 
 CLOUDANT_INTERNAL = ("metrics", "metrics_app", "stats", "dbs", "nodes")
@@ -59,19 +61,23 @@ def plan_batch(stored: Facts, old: Facts, new: Facts, request: Facts) -> Result:
     """Return what a run has to do.
 
     stored is the state file. old and new are results of couchdb_info, failed or not. request has patterns, finish,
-    accept, and the urls of the old and the new cluster. Besides urls and patterns, the result has:
+    accept, and the urls of the old and the new cluster. If the result has source_since, plan again with unreplicated
+    in the request: that result of couchdb_compare by database. Besides urls, patterns and unreplicated, the result has:
 
     state       the state file, with an entry for each selected database
     databases   the selected databases, smallest first
     pending     those of them to copy and compare
     in_use      those that were verified once, and that applications may now use in the new cluster
     occupied    those that no run has copied, and that already have documents in the new cluster
-    modified    those whose source changed since the verification, each with the changed keys of its mark
+    modified    unfinished ones whose source changed since the verification, each with the changed keys of its mark
     lost        finished ones that have lost data in the new cluster
+    late        finished ones with later writes in the old cluster
+    source_since  the option of couchdb_compare that finds what a copy would change in databases that are in use
     unselected  the number of databases that the patterns leave out
     remaining   those of them that are not finished
     internal    see Selection
     deleted     unfinished databases in the state that the old cluster no longer has
+    orphaned    those of them that the new cluster still has
     jobs        the databases that have or will get a replication document
     exempted    databases that are not pending, where an interrupted run left an exemption from validation
     engines     a hash of both servers' versions and query server settings
@@ -88,11 +94,22 @@ def plan_batch(stored: Facts, old: Facts, new: Facts, request: Facts) -> Result:
     jobs = _databases_with_jobs(new, sources)
     targets = new.get("details") or {}
 
-    lost = _lost_in_target(state["databases"], databases, targets)
-    begun = _begun_entries(state["databases"], databases, targets, jobs)
+    unreplicated = request.get("unreplicated", {})
+
+    known = _with_marked_finishes(state["databases"], databases, old, targets, sources)
+    lost = set()
+    for name in databases:
+        if after_switch.has_lost_data(known.get(name, {}), old["details"][name], targets.get(name)):
+            lost.add(name)
+    begun = _begun_entries(known, databases, targets, jobs, lost)
     occupied = [name for name in databases if name not in begun and _has_documents(targets, name)]
     entries = _all_entries(databases, occupied, begun)
-    modified = _source_changes(entries, databases, old)
+    finished = {name for name, entry in entries.items() if entry.get("finished")}
+    source_since = _sequences_to_inspect(entries, databases, old, targets, bool(request["finish"]))
+    late = [name for name in databases if after_switch.has_late_writes(entries[name], unreplicated.get(name))]
+    for name in late:  # it is stored only if preflight passes, so the operator has accepted it
+        entries[name] = {**entries[name], "reopened": True, "written": True}
+    modified = _source_changes(entries, [name for name in databases if name not in finished], old)
     for name, changed_keys in modified.items():
         if "seq" in changed_keys:
             entries[name] = {**entries[name], "written": True}
@@ -101,17 +118,21 @@ def plan_batch(stored: Facts, old: Facts, new: Facts, request: Facts) -> Result:
     accept = accepted_ids(request["accept"])
     pending = []
     for name in databases:
-        has_changed = name in modified or name in lost
-        if has_changed or not _is_still_verified(entries[name], targets.get(name), engines, accept):
+        if name in finished:
+            is_pending = name in lost or name in late
+        else:
+            is_pending = name in modified or not _is_still_verified(entries[name], targets.get(name), engines, accept)
+        if is_pending:
             pending.append(name)
 
-    finished = {name for name, entry in entries.items() if entry.get("finished")}
-    is_batch_finished = _is_batch_finished(state, finished, databases, patterns)
+    is_batch_finished = _is_batch_finished(state, finished, databases, patterns, old)
     finish = bool(request["finish"] or is_batch_finished)
     verified_once = [name for name in databases if "counts" in entries[name]]
     in_use = [name for name in verified_once if finish or name in finished]
     remaining = [name for name in unselected if name not in finished]
     deleted = _deleted_in_source(entries, finished, old)
+    if is_batch_finished:  # a repeated run does not answer for other batches
+        deleted = matching(deleted, patterns)
     exempted = set(new.get("exempted", ()))
     has_leftovers = bool(exempted) or any(name in finished for name in jobs)
     has_work = bool(pending or deleted or has_leftovers)
@@ -128,7 +149,11 @@ def plan_batch(stored: Facts, old: Facts, new: Facts, request: Facts) -> Result:
         "occupied": occupied,
         "modified": modified,
         "lost": sorted(lost),
+        "late": late,
+        "source_since": source_since,
+        "unreplicated": unreplicated,
         "deleted": deleted,
+        "orphaned": [name for name in deleted if name in new.get("databases", ())],
         "jobs": sorted({*jobs, *pending}),
         "exempted": sorted(exempted - set(pending)),  # a replication removes its own
         "engines": engines,
@@ -154,35 +179,32 @@ def _is_target_replaced(entry: Facts, target: Facts | None) -> bool:
     return target is None or "created" in changes(entry, "target", target)
 
 
-def _lost_in_target(stored: Facts, databases: Sequence[str], targets: Facts) -> set[str]:
-    """Return the selected, finished databases that have lost data in the new cluster."""
-    lost = set()
+def _with_marked_finishes(
+    stored: Facts, databases: Sequence[str], old: Facts, targets: Facts, urls: list[str]
+) -> Result:
+    """Return the stored entries, and a finished one for each database that only its marker shows to be finished."""
+    entries = dict(stored)
     for name in databases:
-        entry = stored.get(name, {})
-        if entry.get("finished") and _has_lost_data(entry, targets.get(name)):
-            lost.add(name)
-    return lost
+        if entries.get(name, {}).get("finished"):
+            continue
+        marker = targets.get(name, {}).get("finish_marker")
+        if marker and finish_marker.names_source(marker, finish_marker.source_ids(urls, old["uuid"], name)):
+            entries[name] = {"finished": True, "counts": [0, 0], "source_seq": marker["source_seq"]}
+    return entries
 
 
-def _has_lost_data(entry: Facts, target: Facts | None) -> bool:
-    if target is None:
-        return True
-    changed_keys = changes(entry, "target", target)
-    if "created" in changed_keys or "purges" in changed_keys:
-        return True
-    # The count includes deleted documents, so a client's deletes do not lower it.
-    return "documents" in changed_keys and target["mark"]["documents"] < entry["marks"]["target"]["documents"]
-
-
-def _begun_entries(stored: Facts, databases: Sequence[str], targets: Facts, jobs: Sequence[str]) -> Result:
+def _begun_entries(
+    stored: Facts, databases: Sequence[str], targets: Facts, jobs: Sequence[str], lost: set[str]
+) -> Result:
     """Return an entry for each database that a run has begun to copy, by the state file or a replication document.
 
-    A selected database loses its stored entry if its target was deleted or recreated.
+    A selected database loses its stored entry if its target was deleted or recreated. A finished one must be lost too.
     """
     selected = set(databases)
     entries: Result = {name: {} for name in jobs}
     for name, entry in stored.items():
-        if name in selected and _is_target_replaced(entry, targets.get(name)):
+        stays_finished = entry.get("finished") and name not in lost
+        if name in selected and not stays_finished and _is_target_replaced(entry, targets.get(name)):
             continue
         entries[name] = entry
     return entries
@@ -210,6 +232,15 @@ def _source_changes(entries: Facts, databases: Sequence[str], old: Facts) -> dic
     return modified
 
 
+def _sequences_to_inspect(entries: Facts, databases: Sequence[str], old: Facts, targets: Facts, finish: bool) -> Result:
+    sequences = {}
+    for name in databases:
+        since = after_switch.sequence_to_inspect(entries[name], old["details"][name], targets.get(name), finish)
+        if since is not None:
+            sequences[name] = since
+    return sequences
+
+
 def _deleted_in_source(entries: Facts, finished: set[str], old: Facts) -> list[str]:
     """Return the unfinished databases that the old cluster no longer has."""
     if "databases" not in old:  # it is unreachable
@@ -218,11 +249,9 @@ def _deleted_in_source(entries: Facts, finished: set[str], old: Facts) -> list[s
 
 
 def _is_still_verified(entry: Facts, target: Facts | None, engines: int, accept: Sequence[str]) -> bool:
-    """Return whether the verification of a database with an unchanged source still holds."""
+    """Return whether the verification of an unfinished database with an unchanged source still holds."""
     if "marks" not in entry:
         return False
-    if entry.get("finished"):  # its target belongs to the applications
-        return True
     if changes(entry, "target", target):
         return False
     if entry["engines"] != engines:
@@ -230,10 +259,14 @@ def _is_still_verified(entry: Facts, target: Facts | None, engines: int, accept:
     return set(entry["accepted"]) <= set(accept)
 
 
-def _is_batch_finished(state: Facts, finished: set[str], databases: Sequence[str], patterns: Sequence[str]) -> bool:
+def _is_batch_finished(
+    state: Facts, finished: set[str], databases: Sequence[str], patterns: Sequence[str], old: Facts
+) -> bool:
     if databases:
         return set(databases) <= finished
-    # Without databases, as after the old cluster was decommissioned, only the recorded patterns can decide.
+    if "databases" in old and matching(finished, patterns):  # they were deleted in the old cluster
+        return True
+    # Once the old cluster is decommissioned, only the recorded patterns can decide.
     return bool(patterns) and set(patterns) <= set(state["patterns"])
 
 
@@ -242,6 +275,11 @@ def _engine(info: Facts) -> list[object]:
     settings = info.get("settings") or {}
     query_server_settings = {name: value for name, value in settings.items() if "query_server" in name}
     return [info.get("version"), query_server_settings]
+
+
+def rewrites_finished(batch: Facts) -> bool:
+    """Return the option force of the modules that copy. Such a batch passes preflight only by a decision."""
+    return bool(batch["late"] or batch["lost"])
 
 
 def baselines(batch: Facts) -> Result:

@@ -6,11 +6,11 @@
 
 An unreachable cluster is an error that ends the checks. Once the batch has been moved it is only a warning, because the
 old cluster may be gone. Otherwise both clusters must be healthy and not the same one. Nothing is copied into a database
-that has its own documents, or that lost data after its migration, unless the operator accepts that.
+that has its own documents, or whose migration has finished, unless the operator accepts that.
 
 old and new are results of couchdb_info, and batch comes from batch.plan_batch. No document is compared here. Before
 CouchDB 3.0, one cluster under two URLs can only be inferred, and is missed if it reports no uuid. The remaining checks
-are in compatibility.py, access.py, sessions.py and disk.py.
+are in after_switch.py, compatibility.py, access.py, sessions.py and disk.py.
 """
 
 from __future__ import annotations
@@ -22,6 +22,7 @@ from ....module_utils._errors import error_in, name_list
 from ..._node.checks import finding
 from ..._records import Facts, Finding
 from ..cloudant_db.health import of_cluster
+from . import after_switch
 from .access import access_findings, access_gaps
 from .batch import OCCUPIED
 from .checks import findings_naming
@@ -187,17 +188,11 @@ def _history_findings(batch: Facts) -> Iterator[Finding]:
         "Changed in the old cluster since the last verification",
         "they are copied and compared again; if the applications have switched, find what still writes there",
     )
-    yield from findings_naming(
-        "target-changed",
-        "blocker",
-        batch["lost"],
-        "Deleted, recreated or purged in the new cluster after the migration finished",
-        "leave them out of cloudant_to_new_cluster_databases, or add target-changed to fleet_accept to copy them again",
-    )
+    yield from after_switch.blockers(batch)
     yield from findings_naming(
         "database-deleted",
-        "warning",
-        batch["deleted"],
-        "Deleted in the old cluster after the copy began",
-        "delete them in the new cluster too; the migration never deletes a database",
+        "blocker" if batch["finish"] else "warning",
+        batch["orphaned"],
+        "Deleted in the old cluster after the copy began, and still in the new cluster",
+        "delete them there too, or add database-deleted to fleet_accept to keep them at the finish",
     )

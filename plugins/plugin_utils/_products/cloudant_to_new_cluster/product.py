@@ -18,7 +18,7 @@ def footprint(_facts: Facts) -> Iterator[str]:
     """List what a migration creates or changes in the two clusters."""
     yield "Creates databases and users in the new cluster, and _replicator documents that hold both passwords until the finish"
     yield "Overwrites _security, limits and _local documents of those databases, and compacts _replicator there"
-    yield "Leaves the replicator's checkpoints as _local documents on both clusters"
+    yield "Leaves the replicator's checkpoints as _local documents on both clusters, and a finish marker in the new one"
     yield "Exempts the administrator from validate_doc_update in the new cluster, with design document revisions that it deletes"
     yield "Builds the views, and creates temporary databases named dbfleet_function_check_*, on both clusters"
 

@@ -120,6 +120,7 @@ def assess(batch: Facts, result: Facts, accept: str | Sequence[str]) -> Result:
             "engines": batch["engines"],
             "since": since,
             "written": False,
+            "reopened": False,
         }
     return {**batch, "state": {**batch["state"], "databases": entries}, "failed": failed}
 
@@ -186,11 +187,16 @@ def _final_problems(batch: Facts, entries: Facts, old: Facts, new: Facts) -> lis
         if name not in entries:
             problems.append(Problem(ACCEPT_PARTIAL, f"database {name}, created during the run"))
     for name, entry in entries.items():
-        if changes(entry, "source", old["details"].get(name)):
+        if not _is_left_alone(name, batch) and changes(entry, "source", old["details"].get(name)):
             problems.append(Problem(LATE, f"{name}: changed in the old cluster during the run"))
     for finding in access_findings(batch, old, new):
         problems.append(Problem(finding["id"], finding["message"]))
     return problems
+
+
+def _is_left_alone(name: str, batch: Facts) -> bool:
+    """Return whether an earlier run has finished a database, and this one does not copy it again."""
+    return bool(batch["state"]["databases"][name].get("finished")) and name not in batch["pending"]
 
 
 def _comparison_record(batch: Facts, entries: Facts, blocking: list[Problem], accepted: list[Problem]) -> Verification:
@@ -229,13 +235,15 @@ def _notes(batch: Facts, entries: Facts) -> list[str]:
     notes = []
     if batch["remaining"]:
         notes.append(f"not in this batch and not migrated yet: {name_list(batch['remaining'])}")
-    for name in batch["deleted"]:
+    if left_alone := [name for name in entries if _is_left_alone(name, batch)]:
+        notes.append(f"finished earlier, and neither copied nor compared again: {name_list(left_alone)}")
+    for name in batch["orphaned"]:
         notes.append(f"{name}: deleted in the old cluster; the migration does not delete its copy")
     source_marks = [entry["marks"]["source"] for entry in entries.values() if "marks" in entry]
     if any(mark["local"] is None for mark in source_marks):
         notes.append("the old cluster cannot list _local documents, so they were not migrated")
     for entry in entries.values():
-        notes.extend(entry["notes"])
+        notes.extend(entry.get("notes", ()))
     return notes
 
 

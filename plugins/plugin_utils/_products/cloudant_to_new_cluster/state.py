@@ -18,6 +18,8 @@ written    source documents may have been written since the last verification
 accepted   the differences and gaps that the operator accepted, by finding id
 notes      facts that are not losses
 finished   the applications use the new cluster
+reopened   the operator has decided to copy late writes after the finish, and they are not verified yet
+source_seq in place of marks, if the finish is known only from the new cluster (migrate/finish_marker.py)
 """
 
 from __future__ import annotations
@@ -72,9 +74,23 @@ def changes(entry: Facts, side: str, details: Facts | None) -> set[str]:
 
 
 def finished(batch: Facts) -> Result:
-    """Return the state with the batch's databases finished, including those that were deleted in the old cluster."""
+    """Return the state with the batch's databases finished, including those that only the new cluster still has."""
     state = batch["state"]
     entries = dict(state["databases"])
-    for name in (*batch["databases"], *batch["deleted"]):
+    for name in batch["deleted"]:
+        if name not in batch["orphaned"]:
+            del entries[name]
+    for name in (*batch["databases"], *batch["orphaned"]):
         entries[name] = {**entries[name], "finished": True}
     return {**state, "databases": entries, "patterns": sorted({*state["patterns"], *batch["patterns"]})}
+
+
+def to_mark(batch: Facts) -> Result:
+    """Return the option finished of couchdb_replication: the verified source sequence of what this finish completes."""
+    entries = batch["state"]["databases"]
+    completed = {*batch["pending"], *batch["orphaned"]}
+    completed.update(name for name in batch["databases"] if not entries[name].get("finished"))
+    # A run can have been interrupted between the state file and the markers.
+    completed.update(name for name in batch["jobs"] if entries.get(name, {}).get("finished"))
+    verified = sequences(batch["state"], "source")
+    return {name: verified.get(name, entries[name].get("source_seq", 0)) for name in sorted(completed)}

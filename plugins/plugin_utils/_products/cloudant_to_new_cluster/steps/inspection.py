@@ -52,8 +52,11 @@ def detect(db: Migration) -> None:
     db.new_info = new
 
     urls = [hosts.url(db.old), hosts.url(db.new)]
-    request = {"patterns": db.databases, "finish": db.finish, "accept": fleet.accept, "urls": urls}
+    request: Result = {"patterns": db.databases, "finish": db.finish, "accept": fleet.accept, "urls": urls}
     batch = plan_batch(stored, old, new, request)
+    if batch["source_since"] and fleet.direction == "upgrade":
+        request["unreplicated"] = _query_unreplicated(db, batch["source_since"])
+        batch = plan_batch(stored, old, new, request)
     db.batch = batch
     db.target_since = target_since(batch)
 
@@ -62,6 +65,12 @@ def detect(db: Migration) -> None:
     fleet.unprotected_conffiles = node["unprotected_conffiles"]
     fleet.recovery = {"unfinished": None, "last": None, "locked": node["state"]["lock"] is not None}
     fleet.node = summary(node, batch, old, new, fleet.cluster)
+
+
+def _query_unreplicated(db: Migration, source_since: Facts) -> Result:
+    """Return by database what a copy of the changes after these sequences would change in the new cluster."""
+    result = db.api_client.call("couchdb_compare", **db.pair, databases=list(source_since), source_since=source_since)
+    return {name: found["unreplicated"] for name, found in result["databases"].items()}
 
 
 def preflight(db: Migration) -> None:

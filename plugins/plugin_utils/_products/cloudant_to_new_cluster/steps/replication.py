@@ -13,14 +13,21 @@ from ...._node.checks import some
 from ...._records import Facts, Result
 from ...._steps.errors import ModuleError
 from .. import results
-from ..batch import baselines
+from ..batch import baselines, rewrites_finished
 from ..hosts import client_options
 from ..scope import Migration
 
 
 def replication_options(db: Migration) -> Facts:
     """Return the options with which couchdb_replication copies databases and waits for them."""
-    return {**db.pair, "state": "completed", "in_use": db.batch["in_use"], "parallel": db.parallel, "limit": db.limit}
+    return {
+        **db.pair,
+        "state": "completed",
+        "in_use": db.batch["in_use"],
+        "force": rewrites_finished(db.batch),
+        "parallel": db.parallel,
+        "limit": db.limit,
+    }
 
 
 def compare(db: Migration, names: Sequence[str], with_views: bool) -> Result:
@@ -85,7 +92,9 @@ def copy_metadata(db: Migration) -> None:
     verified = baselines(db.batch)
     # A verified database is updated only right before a comparison, which renews its baseline.
     names = [name for name in db.batch["pending"] if db.writes_stopped or name not in verified]
-    db.api_client.call("couchdb_metadata", **db.pair, databases=names, baselines=verified)
+    db.api_client.call(
+        "couchdb_metadata", **db.pair, databases=names, baselines=verified, force=rewrites_finished(db.batch)
+    )
 
 
 def build_views(db: Migration) -> None:

@@ -56,11 +56,13 @@ def finish_batch(db: Migration) -> None:
 
 
 def remove_replications(db: Migration) -> None:
-    """Delete the migration's replication documents, which hold both clusters' passwords."""
+    """Mark the finished databases, and delete the replication documents, which hold both clusters' passwords."""
+    finished = state.to_mark(db.batch)
     db.api_client.call(
         "couchdb_replication",
         **db.pair,
-        databases=db.batch["jobs"],
+        databases=sorted({*db.batch["jobs"], *finished}),
+        finished=finished,
         former_sources=db.batch["state"]["sources"],
         in_use=db.batch["in_use"],
         state="absent",

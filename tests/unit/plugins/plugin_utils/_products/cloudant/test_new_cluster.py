@@ -92,11 +92,14 @@ def test_findings(old, new, members, expected):
     assert {one["id"] for one in findings.preflight(scene(old, new), old, new, [members, HEALTHY])} == expected
 
 
-@pytest.mark.parametrize(("name", "in_use"), [("moving", []), ("finishing", ["a"]), ("moved", ["a"])])
-def test_released_state_files(name, in_use):
+@pytest.mark.parametrize(
+    ("name", "pending", "in_use"), [("moving", ["a", "b"], []), ("finishing", ["b"], ["a"]), ("moved", ["b"], ["a"])]
+)
+def test_released_state_files(name, pending, in_use):
     stored = {"cluster": "u", "compared": {"a": [1, 1]}, "state": name}
     found = scene(info("a", "b"), info("a"), stored)
-    assert (found["pending"], found["in_use"], found["occupied"], found["moved"]) == (["a", "b"], in_use, [], False)
+    assert (found["pending"], found["in_use"], found["occupied"], found["moved"]) == (pending, in_use, [], False)
+    assert found["source_since"] == dict.fromkeys(in_use, 0)
     assert scene(info("a"), info("a", uuid="other"), stored)["occupied"] == ["a"]
     assert deprecated.note(found, stored["compared"], name) == stored
 

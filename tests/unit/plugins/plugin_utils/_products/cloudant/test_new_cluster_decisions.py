@@ -155,13 +155,14 @@ def test_which_comparisons_are_recorded_as_verified(result, accept, is_verified)
     [
         (server(), server(), False, [], []),
         (server(written=True), server(), False, ["a"], []),
-        (server(security=9), server(), True, ["a"], []),
+        (server(security=9), server(), False, ["a"], []),
+        (server(security=9), server(), True, [], []),
         (server(), server(written=True), False, ["a"], []),
         (server(), server(members={"version": "3.4.2"}), False, ["a"], []),
         (server(), info(), False, ["a"], []),
         (server(), server(written=True, documents=6), True, [], []),
         (server(), server(documents=4), True, ["a"], ["a"]),
-        (server(), server(purges=1), True, ["a"], ["a"]),
+        (server(), server(purges=1, documents=4), True, [], []),
         (server(), server(created="200"), True, ["a"], ["a"]),
         (server(), info(), True, ["a"], ["a"]),
     ],
@@ -246,6 +247,7 @@ def test_what_the_new_cluster_cannot_take_over(old, new, id_, is_reported):
 
 
 def test_a_database_in_use_keeps_the_sequence_from_before_the_switch():
-    planned = scene(server(written=True), server(), state.finished(compared(comparison())))
+    planned = scene(server(), server(documents=4), state.finished(compared(comparison())))
+    assert planned["pending"] == ["a"]
     later = comparison(marks={"source": MARK, "target": {**MARK, "seq": "9"}})
     assert batch.target_since(results.assess(planned, {"databases": {"a": later}}, [])) == {"a": "5"}
