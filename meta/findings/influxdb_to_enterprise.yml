@@ -39,11 +39,11 @@ database-dropped:
   action: Drop it in the cluster if it is unwanted.
 database-exists:
   severity: blocker
-  meaning: "The cluster has a database of the same name that this migration did not create."
+  meaning: "The cluster has a database of the same name that this migration did not create, or that it has already finished."
   action: Drop it there, or accept that the data is merged.
 databases-left:
   severity: blocker
-  meaning: "Join: databases that are not selected would no longer be served."
+  meaning: "Databases that are not selected would no longer be served after a join, or after the finish of a copy."
   action: Add them to `influxdb_to_enterprise_databases`.
 databases-none:
   severity: error
@@ -81,6 +81,10 @@ last-copy:
   severity: error
   meaning: "Rollback of a join: the node has the only readable replica of some shards."
   action: Copy them to another node with `influxdb_cluster_shard`.
+late-writes:
+  severity: blocker
+  meaning: "The server was started again after a copy had finished, and clients have written to it."
+  action: Accept this finding and `database-exists` to migrate again. Or switch the clients and stop the server, which discards those writes.
 metadata-differs:
   severity: warning
   meaning: "Existing metadata in the cluster differs from the server's, or the cluster is older than 1.12 and lacks `FUTURE LIMIT` and `PAST LIMIT`."

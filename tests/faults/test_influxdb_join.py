@@ -245,6 +245,23 @@ def test_killed_runs_resume_in_both_directions(fleet: Callable[..., Any]) -> Non
     assert server.state().split() == ["active", "enabled"]
 
 
+def test_the_join_runs_again_after_writes_deletions_and_a_cleanup(fleet: Callable[..., Any]) -> None:
+    server = simulated(fleet, "debian12")
+    prepare(server)
+    add_names(server)
+    verified(server.move())
+    host = Influx(server.address("old1"))
+    host.query("DROP DATABASE metrics")
+    host.query("CREATE DATABASE newer")
+    host.write("newer", "autogen", ["orders value=1"])
+    databases = host.query("SHOW DATABASES")
+    cleanup = server.move(playbook="cleanup").wait()
+    assert cleanup.code == 0, cleanup.text
+    again = server.move().wait()
+    assert (again.code, again.statuses()) == (0, {"old1": "nothing"}), again.text
+    assert host.query("SHOW DATABASES") == databases
+
+
 def test_a_server_does_not_join_during_a_rebalance(fleet: Callable[..., Any]) -> None:
     server = simulated(fleet, "debian12")
     assert server.cluster

@@ -113,6 +113,29 @@ def test_writes_that_no_check_has_seen_are_copied_after_the_stop(server: Server)
         assert len(node.query("SELECT value FROM metrics..events WHERE client = 'unseen'")[0]["values"]) == 213
 
 
+def test_the_last_job_runs_again_while_the_server_is_dismantled(server: Server) -> None:
+    def repeat() -> Run:
+        return server.move(influxdb_to_enterprise_finish=True).wait()
+
+    finished(server, repeat())
+    old, new = Influx(server.address("old1"), ADMIN), server.data_nodes()[0]
+    new.query("DROP DATABASE metrics")
+    databases = new.query("SHOW DATABASES")
+    server.sh("old1", "systemctl start influxdb")
+    old.wait()
+    old.query("CREATE DATABASE late")
+    old.write("late", "autogen", ["orders value=1"])
+    assert repeat().is_stopped_by("late-writes")
+    for command in (
+        "systemctl restart influxdb",
+        "systemctl stop influxdb; dpkg -P influxdb; rm -rf /var/lib/influxdb",
+    ):
+        server.sh("old1", command)
+        again = repeat()
+        assert (again.code, again.statuses()) == (0, {"old1": "nothing"}), again.text
+    assert new.query("SHOW DATABASES") == databases
+
+
 def test_a_killed_run_resumes(server: Server) -> None:
     run = server.move(influxdb_to_enterprise_finish=True)
     wait_for(run, step("influxdb_to_enterprise.transfer"))

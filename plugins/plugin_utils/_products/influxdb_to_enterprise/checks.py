@@ -16,9 +16,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ....module_utils._errors import abridged, error_in
+from ....module_utils._errors import abridged, error_in, name_list
 from ....module_utils._evidence import not_checked, unknown
 from ....module_utils._release import is_open_cluster
+from ....module_utils._text import plural
 from ....module_utils._version_rules.influxdb import PORTABLE_BACKUPS
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding
@@ -128,8 +129,31 @@ def directory_findings(server: InfluxNode) -> list[Finding]:
     return elsewhere_findings(server)
 
 
+def late_write_findings(points: int) -> list[Finding]:
+    """Return a blocker if clients have written points to the server after the migration retired it."""
+    if not points:
+        return []
+    message = (
+        f"The server runs again after its migration finished, and clients have written {plural(points, 'point')} to it"
+    )
+    remedy = (
+        "to migrate again, add late-writes and database-exists to fleet_accept. That also brings back values that were"
+        " deleted only in the cluster. To discard these points, switch the clients and stop the server"
+    )
+    return [finding("late-writes", "blocker", message, remedy, subjects=[])]
+
+
+def left_database_findings(names: Sequence[str]) -> list[Finding]:
+    """Return a blocker for the databases that stay on a server which the run takes out of service."""
+    if not names:
+        return []
+    message = f"These databases are not selected and would no longer be served: {name_list(list(names))}"
+    remedy = "add them to influxdb_to_enterprise_databases"
+    return [finding("databases-left", "blocker", message, remedy, subjects=names)]
+
+
 def _database_findings(move: Migration, metadata_check: Facts) -> list[Finding]:
-    """Return a finding if no database is selected, or if the cluster has one that this migration did not create."""
+    """Return a finding if no database is selected, or if the cluster has one that this migration did not create, or has finished."""
     selected = databases(move)
     if not selected:
         return [finding("databases-none", "error", "No database is selected", "see influxdb_to_enterprise_databases")]

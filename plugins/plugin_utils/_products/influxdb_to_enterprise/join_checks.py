@@ -37,6 +37,7 @@ from ..influxdb.records import InfluxNode
 from ..influxdb_enterprise import inventory
 from ..influxdb_enterprise.checks import refused
 from . import migration
+from .checks import left_database_findings
 from .join_facts import is_member
 from .migration import Migration
 
@@ -232,17 +233,7 @@ def data_findings(move: Migration, metadata: Facts, replication: int, writers: S
         )
     on_server = {database["name"] for database in metadata["databases"]}
     unselected = sorted(on_server - {INTERNAL, *migration.databases(move)})
-    if unselected:
-        message = f"These databases are not selected and would no longer be served: {name_list(unselected)}"
-        findings.append(
-            finding(
-                "databases-left",
-                "blocker",
-                message,
-                "add them to influxdb_to_enterprise_databases",
-                subjects=unselected,
-            )
-        )
+    findings += left_database_findings(unselected)
     if int(replication) == 1:
         message = "With a replication factor of 1, a rollback is refused until this node's shards are copied"
         findings.append(

@@ -35,9 +35,10 @@ class Migration(TypedDict):
     api: Facts  # the server's endpoint
     error: str | None  # why its metadata is unknown
     error_parts: Facts | None  # see FleetError.fields()
-    note: Facts  # the state file: made (the databases that the migration created), stopping, moved
+    note: Facts  # the state file; see state_content() and finished_state()
     stopped: bool  # by an interrupted run
     metadata: Facts  # the selected databases and users
+    unselected: Sequence[str]  # the server's other databases
     release: str  # the cluster's version
     data_nodes: Sequence[Facts]
     data_hosts: Sequence[str]  # those of them that are in the inventory
@@ -76,6 +77,11 @@ def _selected(metadata: Facts, patterns: Sequence[str]) -> dict[str, Any]:
     return {"databases": matching, "users": users}
 
 
+def _unselected(metadata: Facts, patterns: Sequence[str]) -> list[str]:
+    selected = {database["name"] for database in _selected(metadata, patterns)["databases"]}
+    return sorted({database["name"] for database in metadata["databases"]} - selected - {INTERNAL})
+
+
 def _matches(name: str, patterns: Sequence[str]) -> bool:
     return any(fnmatchcase(name, pattern) for pattern in patterns)
 
@@ -96,8 +102,10 @@ def describe_migration(
     """
     if node["server"]:
         metadata = _selected(node["server"]["metadata"], options["databases"])
+        unselected = _unselected(node["server"]["metadata"], options["databases"])
         error: Facts = {}
     else:
+        unselected = []
         metadata = {"databases": [], "users": []}
         error = _server_error(node).fields()
     state = read_note(state_file)
@@ -110,6 +118,7 @@ def describe_migration(
         "note": state,
         "stopped": is_stopped,
         "metadata": metadata,
+        "unselected": unselected,
         "release": _cluster_version(cluster),
         "data_nodes": data_nodes(cluster, hosts, hostvars),
         "data_hosts": [host for address, host in host_by_address.items() if address],
@@ -136,7 +145,12 @@ def replication_factor(requested: int, data_node_count: int) -> int:
 
 def with_metadata(move: Migration, metadata: Facts, patterns: Sequence[str]) -> Migration:
     """Return the migration of a stopped server, with the metadata from its files."""
-    return {**move, "error": None, "metadata": _selected(metadata, patterns)}
+    return {
+        **move,
+        "error": None,
+        "metadata": _selected(metadata, patterns),
+        "unselected": _unselected(metadata, patterns),
+    }
 
 
 def added_metadata(move: Migration, metadata: Facts, patterns: Sequence[str]) -> list[str]:
@@ -160,17 +174,61 @@ def databases(move: Migration) -> list[str]:
 
 
 def created_databases(move: Migration) -> Sequence[str]:
-    """Return the databases that runs of this migration have created in the cluster, according to the state file."""
-    return move["note"].get("made", ())
+    """Return the unfinished databases that runs of this migration have created in the cluster."""
+    finished = _finished_databases(move["note"])
+    return [name for name in move["note"].get("made", ()) if name not in finished]
+
+
+def _finished_databases(note: Facts) -> Sequence[str]:
+    """Return the databases that belong to the cluster's clients. A further copy into one is a merge."""
+    if "finished" in note:
+        return note["finished"]
+    return note.get("made", ()) if note.get("moved") else ()  # as 0.7.0 and earlier stored it
+
+
+def left_databases(move: Migration) -> list[str]:
+    """Return the server's databases that this run does not select, and that no earlier one has finished."""
+    finished = _finished_databases(move["note"])
+    return [name for name in move["unselected"] if name not in finished]
+
+
+def is_finished(move: Migration, patterns: Sequence[str]) -> bool:
+    """Return whether a copy has retired the server, and the patterns select no database that it left behind."""
+    if not move["note"].get("moved"):
+        return False
+    left = move["note"].get("left", ())
+    if not patterns:
+        return not left
+    return not any(_matches(name, patterns) for name in left)
 
 
 def state_content(move: Migration, metadata_check: Facts) -> dict[str, Any]:
-    """Return the state file's content, with the databases that this migration creates.
+    """Return the state file's content for a run that begins to copy.
+
+    made      the databases that the migration has created in the cluster, or is about to
+    stopping  a run has stopped the server for the final verification
 
     metadata_check is the result of influxdb_metadata in check mode.
     """
     to_create = [name for name in databases(move) if name not in metadata_check["databases"]]
-    return {**move["note"], "made": sorted({*created_databases(move), *to_create})}
+    note = move["note"]
+    content = {**note, "made": sorted({*note.get("made", ()), *to_create})}
+    if note.get("moved") or "finished" in note:
+        # A finished database is selected here only if the operator has accepted database-exists.
+        content["finished"] = sorted(set(_finished_databases(note)) - set(databases(move)))
+        content["moved"] = False
+    return content
+
+
+def finished_state(move: Migration) -> dict[str, Any]:
+    """Return the state file's content once a copy has retired the server.
+
+    moved     the server is retired
+    finished  the databases that this run or an earlier one has finished
+    left      the server's other databases
+    """
+    finished = sorted({*_finished_databases(move["note"]), *databases(move)})
+    return {**move["note"], "moved": True, "stopping": False, "finished": finished, "left": left_databases(move)}
 
 
 def missing_writers(server: Facts, cluster: Facts) -> list[str]:

@@ -23,6 +23,7 @@ class ToEnterprise(ProductScope):
     prefix = "influxdb_to_enterprise_"
 
     method = Setting(text)
+    finish = Setting(flag)
     cluster = Setting(text)
     databases = Setting(as_list)
     replication = Setting(int)
@@ -61,6 +62,7 @@ class ToEnterprise(ProductScope):
     restore = Fact[Result]({"databases": []})  # the options of the tasks in restore.yml
     transfer_summary = Fact("")  # of the latest transfer
     watched = Fact[Result]({})  # the server's result of influxdb_writers_info, which reveals later writes
+    late_points = Fact(0)  # written to the server since it was started again after the finish
 
     # The method join:
     joins = Fact(False)

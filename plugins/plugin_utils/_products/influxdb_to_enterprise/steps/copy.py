@@ -170,5 +170,5 @@ def retire_server(db: ToEnterprise) -> None:
     """Disable the stopped server, and record that the migration is complete."""
     name = db.server["service"]["name"]
     db.host.call("ansible.builtin.service", name=name, enabled=False)
-    _write_state(db, moved=True, stopping=False)
+    db.host.write_json(db.state_file, migration.finished_state(db.move))
     db.fleet.phase_detail = f"{name} is stopped and disabled; its data stays where it is"

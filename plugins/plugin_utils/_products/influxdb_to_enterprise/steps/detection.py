@@ -14,7 +14,7 @@ from ...._records.run import Peer
 from ...influxdb.scope import InfluxDB
 from ...influxdb_enterprise.inventory import hosts_of
 from ..join_facts import is_member, join_changes, join_node
-from ..migration import describe_migration, with_metadata
+from ..migration import describe_migration, is_finished, with_metadata
 from ..scope import ToEnterprise
 from . import modules
 
@@ -37,7 +37,8 @@ def detect(db: ToEnterprise) -> None:
     options = {"databases": db.databases, "replication": db.replication}
     move = describe_migration(db.server, api, db.cluster_info, db.hosts, hostvars, state_file, options)
     db.move = move
-    is_moved = move["note"].get("moved", False)
+    db.late_points = _count_late_points(db)
+    is_moved = is_finished(move, db.databases) and not db.late_points
     fleet.node = {**fleet.node, "package": None, "disk_needed": 0, "target_version": move["release"], "moved": is_moved}
     if db.join or move["stopped"] or is_moved:  # the standalone server is gone on purpose
         fleet.state = {}
@@ -57,6 +58,14 @@ def detect(db: ToEnterprise) -> None:
         db.move = with_metadata(move, modules.stored_metadata(db), db.databases)
     else:
         fleet.phases = ["copy", "compare", "finish"]
+
+
+def _count_late_points(db: ToEnterprise) -> int:
+    """Return the points that clients have written to a retired server since somebody started it again."""
+    is_serving_again = db.move["note"].get("moved") and db.server["server"] and not db.join
+    if not is_serving_again or db.fleet.direction != "upgrade":
+        return 0
+    return int(modules.watch_server(db, seconds=1)["total_points"])
 
 
 def _cluster_peers(db: ToEnterprise) -> list[Peer]:

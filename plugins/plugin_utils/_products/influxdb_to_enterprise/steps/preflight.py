@@ -19,10 +19,10 @@ from ...influxdb.scope import InfluxDB
 from ...influxdb.steps.restart import compare_edited_config
 from ...influxdb_enterprise.rebalancing import meta_nodes
 from .. import join_checks
-from ..checks import directory_findings, migration_findings
+from ..checks import directory_findings, late_write_findings, left_database_findings, migration_findings
 from ..join_config import config_facts
 from ..join_facts import probe
-from ..migration import writers
+from ..migration import left_databases, writers
 from ..scope import ToEnterprise, login
 from . import join, modules
 from .rollback import check_rollback
@@ -74,6 +74,9 @@ def _check_migration(db: ToEnterprise) -> None:
     )
     if is_serving:
         db.fleet.findings += directory_findings(db.server)
+        db.fleet.findings += late_write_findings(db.late_points)
+    if is_serving and db.finish and not db.joins:  # a join has its own check
+        db.fleet.findings += left_database_findings(left_databases(move))
 
 
 def _observe_services(db: ToEnterprise) -> Facts:
