@@ -7,6 +7,7 @@ breaking_changes:
   - couchdb_replication, couchdb_metadata, couchdb_security - fail for a database whose migration from that source has finished,
     unless the new option ``force`` is set.
   - influxdb_to_enterprise - the finish of a copy stops with ``databases-left`` if the server has databases that are not selected.
+    ``database-dropped`` is a blocker at the finish, and in a join.
   - influxdb_to_enterprise - if clients write to the server again after the finish, a run stops with ``late-writes``. It reported that the data
     was already migrated, as did a run that selected a database that the finish had left behind.
 minor_changes:

@@ -34,9 +34,9 @@ data-set-aside:
   meaning: "The server has `.tsm.bad` files, which it could not open. Their values are not migrated."
   action: Keep the files, or check whether they open after all.
 database-dropped:
-  severity: warning
-  meaning: "An earlier run copied a database that is now dropped or not selected."
-  action: Drop it in the cluster if it is unwanted.
+  severity: [blocker, warning]
+  meaning: "An earlier run copied a database that is now dropped or not selected. A warning until the finish."
+  action: Drop it in the cluster, or accept to keep its outdated copy.
 database-exists:
   severity: blocker
   meaning: "The cluster has a database of the same name that this migration did not create, or that it has already finished."

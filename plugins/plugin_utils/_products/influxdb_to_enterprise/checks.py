@@ -56,6 +56,7 @@ def migration_findings(
     observed: Facts | None = None,
     restore: Facts | None = None,
     transfer: Facts | None = None,
+    finishes: bool = False,
 ) -> list[Finding]:
     """Return the preflight findings that both methods share. Any module result may be that of a failure.
 
@@ -64,6 +65,7 @@ def migration_findings(
     observed     see service.cluster_findings
     restore      see _restore_findings
     transfer     the result of influxdb_transfer in check mode, with the key joins added
+    finishes     whether this run takes the server out of service
     """
     if move["error"]:
         return [refused("api-unreachable", error_in(move, key="error").fields())]
@@ -90,7 +92,7 @@ def migration_findings(
     if observed:
         findings += service.cluster_findings(move, metadata_check["databases"], observed)
         findings += service.namesake_findings(metadata_check.get("namesakes", {}), users.get("identical", ()), observed)
-    findings += _dropped_database_findings(move, metadata_check)
+    findings += _dropped_database_findings(move, metadata_check, finishes)
     findings += _subscription_findings(move)
     findings += metadata_findings(metadata_check["different"])
     return findings
@@ -263,12 +265,15 @@ def _user_findings(metadata_check: Facts, users: Facts) -> list[Finding]:
     return [finding("password-missing", "blocker", message, remedy, subjects=missing)]
 
 
-def _dropped_database_findings(move: Migration, metadata_check: Facts) -> list[Finding]:
+def _dropped_database_findings(move: Migration, metadata_check: Facts, finishes: bool) -> list[Finding]:
     copied_earlier = set(created_databases(move)).intersection(metadata_check["databases"])
     dropped = sorted(copied_earlier - set(databases(move)))
     if not dropped:
         return []
     message = f"An earlier run copied databases that are now dropped or not selected: {some(dropped)}"
+    if finishes:
+        remedy = "drop them in the cluster, or add database-dropped to fleet_accept to keep these outdated copies"
+        return [finding("database-dropped", "blocker", message, remedy, subjects=dropped)]
     return [finding("database-dropped", "warning", message, "drop them in the cluster if they are unwanted")]
 
 

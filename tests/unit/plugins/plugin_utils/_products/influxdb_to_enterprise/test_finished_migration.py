@@ -142,6 +142,15 @@ def test_a_database_that_is_left_behind_blocks_the_finish_and_never_counts_as_mi
     assert [world.run(Command(names)) for names in ("", *NAMES)] == ["nothing"] * 3
 
 
+def test_a_database_that_is_dropped_during_the_migration_blocks_the_finish():
+    world = World()
+    world.run(Command(finish=False))
+    world.on_server.remove("app")
+    assert [world.run(Command(finish=finish)) for finish in (False, True)] == ["waiting", ["database-dropped"]]
+    world.in_cluster.remove("app")
+    assert world.run(Command()) == "done"
+
+
 def test_a_finished_join_stays_finished_without_its_databases():
     world = World({"made": list(NAMES)})
     context = {**CONTEXT, "source": "1.8.10", "target": "1.8.11-c1.2.0", "manager": "deb"}
@@ -155,7 +164,7 @@ def test_a_finished_join_stays_finished_without_its_databases():
 COMMANDS = st.builds(
     Command,
     st.sampled_from(("", *NAMES)),
-    st.sets(st.sampled_from(("databases-left", "database-exists", "late-writes"))).map(sorted).map(",".join),
+    st.sets(st.sampled_from(("databases-left", "database-dropped", "database-exists", "late-writes"))).map(sorted).map(",".join),
     st.booleans(),
     st.just("copy"),
 )
