@@ -6,6 +6,7 @@ breaking_changes:
   - cloudant_to_new_cluster - ``database-deleted`` is a blocker at the finish, while the new cluster still has the database.
   - couchdb_replication, couchdb_metadata, couchdb_security - fail for a database whose migration from that source has finished,
     unless the new option ``force`` is set.
+  - couchdb_replication - fails if a completed job has left out rejected documents, unless ``force`` is set. It only warned.
   - influxdb_to_enterprise - the finish of a copy stops with ``databases-left`` if the server has databases that are not selected.
     ``database-dropped`` is a blocker at the finish, and in a join.
   - influxdb_to_enterprise - if clients write to the server again after the finish, a run stops with ``late-writes``. It reported that the data

@@ -19,7 +19,7 @@ description:
   - A missing target database is created with the source's partitioning, shard count, C(_revs_limit) and C(_purged_infos_limit).
   - An equivalent job is reused, from 2.1 on also another user's. The module's own job is replaced if O(continuous), O(since_seq)
     or a password differs, or if its target database was deleted.
-  - A completed job can have skipped documents, see RV(doc_write_failures). Verify the copy with M(dbfleet.upgrade.couchdb_compare).
+  - The task fails if a completed job has skipped documents, see RV(doc_write_failures). Verify the copy with M(dbfleet.upgrade.couchdb_compare).
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.pair
   - dbfleet.upgrade.cloudant.client
@@ -80,8 +80,10 @@ options:
     elements: str
     default: []
   force:
-    description: Whether to write to a database whose migration from O(source) has finished. Otherwise the task fails with RV(reason)
-      V(finished), because a job would also delete what was deleted in O(source) since.
+    description:
+      - Whether to write to a database whose migration from O(source) has finished, although a job also deletes what was deleted in
+        O(source) since.
+      - Also lets the task succeed if a completed job has left out documents that O(target) rejected.
     type: bool
     default: false
     version_added: 0.8.0
@@ -208,7 +210,7 @@ docs_written:
   returned: success
   type: int
 doc_write_failures:
-  description: Revisions that the target rejected, which also causes a warning. Counts of earlier jobs are subtracted where known.
+  description: Revisions that the target rejected, which fails a completed job without O(force). Counts of earlier jobs are subtracted where known.
   returned: success
   type: int
 changes_pending:
@@ -234,7 +236,7 @@ restore:
   version_added: 0.7.0
 reason:
   description: V(system) for a cluster-local database, V(properties) if only one side is partitioned, V(job) for a stalled job,
-    V(finished) without O(force), or a value from the notes.
+    V(finished) or V(rejected) without O(force), or a value from the notes.
   returned: failure
   type: str
 """

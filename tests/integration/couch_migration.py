@@ -104,14 +104,13 @@ class Migration:
             "metadata",
             databases=[name for name in scene["pending"] if quiet or name not in baselines],
             baselines=baselines,
-            force=batch.rewrites_finished(scene),
+            force=True,
         )
         for side in self.sides.values():
             module("views", **side, databases=scene["pending"])
 
     def _replicate(self, scene: Json, names: list[str], **arguments: Any) -> None:
-        force = batch.rewrites_finished(scene)
-        self.call("replication", databases=names, state="completed", in_use=scene["in_use"], force=force, **arguments)
+        self.call("replication", databases=names, state="completed", in_use=scene["in_use"], force=True, **arguments)
 
     def _compare(self, scene: Json) -> Json:
         arguments = {"wait": 0, "target_since": batch.target_since(scene), "may_fail": True}

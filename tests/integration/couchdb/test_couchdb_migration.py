@@ -355,6 +355,7 @@ def test_rejected_documents_are_named_and_arrive_later(old, new, migration):
     new.put(CONFIG + "couchdb/max_document_size", "4000")
     run = migration.run("compare", "shop", "loss")
     assert "not in the new cluster (large" in run.objection and "document-size" in run.findings
+    assert migration.call("replication", database="shop", state="completed", may_fail=True)["reason"] == "rejected"
     new.delete(CONFIG + "couchdb/max_document_size")
     assert migration.run("compare", "shop").objection == ""
     assert not migration.call("replication", database="shop", state="completed", check_mode=True)["changed"]

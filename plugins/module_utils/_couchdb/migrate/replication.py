@@ -97,10 +97,12 @@ def replicate(params, connect, check_mode, clock=monotonic, sleep=time.sleep, re
             raise FleetError(problem, "continuous=false", "use state=present", reason="job")
         replication = Replication(connect(options["source"]), connect(options["target"]), options, job_list)
         if options["state"] == "completed":
-            return replication.complete(check_mode, Poller(options["limit"], clock, sleep), report)
-        if options["state"] == "absent":
-            return replication.remove(check_mode)
-        return replication.ensure_present(check_mode)
+            result = replication.complete(check_mode, Poller(options["limit"], clock, sleep), report)
+        elif options["state"] == "absent":
+            result = replication.remove(check_mode)
+        else:
+            result = replication.ensure_present(check_mode)
+        return _judged(result, pair.databases(options).target, bool(options.get("force")))
 
     result = pair.for_each(dict(params, in_use=set(params["in_use"])), replicate_database, report)
     if params["state"] == "absent" and result["changed"] and not check_mode:
@@ -451,8 +453,6 @@ class Replication(object):
         status["state"] = state_name(job)
         status["error"] = info.get("error")
         status["changes_pending"] = self._pending_changes(info)
-        if status["doc_write_failures"]:
-            status["warnings"] = [_rejection_warning(self._databases.target, status["doc_write_failures"])]
         return status
 
     def _pending_changes(self, info):
@@ -474,15 +474,20 @@ def _known_remedy(job_error):
     return ""
 
 
-def _rejection_warning(database, count):
-    # type: (str, int) -> str
-    problem = "{0} rejected {1}".format(to_native(database), plural(count, "document"))
+def _judged(result, database, force):
+    # type: (Result, str, bool) -> Result
+    """Fail if a completed job has left out documents. With force, or while the job runs, only add a warning."""
+    if not result["doc_write_failures"]:
+        return result
+    problem = "{0} rejected {1}".format(to_native(database), plural(result["doc_write_failures"], "document"))
     remedy = (
         "check the target's validate_doc_update functions and size limits,"
         " and that it can compile the design documents."
         " Then replicate again with since_seq 0, as state=completed does. couchdb_compare names the missing documents"
     )
-    return str(FleetError(problem, remedy=remedy))
+    if result["state"] == "completed" and not force:
+        raise FleetError(problem, remedy=remedy + ". To do without them, set force=true", reason="rejected", **result)
+    return dict(result, warnings=[str(FleetError(problem, remedy=remedy))])
 
 
 def _compact_replicator(target):

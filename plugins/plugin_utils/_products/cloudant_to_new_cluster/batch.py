@@ -277,11 +277,6 @@ def _engine(info: Facts) -> list[object]:
     return [info.get("version"), query_server_settings]
 
 
-def rewrites_finished(batch: Facts) -> bool:
-    """Return the option force of the modules that copy. Such a batch passes preflight only by a decision."""
-    return bool(batch["late"] or batch["lost"])
-
-
 def baselines(batch: Facts) -> Result:
     """Return the option baselines of couchdb_metadata: the source's mark of each pending database that was verified."""
     marks = {}

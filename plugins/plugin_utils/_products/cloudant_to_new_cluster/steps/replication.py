@@ -13,7 +13,7 @@ from ...._node.checks import some
 from ...._records import Facts, Result
 from ...._steps.errors import ModuleError
 from .. import results
-from ..batch import baselines, rewrites_finished
+from ..batch import baselines
 from ..hosts import client_options
 from ..scope import Migration
 
@@ -24,7 +24,7 @@ def replication_options(db: Migration) -> Facts:
         **db.pair,
         "state": "completed",
         "in_use": db.batch["in_use"],
-        "force": rewrites_finished(db.batch),
+        "force": True,  # preflight has decided on finished databases, and a comparison judges rejected documents
         "parallel": db.parallel,
         "limit": db.limit,
     }
@@ -92,9 +92,7 @@ def copy_metadata(db: Migration) -> None:
     verified = baselines(db.batch)
     # A verified database is updated only right before a comparison, which renews its baseline.
     names = [name for name in db.batch["pending"] if db.writes_stopped or name not in verified]
-    db.api_client.call(
-        "couchdb_metadata", **db.pair, databases=names, baselines=verified, force=rewrites_finished(db.batch)
-    )
+    db.api_client.call("couchdb_metadata", **db.pair, databases=names, baselines=verified, force=True)
 
 
 def build_views(db: Migration) -> None:

@@ -70,7 +70,15 @@ def _check_migration(db: ToEnterprise) -> None:
         may_be_down.append(db.data_node["address"])
 
     db.fleet.findings = migration_findings(
-        move, db.cluster_info, db.metadata_check, users, may_be_down, observed, restore, {**transfer, "joins": db.joins}, finishes=db.finish or db.joins
+        move,
+        db.cluster_info,
+        db.metadata_check,
+        users,
+        may_be_down,
+        observed,
+        restore,
+        {**transfer, "joins": db.joins},
+        finishes=db.finish or db.joins,
     )
     if is_serving:
         db.fleet.findings += directory_findings(db.server)

@@ -54,7 +54,8 @@ class Clusters(object):
         params = pair(
             database="t/one+x", target_database="new", state="present", continuous=False, since_seq=None, limit=400
         )
-        params.update({"in_use": [], "former_sources": []}, **more)
+        # The recorded jobs have rejected documents.
+        params.update({"in_use": [], "former_sources": [], "force": True}, **more)
         return replicate(
             params, connector(self.old, self.new), check_mode, lambda: self.time, self.sleep, self.progress.append
         )
@@ -149,6 +150,18 @@ def test_a_sequence_is_a_number_where_it_can_be(clusters, since, written):
 def test_check_mode_begins_nothing(clusters):
     assert clusters.ask(check_mode=True)["changed"]
     assert clusters.changes() == [] and "new" not in clusters.new.databases
+
+
+@pytest.mark.parametrize("check_mode", [False, True])
+def test_rejected_documents_fail_a_completed_job_without_force(clusters, check_mode):
+    clusters.new.add("new")
+    clusters.ask(force=False)
+    clusters.told(dict(RUNNING, info=STATS))
+    assert "new rejected 5 documents" in clusters.ask(check_mode, force=False)["warnings"][0]
+    clusters.told(COMPLETED)
+    with pytest.raises(FleetError, match="new rejected 5 documents") as caught:
+        clusters.ask(check_mode, force=False)
+    assert (caught.value.facts["reason"], caught.value.facts["docs_written"]) == ("rejected", 45)
 
 
 def test_refused_documents_of_a_completed_job_are_reported(clusters):

@@ -164,7 +164,9 @@ def test_a_finished_join_stays_finished_without_its_databases():
 COMMANDS = st.builds(
     Command,
     st.sampled_from(("", *NAMES)),
-    st.sets(st.sampled_from(("databases-left", "database-dropped", "database-exists", "late-writes"))).map(sorted).map(",".join),
+    st.sets(st.sampled_from(("databases-left", "database-dropped", "database-exists", "late-writes")))
+    .map(sorted)
+    .map(",".join),
     st.booleans(),
     st.just("copy"),
 )
