@@ -125,7 +125,7 @@ def test_the_modules_need_force(old, new, finished):
     assert finished.call("replication", database="archive", target_database="shop", state="completed")["changed"]
     for name, options in calls[1:]:
         finished.call(name, database="shop", force=True, **options)
-    assert new.request("GET", "/shop/d000")[0] == 404
+    assert new.get("/shop/_design/read-only") and new.get("/shop/_security") == old.get("/shop/_security")
 
 
 def test_the_marker_is_not_migrated_onwards(old, new, finished):
