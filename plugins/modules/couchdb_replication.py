@@ -19,7 +19,8 @@ description:
   - A missing target database is created with the source's partitioning, shard count, C(_revs_limit) and C(_purged_infos_limit).
   - An equivalent job is reused, from 2.1 on also another user's. The module's own job is replaced if O(continuous), O(since_seq)
     or a password differs, or if its target database was deleted.
-  - The task fails if a completed job has skipped documents, see RV(doc_write_failures). Verify the copy with M(dbfleet.upgrade.couchdb_compare).
+  - The task fails if a completed job has skipped documents, see RV(doc_write_failures).
+    Verify the copy with M(dbfleet.upgrade.couchdb_compare).
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.pair
   - dbfleet.upgrade.cloudant.client
@@ -210,7 +211,8 @@ docs_written:
   returned: success
   type: int
 doc_write_failures:
-  description: Revisions that the target rejected, which fails a completed job without O(force). Counts of earlier jobs are subtracted where known.
+  description: Revisions that the target rejected, which fails a completed job without O(force).
+    Counts of earlier jobs are subtracted where known.
   returned: success
   type: int
 changes_pending:
