@@ -9,6 +9,7 @@ In maintenance mode, no request shows or starts the build of its indexes. So the
 
 CouchDB's background indexer (ken_server.erl) forgets a shard if it cannot list the design documents at that moment, as when
 the member is just joining. Only the shard's next change wakes it. The least change is a purge of no revisions.
+A query cannot replace that: the member refuses a clustered one, and a shard's own needs the design document in that shard.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -38,7 +39,9 @@ WAKE_INTERVAL = 70
 PATIENCE = 2 * WAKE_INTERVAL + 20
 """Seconds without progress, after which the remaining indexes are given up."""
 SHARDS = ".shards"
-EMPTY_PURGE = {"dbfleet-start-indexer": []}  # type: Dict[str, List[str]]
+EMPTY_PURGE = {"_design/dbfleet-start-indexer": []}  # type: Dict[str, List[str]]
+"""The id must be valid in a partitioned database. From 3.3.3, every sync of the shard hashes the ids of its purges, and
+crashes on one that has no partition and no leading underscore (mem3_rep.erl, couch_partition.erl)."""
 
 Index = collections.namedtuple("Index", ["database", "design", "shard", "file", "goal", "is_automatic"])
 """That of one design document in one shard. file: below view_index_dir. goal: the sequence that it must reach."""

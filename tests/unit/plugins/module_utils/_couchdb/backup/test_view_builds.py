@@ -28,6 +28,7 @@ class Member:
         self.design_documents = {"_design/app": {"views": {"all": {}}}}
         self.now = 0
         self.woken_at = []
+        self.purges = []
 
     def wait(self):
         return view_builds.ViewBuilds(self, "member", self.directories, Meter()).wait(lambda: self.now, self.sleep)
@@ -54,7 +55,7 @@ class Member:
         return GOAL
 
     def node_local(self, _method, _node, _segments, body):
-        assert list(body.values()) == [[]]
+        self.purges += body.items()
         self.woken_at.append(self.now)
 
     def request(self, _method, _path):
@@ -73,6 +74,14 @@ def test_a_build_without_progress_is_woken_and_then_named(tmpdir):
     assert member.wait() == ["orders/_design/app"]
     assert member.now == view_builds.PATIENCE
     assert len(member.woken_at) == 2
+
+
+def test_the_purge_that_wakes_a_shard_is_empty_and_valid_in_a_partitioned_database(tmpdir):
+    member = Member(tmpdir)
+    member.wait()
+    name, revisions = member.purges[0]
+    assert name.startswith("_design/")
+    assert revisions == []
 
 
 def test_a_design_document_that_is_deleted_meanwhile_is_not_named(tmpdir):
