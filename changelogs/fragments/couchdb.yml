@@ -2,3 +2,8 @@
 bugfixes:
   - restore - the rebuild of a CouchDB member no longer breaks the internal replication of a partitioned database on CouchDB 3.3.3 or
     later. The porting guide says how to find and repair a member that 0.7.0 has rebuilt.
+  - haproxy_server - through the socket, a server that is ``DOWN`` or ``NOLB`` and has the requested state no longer counts as changed.
+breaking_changes:
+  - couchdb_maintenance, cloudant_maintenance - fail if the node is the last member that serves, the last in a load balancer, or has the
+    last serving replica of a shard range. Set ``force`` to cause that outage. A server without peers is not affected.
+  - haproxy_server - fails to drain or disable the last of several servers that gets requests, unless ``force`` is set.

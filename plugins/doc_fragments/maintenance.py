@@ -91,6 +91,15 @@ options:
     type: list
     elements: str
     default: []
+  force:
+    description:
+      - Whether to take the node out of service although that causes an outage.
+      - Otherwise the module fails if no other member is left to serve or to stay in the load balancers, if a shard range loses its
+        last serving replica, or if it cannot read the other members' flags. A server without peers needs no O(force).
+      - The shard ranges need CouchDB 3.0. With CAST, only O(balancers) are checked.
+    type: bool
+    default: false
+    version_added: 0.8.0
   wait:
     description:
       - Seconds to wait for the effect. After that the module fails, and a node that served gets its former flag back.
@@ -105,8 +114,7 @@ options:
 notes:
   - A frozen member stalls logins while another is in maintenance mode. V(enabled) therefore refuses one, and stalled requests are
     repeated for 90 seconds.
-  - Warns, also in check mode, if another member is out of service too, or if shard ranges are left without a serving replica.
-    The ranges need CouchDB 3.0. Neither is checked with CAST.
+  - Warns, also in check mode, if another member is out of service too.
   - The flag is written to the last ini file, so it survives a restart unless that file is replaced.
   - If CouchDB cannot write the file, the flag lasts until the next start and RV(persistent) is false.
   - The flag is read from memory, so one set with C(X-Couch-Persist:false) looks like a persistent one.

@@ -160,6 +160,7 @@ reason:
     - V(no-effect), C(/_up) did not change and the flag was restored; V(not-seen), O(wait) expired; V(check), HAProxy has no HTTP health
       check; V(name), the Erlang name is unknown or another node responds at O(up); V(cast), the command failed.
     - V(backend) or V(match), HAProxy has no such backend or no unique server for the node.
+    - V(outage), clients would lose their service; see O(force).
     - V(address), an entry of O(observers) is malformed.
     - V(credentials), V(tls), V(library), V(unreachable), V(node-down), V(not-found) or V(server), a request failed.
   returned: failure
@@ -190,7 +191,7 @@ SPEC = {"argument_spec": OPTIONS}
 def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     maintenance = prepare(params, connect, run_command, time.time, time.sleep)
-    return maintenance.ensure(params["state"], check_mode)
+    return maintenance.ensure(params["state"], check_mode, params["force"])
 
 
 if __name__ == "__main__":

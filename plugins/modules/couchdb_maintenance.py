@@ -92,7 +92,7 @@ def execute(params, check_mode):
     """Do the same as cloudant_maintenance, with fixed values for the options that only that module has."""
     over_http = dict(params, via="http", section="auto")
     maintenance = prepare(over_http, connect, run_command, time.time, time.sleep)
-    return maintenance.ensure(params["state"], check_mode)
+    return maintenance.ensure(params["state"], check_mode, params["force"])
 
 
 if __name__ == "__main__":

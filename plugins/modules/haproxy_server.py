@@ -44,6 +44,11 @@ options:
     type: list
     elements: str
     required: true
+  force:
+    description: Whether to take out the last of several servers that gets requests. Otherwise the module fails.
+    type: bool
+    default: false
+    version_added: 0.8.0
   wait:
     description:
       - Seconds to wait for the effect. A server that is V(ready) has to be up by then, or the module fails.
@@ -52,8 +57,8 @@ options:
     default: 0
 notes:
   - The page needs C(stats admin), and the socket C(level admin).
-  - A server that is C(DOWN) or C(NOLB) looks the same whether it is drained or not. Its state is set in any case, and that counts as a
-    change.
+  - On the page, a server that is C(DOWN) or C(NOLB) looks the same whether it is drained or not. Its state is set in any case, and that
+    counts as a change. The socket shows the state from HAProxy 1.6.
   - HAProxy forgets the state with a reload, unless it has a C(server-state-file). With C(nbproc), each process has its own state.
 seealso:
   - module: dbfleet.upgrade.haproxy_info
@@ -82,7 +87,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 former:
-  description: The previous state, or null if the server is C(DOWN) or C(NOLB), which hides it.
+  description: The previous state, or null if HAProxy does not show it.
   returned: success
   type: str
   sample: ready
@@ -101,7 +106,7 @@ reason:
   description:
     - V(denied), the page or socket allows no changes; V(refused), HAProxy did not do it; V(state), it did, and shows another state, as for
       a server that tracks another; V(down), the server did not come up in time.
-    - V(match), no single server has one of the names.
+    - V(match), no single server has one of the names; V(outage), see O(force).
     - V(backend), V(credentials), V(tls), V(library), V(unreachable) or V(server), as for M(dbfleet.upgrade.haproxy_info).
   returned: failure
   type: str
@@ -122,6 +127,7 @@ SPEC = spec(
     state={"type": "str", "choices": list(STATES), "required": True},
     backend={"type": "str", "required": True},
     server={"type": "list", "elements": "str", "required": True},
+    force={"type": "bool", "default": False},
     wait={"type": "int", "default": 0},
 )
 

@@ -8,7 +8,8 @@ The state is set through the socket or the statistics page, and read back. Then 
 up, or until a server in another state has no sessions. A ready server that stays down is an error, unless the wait
 is 0. Sessions that stay open are no error.
 
-It cannot see whether a server that is DOWN or NOLB is ready or drained, so the state is then always set.
+The statistics do not show whether a server that is DOWN or NOLB is ready or drained. Only the socket does, from HAProxy
+1.6. Otherwise the state is then always set.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -19,10 +20,20 @@ import collections
 import re
 
 from .._errors import FleetError
-from .statistics import describe, is_up, match, query_socket, read, request_page, server_summary, servers
+from .statistics import (
+    describe,
+    is_up,
+    match,
+    query_socket,
+    read,
+    request_page,
+    require_another_server,
+    server_summary,
+    servers,
+)
 
 try:
-    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 
     from .statistics import Row  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
@@ -31,6 +42,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 STATES = ("ready", "drain", "maint")
 STATE_BY_STATUS = (("MAINT", "maint"), ("DRAIN", "drain"), ("UP", "ready"), ("no check", "ready"))
 """How a status begins, and the state that it shows."""
+DRAIN_FLAGS = 0x08 | 0x10
+"""In srv_admin_state: set by hand, or inherited from a tracked server (management.txt, "show servers state")."""
 PAUSE = 1.0
 
 Backend = collections.namedtuple("Backend", ["server", "others"])
@@ -51,7 +64,11 @@ def ensure(params, check_mode, clock, sleep):
     """Return the result of haproxy_server."""
     backend = _read_backend(params)
     former = state_of(backend.server)
+    if former is None and params["socket"]:
+        former = _hidden_state(params, backend.server["svname"])
     changed = former != params["state"]
+    if params["state"] != "ready" and not params["force"]:
+        require_another_server(backend.server, backend.others)
     if changed:
         if params["socket"]:
             _set_through_socket(params, backend.server["svname"], check_mode)
@@ -74,6 +91,20 @@ def _read_backend(params):
     other_names = params["server"][1:]
     server = match(rows, host, names=other_names)
     return Backend(server, [row for row in rows if row is not server])
+
+
+def _hidden_state(params, name):
+    # type: (Dict[str, Any], str) -> Optional[str]
+    """Return the state of a server that is DOWN or NOLB, or None if the socket does not show it."""
+    columns = []  # type: List[str]
+    for line in query_socket(params, "show servers state " + params["backend"]).splitlines():
+        if line.startswith("# "):
+            columns = line.split()[1:]
+            continue
+        fields = dict(zip(columns, line.split()))
+        if fields.get("srv_name") == name:
+            return "drain" if int(fields["srv_admin_state"]) & DRAIN_FLAGS else "ready"
+    return None
 
 
 def _set_through_socket(params, name, check_mode):

@@ -60,7 +60,7 @@ TEXT_COLUMNS = (
 # "MAINT (via backend/server)" and "DOWN 1/2" (checks pass again, not often enough yet) begin like MAINT and DOWN.
 OUT = ("NOLB", "MAINT", "DRAIN", "DOWN")
 RECEIVE_BYTES = 65536
-COMMANDS = re.compile(r"(show stat|set server [^\s;]+ state \w*)$")
+COMMANDS = re.compile(r"(show stat|show servers state [^\s;]+|set server [^\s;]+ state \w*)$")
 """All that we ask of HAProxy. The page and its form do the same, and offer nothing unbounded.
 
 The statistics have a row for each server, and end when we hang up. A state is set at once, and stays if we are killed.
@@ -168,6 +168,19 @@ def is_up(row):
     """Return whether the server gets requests and passes all checks."""
     # "UP 1/3" is going down, and is neither out nor up.
     return row["status"] in ("UP", "no check") and not is_out(row)
+
+
+def require_another_server(server, rows):
+    # type: (Row, List[Row]) -> None
+    """Fail if a server is the last of several that gets requests. rows: all servers of its backend."""
+    others = [row for row in rows if row is not server]
+    if is_out(server) or not others or not all(is_out(row) for row in others):
+        return
+    raise FleetError(
+        "{0} is the last server of backend {1} that gets requests".format(server["svname"], server["pxname"]),
+        remedy="return another server to service; or set force to accept the outage",
+        reason="outage",
+    )
 
 
 def has_http_check(row):

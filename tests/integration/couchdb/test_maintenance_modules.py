@@ -96,19 +96,26 @@ def ensure(node, state, check_mode=False, **options):
     return execute(couchdb_maintenance, {"state": state, **server, **options}, check_mode)
 
 
-def warnings(node, check_mode=False):
-    return " ".join(ensure(node, "enabled", check_mode)["warnings"])
-
-
-def test_all_members_at_once_are_warned_of(nodes):
+def test_of_all_members_at_once_one_keeps_serving(nodes):
     with ThreadPoolExecutor() as pool:
-        assert any("no member serves" in text for text in pool.map(warnings, nodes))
+        results = list(pool.map(lambda node: ensure(node, "enabled"), nodes))
+    refused = [node for node, result in zip(nodes, results, strict=True) if result.get("reason") == "outage"]
+    assert refused
+    assert [node for node in nodes if status(node) == "ok"] == refused
 
 
-def test_the_only_replica_is_warned_of_in_check_mode(nodes):
-    assert not warnings(nodes[0], check_mode=True)
+def test_the_last_member_leaves_only_by_force(nodes):
+    *others, last = nodes
+    for node in others:
+        assert ensure(node, "enabled")["changed"]
+    assert (ensure(last, "enabled")["reason"], status(last)) == ("outage", "ok")
+    assert [ensure(last, "enabled", force=True)["changed"] for _call in range(2)] == [True, False]
+
+
+def test_the_only_replica_is_refused_in_check_mode(nodes):
+    assert not ensure(nodes[0], "enabled", check_mode=True)["warnings"]
     nodes[0].put("/sole?n=1&q=3")
-    assert warnings(nodes[0], check_mode=True).endswith("shard ranges of sole")
+    assert "shard ranges of sole." in ensure(nodes[0], "enabled", check_mode=True)["msg"]
 
 
 @pytest.fixture

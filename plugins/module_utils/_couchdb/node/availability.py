@@ -2,13 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Warns of what a cluster loses while one member is out of service.
+"""Decides what a cluster loses while one member is out of service.
 
-It only warns, because taking a whole cluster or a single node out of service can be intended. The other members' flags
-are read after the change, so that of several simultaneous changes at least the last one sees all others. Check mode
-cannot see those. Before 3.0 the shard maps are not exposed, and only the members are counted.
+An outage is refused unless it is forced: no member is left to serve, or to stay in the load balancers, or a shard range
+loses its last serving replica. A server without peers is only warned of, and so is a state that is set already.
 
-Only a frozen member is refused: see stalled_logins.py. The flag could not even be set back.
+The other members' flags are read before the change and again after it, so that of several simultaneous changes at least
+the last one sees all others. Check mode cannot see those. Before 3.0 the shard maps are not exposed, and only the
+members are counted.
+
+A frozen member is refused even with force: see stalled_logins.py. The flag could not even be set back.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -20,7 +23,7 @@ import collections
 from ..._errors import FleetError, name_list, problem_of
 from .flag import VALUES
 from .node import KEY, SECTIONS
-from .observer import FLAGGED_VALUES
+from .observer import FLAGGED_STATUSES, FLAGGED_VALUES, STATUS
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
@@ -30,7 +33,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 TIMEOUT = 5
 """Seconds for a request, and for all shard maps. A request for a frozen member waits until Erlang drops that member."""
 RING_SIZE = 2**32
-ONE_AT_A_TIME = "Return the other members to service, and change one at a time (serial: 1)"
+ONE_AT_A_TIME = "return the other members to service, and change one at a time (serial: 1)"
+OR_FORCE = "; or set force to accept the outage"
 
 Others = collections.namedtuple("Others", ["names", "flags", "frozen"])
 """The other members, the flags of those that respond, and those that are connected but do not respond."""
@@ -39,7 +43,7 @@ Others = collections.namedtuple("Others", ["names", "flags", "frozen"])
 class Availability(object):
     """The cluster without the member of this Erlang name. client can be that of any member.
 
-    Warnings use quick_client, which has TIMEOUT. A refusal gives a slow member the user's whole timeout.
+    Warnings and shard maps use quick_client, which has TIMEOUT. A refusal gives a slow member the user's whole timeout.
     """
 
     def __init__(self, client, quick_client, name, clock):
@@ -71,7 +75,7 @@ class Availability(object):
         except FleetError as error:
             if error.facts.get("reason") == "unreachable":
                 raise
-            return  # a server that withholds the flags; warnings() reports them as unchecked
+            return  # a server that withholds the flags; require_no_outage() or warnings() reports that
         if frozen:
             template = "No response from {0}. With {1} in maintenance mode, requests to the cluster would hang"
             raise FleetError(
@@ -79,6 +83,29 @@ class Availability(object):
                 remedy="resume or stop {0}, and run again".format(name_list(frozen)),
                 reason="node-down",
             )
+
+    def require_no_outage(self, state, former_status, section):
+        # type: (str, Optional[str], Optional[str]) -> None
+        """Fail if clients lose their service because the member changes from a status of /_up to a state."""
+        leaves_balancers = state != "disabled" and former_status not in FLAGGED_STATUSES
+        stops_serving = state == "enabled" and former_status != STATUS["enabled"]
+        if not leaves_balancers and not stops_serving:
+            return
+        try:
+            others = self._read_others(self._client, section or SECTIONS[0])
+        except FleetError as error:
+            remedy = "fix that, and run again; or set force to skip the check"
+            raise FleetError(_unchecked(error), remedy=remedy, reason=error.facts.get("reason"))
+        if not others.names:
+            return
+        outage = self._request_outage(others) if stops_serving else ""
+        if not outage and leaves_balancers:
+            outage = self._balancer_outage(others)
+        if not outage:
+            return
+        is_another_out = _absent(others) or self._balancer_outage(others)
+        remedy = ONE_AT_A_TIME if is_another_out else "add replicas on other members"
+        raise FleetError(outage, remedy=remedy + OR_FORCE, reason="outage")
 
     def _read_others(self, client, section):
         # type: (Any, str) -> Others
@@ -102,37 +129,47 @@ class Availability(object):
         if state == "disabled":
             return []
         try:
-            others, flags, frozen = self._read_others(self._quick_client, section or SECTIONS[0])
+            others = self._read_others(self._quick_client, section or SECTIONS[0])
         except FleetError as error:
             return [_unchecked(error)]
 
-        warnings = []
+        loss = ""
         if state == "enabled":
-            serving = {name for name in flags if flags[name] != VALUES["enabled"]}
-            warnings = self._replica_warnings(serving, others - serving)
-        if others and not warnings and all(flag in FLAGGED_VALUES for flag in flags.values()):
-            warnings = ["Without {0}, no member is left in the load balancers. {1}".format(self._name, ONE_AT_A_TIME)]
-        if frozen:
-            warnings.append("No response from " + name_list(frozen))
+            loss = self._request_outage(others)
+            if not loss and _absent(others):
+                loss = self._in_maintenance("more than one member is out of service", others)
+        if not loss:
+            loss = self._balancer_outage(others)
+        warnings = [loss] if loss else []
+        if others.frozen:
+            warnings.append("No response from " + name_list(others.frozen))
         return warnings + self._gaps
 
-    def _replica_warnings(self, serving, absent):
-        # type: (Set[str], Set[str]) -> List[str]
-        """Return what is lost. serving and absent are the other members."""
+    def _request_outage(self, others):
+        # type: (Others) -> str
+        """Return which requests fail with the member in maintenance mode, or "" if none do."""
+        serving = others.names - _absent(others)
         if not serving:
-            effect = "no member serves, so reads and writes fail"
-        else:
-            unavailable = self._unavailable_databases(serving)
-            if unavailable:
-                effect = "reads and writes fail for shard ranges of " + name_list(unavailable)
-            elif absent:
-                effect = "more than one member is out of service"
-            else:
-                return []
-        warning = "With {0} in maintenance mode, {1}".format(self._name, effect)
+            return self._in_maintenance("no member serves, so reads and writes fail", others)
+        unavailable = self._unavailable_databases(serving)
+        if unavailable:
+            return self._in_maintenance("reads and writes fail for shard ranges of " + name_list(unavailable), others)
+        return ""
+
+    def _balancer_outage(self, others):
+        # type: (Others) -> str
+        """Return that no other member is in the load balancers, or "" if one is."""
+        if others.names and all(flag in FLAGGED_VALUES for flag in others.flags.values()):
+            return "Without {0}, no member is left in the load balancers".format(self._name)
+        return ""
+
+    def _in_maintenance(self, effect, others):
+        # type: (str, Others) -> str
+        text = "With {0} in maintenance mode, {1}".format(self._name, effect)
+        absent = _absent(others)
         if absent:
-            warning += ". Also down or in maintenance mode: {0}. {1}".format(name_list(sorted(absent)), ONE_AT_A_TIME)
-        return [warning]
+            text += ". Also down or in maintenance mode: " + name_list(sorted(absent))
+        return text
 
     def _unavailable_databases(self, serving):
         # type: (Set[str]) -> List[str]
@@ -144,6 +181,13 @@ class Availability(object):
             if is_holder and not _form_a_ring(served):
                 databases.append(database)
         return databases
+
+
+def _absent(others):
+    # type: (Others) -> Set[str]
+    """Return the other members that are down, frozen or in maintenance mode."""
+    serving = {name for name, flag in others.flags.items() if flag != VALUES["enabled"]}
+    return set(others.names) - serving
 
 
 def _form_a_ring(ranges):

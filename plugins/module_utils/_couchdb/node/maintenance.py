@@ -11,7 +11,7 @@ A flag that takes a node out of service is set only if every observer responds f
 mode nolb before it enters maintenance mode (CAST cannot do that). If the call fails, a node that served gets
 its former flag back. A return to service is never undone.
 
-Only the peers and load balancers in the options are awaited. availability.py warns of the state of all members.
+Only the peers and load balancers in the options are awaited. availability.py decides on the state of all members.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -30,7 +30,7 @@ from ..api.client import connect_locally
 from .availability import TIMEOUT, Availability
 from .flag import VALUES, CastFlag, HttpFlag
 from .node import SECTIONS, erlang_host, own_name
-from .observer import STATUS, Balancer, Node, Observation, Peer, is_effective
+from .observer import FLAGGED_STATUSES, STATUS, Balancer, Node, Observation, Peer, is_effective
 from .stalled_logins import PatientClient
 
 try:
@@ -59,6 +59,7 @@ _OPTIONS = {
     "observers": dict(connection.SERVERS, default=[]),
     "balancers": {"type": "list", "elements": "dict", "default": [], "options": _BALANCER},
     "server": {"type": "list", "elements": "str", "default": []},
+    "force": {"type": "bool", "default": False},
     "wait": {"type": "int", "default": 60},
     "interval": {"type": "float", "default": 1.0},
 }
@@ -95,22 +96,28 @@ class Maintenance(object):
         self._availability = availability
         self._applied = []  # type: List[Method]
 
-    def ensure(self, state, check_mode):
-        # type: (str, bool) -> Json
-        """Set the state, wait until every observer sees it, and return the module's result."""
+    def ensure(self, state, check_mode, force=False):
+        # type: (str, bool, bool) -> Json
+        """Set the state, wait until every observer sees it, and return the module's result. force allows an outage."""
         before = self._read_node()
         methods = self._methods(state, before)
         # Leaving service requires every observer to be reachable. Returning to service does not.
         leaves_service = state != "disabled" and bool(methods)
         observations = self._observe_all(state, section=None, tolerates_errors=not leaves_service)
-        if check_mode:
-            self._require_no_frozen_member(state, methods)
-            return self._with_warnings(state, _predicted_result(state, before, methods, _seen(observations)))
-
-        if self._availability and state == "enabled" and before["status"] == "ok":
-            self._availability.read_shard_maps()  # while the node still serves, because there may be many
+        refuses_outage = leaves_service and not force
         try:
+            if refuses_outage:
+                self._require_another_server(before)
+                self._require_no_outage(state, before, methods[0].section)
+            if check_mode:
+                self._require_no_frozen_member(state, methods)
+                return self._with_warnings(state, _predicted_result(state, before, methods, _seen(observations)))
+
+            if self._availability and state == "enabled" and before["status"] == "ok":
+                self._availability.read_shard_maps()  # while the node still serves, because there may be many
             result = self._change(state, before, methods)
+            if refuses_outage:  # another member may have left at the same time
+                self._require_no_outage(state, before, result["section"])
         except FleetError as error:
             error.facts["before"] = before
             if not self._applied:
@@ -121,6 +128,19 @@ class Maintenance(object):
                 error.facts["changed"] = self._may_have_changed(before, error)
             raise
         return self._with_warnings(state, result)
+
+    def _require_another_server(self, before):
+        # type: (Json) -> None
+        if before["status"] in FLAGGED_STATUSES:
+            return
+        for observer in self._observers:
+            if observer.kind == "balancers":
+                observer.require_another_server()
+
+    def _require_no_outage(self, state, before, section):
+        # type: (str, Json, Optional[str]) -> None
+        if self._availability:
+            self._availability.require_no_outage(state, before["status"], section)
 
     def _require_no_frozen_member(self, state, methods):
         # type: (str, List[Method]) -> None

@@ -137,6 +137,11 @@ class Balancer(object):
         agrees = haproxy.is_up(row) if state == "disabled" else haproxy.is_out(row)
         return Observation(self.kind, agrees, record, description)
 
+    def require_another_server(self):
+        # type: () -> None
+        rows = haproxy.servers(self._read(self._params), self._backend)
+        haproxy.require_another_server(self._choose(rows), rows)
+
     def record_of_failure(self, error):
         # type: (FleetError) -> Json
         return self._record(error=str(error))

@@ -100,6 +100,7 @@ class RebuiltCluster:
             server=server_names,
             interval=INTERVAL,
             wait=self.wait,
+            force=True,  # the rebuild checks the peers itself, and an incomplete member must never serve
             **self._options,
         )
 

@@ -222,6 +222,7 @@ def rotation_options(db: CloudantDb) -> Facts:
         "server": [name for name in (db.server, db.host.name) if name],
         "interval": 0.2,
         "wait": db.maintenance_wait,
+        "force": True,  # the run checks the peers itself, and shard-copy-single can be accepted
         **db.api_options,
     }
 
@@ -285,7 +286,8 @@ def complete_baseline(db: CloudantDb) -> None:
 
 def set_mode(db: CloudantDb, state: str) -> None:
     """Set a state of cloudant_maintenance, without waiting for peers or load balancers to see it."""
-    options = {"state": state, "node": db.node["name"] or None, "wait": db.maintenance_wait}
+    # A node that is unverified or rejected must leave service even if it is the last one.
+    options = {"state": state, "node": db.node["name"] or None, "wait": db.maintenance_wait, "force": True}
     if db.is_couchdb:
         db.api_client.call("cloudant_maintenance", host=db.endpoint["host"], **options, **db.api_options)
     else:

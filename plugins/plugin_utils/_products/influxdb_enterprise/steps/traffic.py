@@ -49,6 +49,7 @@ def _request_state(db: ClusterNode, client: Host, balancers: Sequence[Facts], st
             backend=balancer["backend"],
             server=[db.server] if db.server else [db.address, db.host.name],
             state=state,
+            force=True,  # balancer-last-server decides that
             wait=db.settle_limit,
         )
         results.append({**result, "item": balancer_name(balancer)})

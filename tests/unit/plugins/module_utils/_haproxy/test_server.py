@@ -24,6 +24,7 @@ PARAMS = {
     "timeout": 7,
     "backend": "influxdb",
     "server": ["data1"],
+    "force": False,
     "wait": 0,
 }
 
@@ -76,6 +77,11 @@ class HAProxy(requests.Session):
         """Return the socket's response."""
         if line == "show stat":
             return self.csv()
+        if line == "show servers state influxdb":
+            header = "1\n# be_id be_name srv_id srv_name srv_addr srv_op_state srv_admin_state srv_uweight\n"
+            flags = {"ready": 0, "maint": 1, "drain": 8}
+            rows = ["3 influxdb 1 {0} 10.0.0.1 0 {1} 1\n".format(name, flags[self.states[name]]) for name in self.states]
+            return header + "".join(rows)
         self.asked.append(line)
         if not self.admin:
             return "Permission denied\n"
@@ -120,7 +126,32 @@ def test_server_is_drained_and_reenabled(ensure):
 
 
 def test_others_that_are_not_up_are_not_named(ensure):
-    assert ensure(HAProxy(data2="maint"), "maint")["others_up"] == []
+    assert ensure(HAProxy(data2="maint"), "maint", force=True)["others_up"] == []
+
+
+@pytest.mark.parametrize("check_mode", [False, True])
+@pytest.mark.parametrize("state", ["drain", "maint"])
+def test_the_last_server_is_refused(ensure, state, check_mode):
+    balancer = HAProxy(data2="drain")
+    with pytest.raises(FleetError, match=r"data1 is the last server.*set force") as caught:
+        ensure(balancer, state, check_mode)
+    assert (caught.value.facts["reason"], balancer.asked) == ("outage", [])
+
+
+def test_the_only_server_and_one_that_is_out_need_no_force(ensure):
+    balancer = HAProxy()
+    del balancer.states["data2"]
+    assert ensure(balancer, "drain")["changed"]
+    assert ensure(HAProxy(data1="drain", data2="drain"), "maint")["changed"]
+
+
+def test_the_socket_shows_the_state_of_a_down_server(ensure, monkeypatch):
+    balancer = HAProxy(checks="DOWN")
+    for module in (server, statistics):
+        monkeypatch.setattr(module, "query_socket", lambda _params, command: balancer.command(command))
+    states = ["ready", "drain", "drain", "ready"]
+    changes = [ensure(balancer, state, url=None, socket="/admin.sock")["changed"] for state in states]
+    assert changes == [False, True, False, True]
 
 
 def test_drain_state_of_a_down_server_is_not_visible(ensure):

@@ -36,6 +36,7 @@ PARAMS = {
     "observers": [],
     "balancers": [],
     "server": [],
+    "force": False,
     "wait": 60,
     "interval": 1.0,
 }
@@ -69,7 +70,7 @@ def ensure(connect, clock=None, run=run_never, check_mode=False, **changes):
     clock = clock or Clock()
     params = dict(PARAMS, **changes)
     maintenance = couchdb_maintenance.prepare(params, connect, run, clock.time, clock.sleep)
-    return maintenance.ensure(params["state"], check_mode)
+    return maintenance.ensure(params["state"], check_mode, params["force"])
 
 
 def writes(nodes):
@@ -619,21 +620,98 @@ def test_the_server_of_a_node_is_found_by_address_or_name(monkeypatch, shown, gi
         ("disabled", ["true", "true"], None),
     ],
 )
-def test_other_members_out_of_service_are_warned_of(state, others, expected, check_mode):
-    nodes, connect = fake_cluster(1 + len(others))
-    for node, flag in zip(nodes[1:], others):
-        node.flag["couchdb"] = flag
-        node.down = flag == "down"
-    warnings = ensure(connect, state=state, check_mode=check_mode)["warnings"]
+def test_what_a_forced_change_costs_is_warned_of(state, others, expected, check_mode):
+    _nodes, connect = cluster_with(others)
+    warnings = ensure(connect, state=state, check_mode=check_mode, force=True)["warnings"]
     assert [expected in warning for warning in warnings] == ([True] if expected else [])
 
 
-def test_only_databases_without_a_complete_ring_are_named(monkeypatch):
+def cluster_with(others, own=None):
+    """Return a cluster whose other members have these flags, or are down."""
+    nodes, connect = fake_cluster(1 + len(others))
+    for node, flag in zip(nodes, [own] + others):
+        node.flag["couchdb"] = flag
+        node.down = flag == "down"
+    return nodes, connect
+
+
+@pytest.mark.parametrize("check_mode", [False, True])
+@pytest.mark.parametrize(
+    ("own", "state", "others", "expected"),
+    [
+        (None, "enabled", ["true", "down"], "no member serves"),
+        (None, "enabled", ["down"], "no member serves"),
+        ("nolb", "enabled", ["true", "true"], "no member serves"),
+        (None, "enabled", ["nolb", "nolb"], "no member is left in the load balancers"),
+        (None, "nolb", ["true", "nolb"], "no member is left in the load balancers"),
+    ],
+)
+def test_the_last_member_that_serves_is_refused(own, state, others, expected, check_mode):
+    nodes, connect = cluster_with(others, own)
+    with pytest.raises(FleetError, match=expected + ".*one at a time.*set force") as caught:
+        ensure(connect, state=state, check_mode=check_mode)
+    assert (caught.value.facts["reason"], caught.value.facts["changed"]) == ("outage", False)
+    assert writes(nodes) == []
+
+
+@pytest.mark.parametrize(
+    ("own", "state", "others", "changed"),
+    [
+        (None, "enabled", [], True),
+        (None, "nolb", [], True),
+        (None, "enabled", ["true", None], True),
+        ("nolb", "enabled", ["nolb", "nolb"], True),
+        ("true", "nolb", ["true", "true"], True),
+        ("true", "enabled", ["true", "true"], False),
+    ],
+)
+def test_a_call_that_causes_no_outage_of_a_cluster_needs_no_force(own, state, others, changed):
+    _nodes, connect = cluster_with(others, own)
+    assert ensure(connect, state=state)["changed"] is changed
+
+
+def test_a_node_returns_if_its_last_peer_has_left_at_the_same_time():
+    nodes, connect = fake_cluster(2)
+    configuration = nodes[0].configuration
+
+    def leave_too(method, *arguments):
+        if method == "PUT":
+            nodes[1].flag["couchdb"] = "true"
+        return configuration(method, *arguments)
+
+    nodes[0].configuration = leave_too
+    with pytest.raises(FleetError, match=r"no member serves.*was restored") as caught:
+        ensure(connect)
+    assert (nodes[0].flag["couchdb"], caught.value.facts["changed"]) == (None, False)
+
+
+def test_unreadable_flags_of_the_peers_need_force():
+    def refuse(*_arguments):
+        raise FleetError("It is forbidden", reason="server")
+
+    nodes, connect = fake_cluster()
+    nodes[1].configuration = refuse
+    with pytest.raises(FleetError, match=r"Cannot check.*forbidden.*set force"):
+        ensure(connect)
+    assert writes(nodes) == []
+    assert ensure(connect, force=True)["changed"]
+
+
+def test_the_last_server_of_a_balancer_is_refused():
+    nodes, connect = fake_cluster()
+    rows = [BACKEND, row("UP"), row("MAINT", name="couchdb2")]
+    found = couchdb_witness.Balancer({"url": "http://lb/stats"}, "couchdbs", lambda rows: rows[0], lambda _page: rows)
+    with pytest.raises(FleetError, match="couchdb1 is the last server of backend couchdbs"):
+        ensure_behind(Clock(), found, connect, "enabled")
+    assert writes(nodes) == []
+
+
+def test_only_databases_without_a_complete_ring_are_refused(monkeypatch):
     low, high, whole = "00000000-7fffffff", "80000000-ffffffff", "00000000-ffffffff"
     maps = {"split": {whole: [ONE], low: [TWO], high: [THREE]}, "sole": {low: [TWO], high: [ONE]}}
     monkeypatch.setattr(Client, "bulk_shards", lambda _client, _is_late: maps)
-    [warning] = ensure(fake_cluster()[1])["warnings"]
-    assert warning.endswith("shard ranges of sole")
+    with pytest.raises(FleetError, match=r"shard ranges of sole\..*[Aa]dd replicas"):
+        ensure(fake_cluster()[1])
 
 
 def test_a_request_that_is_cut_off_counts_as_a_change(monkeypatch):
@@ -688,5 +766,5 @@ def test_unread_shard_maps_hide_no_other_warning(monkeypatch):
     monkeypatch.setattr(Client, "bulk_shards", too_slow)
     nodes, connect = fake_cluster(2)
     nodes[1].flag["couchdb"] = "nolb"
-    balancers, gap = ensure(connect)["warnings"]
+    balancers, gap = ensure(connect, force=True)["warnings"]
     assert "no member is left" in balancers and "too slow" in gap
