@@ -7,3 +7,6 @@ breaking_changes:
   - couchdb_maintenance, cloudant_maintenance - fail if the node is the last member that serves, the last in a load balancer, or has the
     last serving replica of a shard range. Set ``force`` to cause that outage. A server without peers is not affected.
   - haproxy_server - fails to drain or disable the last of several servers that gets requests, unless ``force`` is set.
+  - couchdb - an upgrade across 2.3 or 3.0 stops with the blocker ``full-backup`` if its default backup cannot be written, as without
+    enough disk space, or if the run selects only some members of a cluster that has no backup. Add ``full-backup`` to ``fleet_accept``
+    to go without one.

@@ -120,7 +120,7 @@ format-marked:
 format-one-way:
   severity: warning
   meaning: The new version converts database files, after which rollback is refused.
-  action: Set `fleet_backup_dir` unless the plan lists a full backup, or migrate to a new cluster.
+  action: To return to the old version, restore the full backup. To avoid the conversion, migrate to a new cluster.
 format-overridden:
   severity: blocker
   meaning: Your own setting, or `-couch_ini` without `default.d`, makes the new version write checksums or password hashes that 3.3 cannot read.

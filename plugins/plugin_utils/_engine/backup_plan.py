@@ -9,8 +9,9 @@ begun the upgrade. Otherwise it relies on the newest one of the running versions
 It also does so if a default backup is impossible, or if it has a deadline and an earlier backup has outlasted one.
 Relying on an old or a damaged backup is a decision, unless the upgrade has begun. A whole one is preferred.
 
-A requested backup that is impossible is an error. A default one is left out with a warning, and so is that of a cluster
-with an interrupted member, which may be out of service. Only mounts of the same name are known to be shared.
+A requested backup that is impossible is an error. The default one precedes a conversion of the files, so going without
+it is a decision. It is left out with a warning once a member has changed, and so is any backup of a cluster with an
+interrupted member, which may be out of service. Only mounts of the same name are known to be shared.
 """
 
 from __future__ import annotations
@@ -114,7 +115,9 @@ class BackupPlan:
         can_write = not others and not is_resumed
         may_be_drained = any(node["hooks_pending"] for node in present)
         prefers_earlier = may_be_drained or self._is_too_slow(surveyed, members) or self._lacks_default(errors)
-        has_begun = is_resumed or may_be_drained or self._has_changed_member(present, surveyed)
+        has_changed_member = self._has_changed_member(present, surveyed)
+        has_begun = is_resumed or may_be_drained or has_changed_member
+        is_default = all(self._surveys[name]["is_default"] for name in surveyed)
         if (prefers_earlier or not can_write) and self._reuse(surveyed, members, has_begun):
             return
         if can_write and not errors:
@@ -122,16 +125,21 @@ class BackupPlan:
         elif is_resumed:
             problem = "The interrupted upgrade goes first, and there is no full backup from before it"
             error = FleetError(problem, remedy="run dbfleet.upgrade.backup afterwards")
-            self._omit({name: errors.get(name, error_finding(error)) for name in surveyed}, is_optional=True)
+            self._waive({name: errors.get(name, error_finding(error)) for name in surveyed})
+        elif is_default and has_changed_member:  # it is too late for a backup of the whole cluster
+            self._waive(errors)
         elif errors or any(blocking_findings(node["findings"], node["accept"]) for node in present):
             self._omit(errors)  # a member that is refused has no survey
-        elif not all(self._surveys[name]["is_default"] for name in surveyed):  # the one-way warning says enough
-            error = FleetError(
-                f"A cluster is backed up as a whole, but this run does not back up {some(others)}",
-                remedy="first run dbfleet.upgrade.backup on all members, with this fleet_backup_dir."
-                " To go without a full backup, unset that variable",
-            )
-            self._omit(dict.fromkeys(surveyed, error_finding(error)))
+        else:
+            if is_default:
+                remedy = "first run dbfleet.upgrade.backup on all members, and give both runs the same fleet_backup_dir"
+            else:
+                remedy = (
+                    "first run dbfleet.upgrade.backup on all members, with this fleet_backup_dir."
+                    " To go without a full backup, unset that variable"
+                )
+            problem = f"A cluster is backed up as a whole, but this run does not back up {some(others)}"
+            self._omit(dict.fromkeys(surveyed, error_finding(FleetError(problem, remedy=remedy))))
 
     def _is_resumed(self, node: PlannerNode) -> bool:
         facts = self._hostvars[node["name"]]
@@ -183,12 +191,19 @@ class BackupPlan:
         damaged = [name for name, backups in usable.items() if backups[backup_name].get("damage")]
         return all(DAMAGED in self._nodes[name]["accept"] for name in damaged)
 
-    def _omit(self, errors: Mapping[str, Finding], is_optional: bool = False) -> None:
+    def _omit(self, errors: Mapping[str, Finding]) -> None:
         for name, error in errors.items():
             reported = error
-            if is_optional or self._surveys[name]["is_default"]:
-                reported = {**error, "severity": "warning", "message": f"No full backup is taken. {error['message']}"}
+            if self._surveys[name]["is_default"]:
+                message = f"The upgrade cannot be rolled back, and no full backup can be taken. {error['message']}"
+                remedy = f"{error['remedy']}. To upgrade without a full backup, add {FINDING} to fleet_accept"
+                reported = finding("full-backup", "blocker", message, remedy, subjects=[])
             self._nodes[name]["findings"].append(reported)
+
+    def _waive(self, errors: Mapping[str, Finding]) -> None:
+        for name, error in errors.items():
+            message = f"No full backup is taken. {error['message']}"
+            self._nodes[name]["findings"].append({**error, "severity": "warning", "message": message})
 
     def _check_space(self) -> None:
         surveys = {}

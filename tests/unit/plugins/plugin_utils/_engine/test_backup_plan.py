@@ -103,10 +103,23 @@ def test_backups_that_share_a_file_system_must_fit_together():
     assert run.severities == {"a": "error", "b": "error"}
 
 
-def test_a_default_backup_without_room_on_one_member_is_only_a_warning():
-    run = Decided(a=surveyed("ab", is_default=True), b=surveyed("ab", is_default=True, error=NO_SPACE))
-    assert (run.plan.verdict, run.written, run.severities) == ("go", [], {"b": "warning"})
+@pytest.mark.parametrize("shortage", [{"error": NO_SPACE}, {"other_bytes": 30, "file_system": "local"}])
+def test_a_conversion_without_room_for_the_default_backup_is_a_decision(shortage):
+    members = {"a": surveyed("ab", is_default=True), "b": surveyed("ab", is_default=True, **shortage)}
+    run = Decided(**members)
+    assert (run.plan.verdict, run.written, run.severities) == ("refused", [], {"b": "blocker"})
     assert run.remedies == {conversion_findings(OLD, NEW)[0]["remedy"]}
+    assert Decided(a=members["a"], b=accepting(members["b"], "full-backup")).plan.verdict == "go"
+
+
+def test_the_conversion_of_a_first_member_without_the_others_is_a_decision():
+    run = Decided(a=surveyed("ab", is_default=True))
+    assert (run.plan.verdict, run.severities) == ("refused", {"a": "blocker"})
+
+
+@pytest.mark.parametrize("shortage", [{}, {"error": NO_SPACE}])
+def test_a_cluster_with_a_converted_member_is_not_refused_for_the_default_backup(shortage):
+    assert Decided(a=host(NEW, "ab"), b=surveyed("ab", is_default=True, **shortage)).plan.verdict == "go"
 
 
 def test_a_saved_plan_may_gain_a_backup_but_not_lose_it():
