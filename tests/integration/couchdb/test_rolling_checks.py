@@ -201,7 +201,7 @@ def test_a_member_leaves_maintenance_mode_through_nolb(nodes):
     nodes[0].put(MAINTENANCE, "true")
     seen = []
     for state in ("nolb", "enabled", "nolb", "disabled"):
-        call(couchdb_maintenance, nodes[0], host=HOST, state=state, node=nodes[0].name)
+        call(couchdb_maintenance, nodes[0], host=HOST, state=state, node=nodes[0].name, force=True)
         seen.append((nodes[0].request("GET", "/_up")[0], nodes[0].request("GET", "/shop")[0]))
     assert seen == [(404, 200), (404, 412), (404, 200), (200, 200)]
 
