@@ -10,3 +10,5 @@ breaking_changes:
   - couchdb - an upgrade across 2.3 or 3.0 stops with the blocker ``full-backup`` if its default backup cannot be written, as without
     enough disk space, or if the run selects only some members of a cluster that has no backup. Add ``full-backup`` to ``fleet_accept``
     to go without one.
+  - cleanup - removes ``00-dbfleet-rollback.ini``, once no member of the CouchDB cluster runs 3.3 or earlier, or can roll back to it.
+    From its next start, CouchDB then uses its own password hashes and checksums, which 3.3 cannot read.

@@ -112,7 +112,7 @@ features-lost:
 format-former:
   severity: info
   meaning: The new version is configured to keep the old checksum and password hash formats.
-  action: Once no node needs a rollback, delete `00-dbfleet-rollback.ini` from `default.d` (in a container, `local.d`), and restart.
+  action: Once you need no rollback, run `cleanup` on all members.
 format-marked:
   severity: warning
   meaning: An ini file has a block that an earlier release of this collection marked. Removing it as a whole can delete or move other settings.

@@ -36,6 +36,11 @@ options:
     description: Also remove the data that a rollback moved aside. It may exist nowhere else.
     type: bool
     default: false
+  former_formats_needed_by:
+    description: Other members that may need the formats of CouchDB 3.3. If there are any, C(00-dbfleet-rollback.ini) stays.
+    type: list
+    elements: str
+    default: []
   accept:
     description:
       - With V(verification-partial), a change whose recorded comparison is partial counts as verified.
@@ -67,7 +72,7 @@ removed:
   elements: dict
   contains:
     kind:
-      description: V(backup), V(snapshot), V(staged), V(converted-shards), V(derived) or V(newer-data).
+      description: V(backup), V(snapshot), V(staged), V(converted-shards), V(derived), V(setting) or V(newer-data).
       type: str
     path:
       description: The directory that holds it.
@@ -79,7 +84,7 @@ removed:
       description: Disk space that its removal frees. A hard-linked file counts for the entry that holds its last link.
       type: int
 kept:
-  description: What stays, with the keys of RV(removed) and a C(reason). The kind V(setting) is a file that is left for you to delete.
+  description: What stays, with the keys of RV(removed) and a C(reason).
   returned: success, or with RV(blockers)
   type: list
   elements: dict
@@ -109,6 +114,10 @@ undo_kept:
   type: list
   elements: str
   version_added: 0.7.0
+couchdb:
+  description: The C(installed) version of CouchDB, empty if it is unknown, and the versions of its C(rollbacks) before this cleanup.
+  returned: success, if O(products) includes CouchDB
+  type: dict
 blockers:
   description: Why the node still needs its backups.
   returned: when the node is locked, or a change is unfinished or unverified
@@ -129,6 +138,7 @@ ARGUMENTS = {
     "products": {"type": "list", "elements": "str", "choices": _product_names.ALL, "default": []},
     "data_dirs": {"type": "list", "elements": "path", "default": []},
     "remove_newer_data": {"type": "bool", "default": False},
+    "former_formats_needed_by": {"type": "list", "elements": "str", "default": []},
     "accept": {"type": "list", "elements": "str", "default": []},
 }
 

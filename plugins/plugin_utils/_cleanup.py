@@ -14,8 +14,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from ..module_utils._cleanup import former_formats
 from ..module_utils._errors import FleetError
-from ..module_utils._product_names import how_to_choose, labels
+from ..module_utils._product_names import COUCHDB, how_to_choose, labels
+from ..module_utils._version_rules.couchdb import READS_BOTH
 from ._inputs import products
 from ._inputs.accept import ids_for, read_entries
 from ._inputs.values import as_list
@@ -25,6 +27,7 @@ from ._node.inventory import UNREADABLE_REMEDY, read_error, unreadable_peers, un
 from ._records import Facts, Result
 from ._report.formatting import names, size
 from ._steps.scope import Fact, Role, Scope, Setting, flag, text
+from ._versions import release
 
 
 class Cleanup(Scope):
@@ -114,10 +117,47 @@ def remove(cleanup: Cleanup) -> Facts:
     """Clean the node, and return the lines to show. Fail instead if it or a member of its cluster is blocked."""
     host = cleanup.host
     fail_on(cleanup_refusal(host.name, host.hostvars, cleanup.variables["ansible_play_hosts_all"]))
+    needed_by = _members_with_former_formats(cleanup)
     if host.check_mode:
-        return {"lines": []}
-    cleanup.result = host.call("node_cleanup", **cleanup.options)
+        if not needed_by:
+            return {"lines": []}
+        reason = former_formats.NEEDED.format(names(needed_by))
+        return {"lines": [f"A real run keeps {former_formats.NAME}: {reason}."]}
+    cleanup.result = host.call("node_cleanup", former_formats_needed_by=needed_by, **cleanup.options)
     return {"lines": cleanup_listing(cleanup.result, is_dry_run=False)}
+
+
+def _members_with_former_formats(cleanup: Cleanup) -> list[str]:
+    """Return the other members for which the node must keep writing the password hashes of CouchDB 3.3."""
+    if not _has_setting(cleanup.survey["removed"]):
+        return []
+    host = cleanup.host
+    outside = host.hostvars[host.name].get("cleanup_peer_surveys") or {}
+    outside_surveys = {survey["item"]: survey for survey in outside.get("results", ())}
+    members = []
+    for name in cleanup_peers(host.name, host.hostvars, cleanup.variables["groups"]["all"]):
+        facts = host.hostvars[name]
+        listed = products.listed(facts)
+        if name == host.name or (listed and COUCHDB not in listed):
+            continue
+        is_cleaned_too = name in cleanup.variables["ansible_play_hosts_all"]
+        survey = facts.get("cleanup_survey") if is_cleaned_too else outside_surveys.get(name)
+        if _needs_former_formats(survey or {}, is_cleaned_too):
+            members.append(name)
+    return members
+
+
+def _needs_former_formats(survey: Facts, is_cleaned_too: bool) -> bool:
+    if "couchdb" not in survey:
+        return True
+    versions = [survey["couchdb"]["installed"]]
+    if not is_cleaned_too:
+        versions += survey["couchdb"]["rollbacks"]
+    return not all(version and READS_BOTH.applies_to(release(version)) for version in versions)
+
+
+def _has_setting(entries: Sequence[Facts]) -> bool:
+    return any(entry["kind"] == former_formats.KIND for entry in entries)
 
 
 CLEANUP = Role("cleanup", Cleanup, (measure, remove))
@@ -164,6 +204,9 @@ def cleanup_listing(result: Facts, is_dry_run: bool) -> list[str]:
     if result["rollback_removed"]:
         becomes = "would become" if is_dry_run else "is now"
         lines.append(f"Rollback {becomes} unavailable for {', '.join(result['rollback_removed'])}.")
+    if _has_setting(result["removed"]):
+        uses = "would use" if is_dry_run else "uses"
+        lines.append(f"CouchDB {uses} its own password hashes and checksums from its next start.")
     if any(entry["kind"] == "newer-data" for entry in result["kept"]):
         lines.append("Entries of kind newer-data are removed only with cleanup_remove_newer_data=true.")
     ended = result.get("undo_removed", [])

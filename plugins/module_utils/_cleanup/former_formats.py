@@ -2,10 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds the file with which an upgrade keeps CouchDB's former formats (_couchdb/config/own_settings.py).
+"""Ends the settings with which an upgrade keeps CouchDB's former formats (_couchdb/config/own_settings.py).
 
-A cleanup ends the rollback that the file serves, but leaves it: its removal takes a restart, and another member may
-still need the password hashes that this one writes.
+Their file only serves the rollback, so a cleanup removes it. CouchDB notices that at its next start.
+
+Users' password hashes replicate. So the file stays while another member of the cluster runs, or can roll back to, a
+version that cannot read the new ones. The controller decides that from each member's readers().
 """
 
 from __future__ import absolute_import, division, print_function
@@ -14,25 +16,65 @@ __metaclass__ = type
 
 import os
 
+from .._errors import name_list
+from .._host import run_state
 from .._host.binding import Binding
 from .._host.paths import os_path
 from .._host.store import read_json
+from .._packages import installed
 from .._product_names import COUCHDB
+from .._release import number
 from .._runtime.layout import Layout
-from . import leftovers
+from . import container, leftovers
 
 try:
-    from typing import List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 NAME = "00-dbfleet-rollback.ini"
 DEFAULT_ETC = "/opt/couchdb/etc"
-ADVICE = (
-    "It keeps the weak password hashing of CouchDB 3.3."
-    " Once no node needs a rollback to 3.3 or earlier, delete it on every node, and restart the nodes in turn."
-    " Then set each server administrator's password again, and give all members of a cluster the same new hash"
+KIND = "setting"
+OWN_LINES = (
+    "write_xxhash_checksums = false",
+    "upgrade_hash_on_auth = false",
+    "pbkdf2_prf = sha",
+    "iterations = 10",
 )
+ADVICE = "It keeps the weak password hashing of CouchDB 3.3 for a rollback. To remove it, run cleanup on all members"
+NEEDED = "{0} may run or roll back to CouchDB 3.3 or earlier. Upgrade all members, and run cleanup on them together"
+EDITED = "it has settings of yours. Move them to another file in local.d, and run cleanup again"
+
+
+def items(state_dir, needed_by):
+    # type: (str, List[str]) -> List[leftovers.Item]
+    """Return the files as items of a cleanup. needed_by: the other members that may need the former formats."""
+    found = []
+    for path in find(state_dir):
+        item = leftovers.Item(KIND, path)
+        if needed_by:
+            item.kept = NEEDED.format(name_list(needed_by))
+        elif _is_edited(path):
+            item.kept = EDITED
+        found.append(item)
+    return found
+
+
+def _is_edited(path):
+    # type: (str) -> bool
+    with open(path, "rb") as source:
+        lines = [line.strip() for line in source.read().decode("utf-8", "replace").splitlines()]
+    settings = [line for line in lines if line and not line.startswith((";", "["))]
+    return any(setting not in OWN_LINES for setting in settings)
+
+
+def readers(state_dir, run):
+    # type: (str, Callable[[List[str]], Any]) -> Dict[str, Any]
+    """Return the node's installed version of CouchDB, or "" if that is unknown, and those that it can roll back to."""
+    backups = run_state.backups(os.path.join(state_dir, "backup"))
+    sources = [name.split("-")[1] for name in backups if name.startswith(COUCHDB + "-")]
+    version = container.state(state_dir, COUCHDB).version or installed.package(COUCHDB, run)["upstream"]
+    return {"installed": number(version) if version else "", "rollbacks": sources}
 
 
 def find(state_dir, root=""):

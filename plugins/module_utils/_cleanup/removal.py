@@ -61,7 +61,7 @@ def clean(params, check_mode):
             )
     state_dir = os.path.realpath(os_path(params["state_dir"]))
     if not os.path.isdir(state_dir):
-        return _result(removable=[], kept=[], changes=[])
+        return dict(_result(removable=[], kept=[], changes=[]), **_couchdb_versions(state_dir, params))
     # Several members may check one peer at the same time.
     lock_mode = fcntl.LOCK_SH if check_mode else fcntl.LOCK_EX
     try:
@@ -106,10 +106,10 @@ def _clean(state_dir, params, check_mode):
     items, foreign = ownership.split(leftovers.find(state_dir, directories), state_dir, products)
     used = in_use.used_paths(_live_directories(state_dir, directories))
     _mark_items_to_keep(items, state_dir, used, params["remove_newer_data"])
+    if _product_names.COUCHDB in products:
+        items += former_formats.items(state_dir, params.get("former_formats_needed_by") or [])
     removable = [item for item in items if not item.kept]
     kept = [item for item in items if item.kept] + foreign
-    if _product_names.COUCHDB in products:
-        kept += [leftovers.Item("setting", path, kept=former_formats.ADVICE) for path in former_formats.find(state_dir)]
 
     # A rollback needs the backup, the snapshot and the staged package. So the removal of any item ends all
     # rollbacks of the selected products.
@@ -121,6 +121,7 @@ def _clean(state_dir, params, check_mode):
     changes = [path_text(name) for name in names if leftovers.RETIRED_MARK not in name]
 
     result = _result(removable, kept, changes)
+    result.update(_couchdb_versions(state_dir, params))
     result["undo_removed"] = _restores_that_need(removable, state_dir, products)
     result["undo_kept"] = _restores_that_need(kept, state_dir, products)
     _refuse_if_backups_are_needed(state_dir, params["accept"], products, result)
@@ -131,6 +132,14 @@ def _clean(state_dir, params, check_mode):
         for product in products:
             remove_view(state_dir, product)
     return result
+
+
+def _couchdb_versions(state_dir, params):
+    # type: (str, Dict[str, Any]) -> Dict[str, Any]
+    """Return the part of the result from which the controller decides on the other members' former formats."""
+    if _product_names.COUCHDB not in (params.get("products") or _product_names.ALL):
+        return {}
+    return {"couchdb": former_formats.readers(state_dir, run_command)}
 
 
 def _restores_that_need(items, state_dir, products):

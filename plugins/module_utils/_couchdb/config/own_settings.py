@@ -9,7 +9,7 @@ recorded first. Afterwards it gets the recorded bytes back, or only its former f
 
 The former formats are the checksums and password hashes that 3.3 can read. A file of ours selects them from the upgrade
 across 3.4 on. A later change removes it unless its version, a member or a backup is older than 3.4, and so does the end
-of a rollback to such a version. Whether an operator's setting overrides the file is seen in config_checks.py.
+of a rollback to such a version, and a cleanup. Whether an operator's setting overrides it is seen in config_checks.py.
 
 Edits also remove the marked blocks of earlier releases, and respell administrators' SHA-1 hashes for a version before
 3.4. An edit that would change any other setting fails.
@@ -58,7 +58,7 @@ def _new_formats_text():
     # type: () -> str
     text = (
         "; Added by dbfleet.upgrade: keeps checksums and password hashes readable by CouchDB 3.3 and earlier.\n"
-        "; Once no node needs a rollback to such a version, delete this file and restart CouchDB.\n"
+        "; The playbook dbfleet.upgrade.cleanup ends the rollback to such a version, and removes this file.\n"
     )
     for name, value in FORMATS:
         text = ini.put(text, name, value)

@@ -11,7 +11,7 @@ import json
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import footprint, former_formats, removal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config.own_settings import FORMATS_FILE
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config.own_settings import FORMATS_FILE, FORMATS_TEXT
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 
 
@@ -38,17 +38,55 @@ def test_the_container_of_influxdb_does_not_hide_the_file_of_a_package(tmpdir):
     assert names_in_status(tmpdir.join("state"), tmpdir) == [str(path)]
 
 
-@pytest.mark.parametrize("check_mode", [False, True])
-def test_a_cleanup_names_the_file_until_it_is_deleted(tmpdir, monkeypatch, check_mode):
+class UpgradedNode(object):
+    def __init__(self, tmpdir):
+        self.file = tmpdir.ensure("elsewhere", FORMATS_FILE)
+        self.file.write(FORMATS_TEXT)
+        self.state = tmpdir.join("state")
+        self.state.ensure("journal.jsonl")
+        self.state.ensure("backup/couchdb-3.3.3-3.5.0/files", str(tmpdir), "elsewhere/default.ini")
+
+    def clean(self, check_mode=False, **options):
+        params = {"state_dir": str(self.state), "data_dirs": [], "accept": [], "remove_newer_data": False}
+        return removal.clean(dict(params, **options), check_mode)
+
+
+@pytest.fixture
+def node(tmpdir, monkeypatch):
     monkeypatch.setattr(removal.blockers, "find", lambda *_arguments: [])
-    path = tmpdir.ensure("elsewhere", FORMATS_FILE)
-    state = tmpdir.join("state")
-    state.ensure("journal.jsonl")
-    state.ensure("backup/couchdb-3.3.3-3.5.0/files", str(tmpdir), "elsewhere/default.ini")
-    params = {"state_dir": str(state), "data_dirs": [], "accept": [], "remove_newer_data": False}
-    result = removal.clean(params, check_mode)
+    return UpgradedNode(tmpdir)
+
+
+def test_the_file_ends_with_the_rollback(node):
+    predicted = node.clean(check_mode=True)
+    assert node.file.check()
+    assert node.clean()["removed"] == predicted["removed"]
+    assert not node.file.check()
+    assert not node.clean()["changed"]
+
+
+def test_the_file_stays_for_another_member_until_a_later_cleanup(node):
+    result = node.clean(former_formats_needed_by=["db2"])
     assert result["rollback_removed"]
-    assert [(entry["path"], entry["reason"]) for entry in result["kept"]] == [(str(path), former_formats.ADVICE)]
-    assert str(path) in names_in_status(state)
-    path.remove()
-    assert not removal.clean(params, check_mode)["kept"]
+    assert [entry["reason"] for entry in result["kept"]] == [former_formats.NEEDED.format("db2")]
+    assert str(node.file) in names_in_status(node.state)
+    assert [entry["path"] for entry in node.clean()["removed"]] == [str(node.file)]
+
+
+def test_a_file_with_the_operators_settings_stays(node):
+    node.file.write(FORMATS_TEXT.replace("iterations = 10", "iterations = 50000"))
+    assert [entry["reason"] for entry in node.clean()["kept"]] == [former_formats.EDITED]
+    assert node.file.check()
+
+
+def test_the_cleanup_of_another_product_leaves_the_file(node):
+    assert "couchdb" not in node.clean(products=["influxdb"])
+    assert node.file.check()
+
+
+def test_the_versions_of_a_member_are_reported(node, monkeypatch):
+    monkeypatch.setattr(former_formats.installed, "package", lambda _name, _run: {"upstream": "3.5.0~bookworm"})
+    assert node.clean()["couchdb"] == {"installed": "3.5.0", "rollbacks": ["3.3.3"]}
+    assert node.clean()["couchdb"] == {"installed": "3.5.0", "rollbacks": []}
+    node.state.remove()
+    assert node.clean()["couchdb"] == {"installed": "3.5.0", "rollbacks": []}

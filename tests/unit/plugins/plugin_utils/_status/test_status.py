@@ -144,4 +144,4 @@ def test_a_check_without_evidence_is_shown_and_is_no_pass(monkeypatch, findings,
 def test_weak_password_hashing_comes_with_its_remedy(name, has_advice):
     text = " ".join(table([status("1.8.10", footprint=[{"kind": "file", "name": name}])]).split())
     assert text.count(name) == 1
-    assert ("delete it on every node" in text) is has_advice
+    assert ("run cleanup on all members" in text) is has_advice
