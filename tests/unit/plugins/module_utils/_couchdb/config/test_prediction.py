@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config import defaults, ini, ports
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config import defaults, ini, own_settings, ports
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe import observer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import noted_difference
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
@@ -66,3 +66,13 @@ def test_only_defaults_that_refuse_requests_warn_and_an_empty_value_is_no_change
     warning, note = rule.forecast(old, new)["findings"]
     assert "off -> enforce (after five failed" in warning["message"] and "1000 (larger requests" in warning["message"]
     assert noted_difference(note) == "New default for [chttpd] backlog: 1 -> 2"
+
+
+def test_former_formats_that_a_cleanup_has_removed_are_no_pending_change():
+    default_ini = (
+        "[couchdb]\n;write_xxhash_checksums = true\n"
+        "[chttpd_auth]\n;iterations = 600000\n;pbkdf2_prf = sha256\n;upgrade_hash_on_auth = true\n"
+    )
+    running = observer._described(dict(own_settings.FORMATS), default_ini, (3, 5))
+    restarted = observer._described({}, default_ini, (3, 5))
+    assert rule.forecast(running, restarted)["findings"] == []
