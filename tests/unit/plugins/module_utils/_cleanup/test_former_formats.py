@@ -11,7 +11,10 @@ import json
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import footprint, former_formats, removal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config.own_settings import FORMATS_FILE, FORMATS_TEXT
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config.own_settings import (
+    FORMATS_FILE,
+    FORMATS_TEXT,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 
 

@@ -80,7 +80,9 @@ class HAProxy(requests.Session):
         if line == "show servers state influxdb":
             header = "1\n# be_id be_name srv_id srv_name srv_addr srv_op_state srv_admin_state srv_uweight\n"
             flags = {"ready": 0, "maint": 1, "drain": 8}
-            rows = ["3 influxdb 1 {0} 10.0.0.1 0 {1} 1\n".format(name, flags[self.states[name]]) for name in self.states]
+            rows = [
+                "3 influxdb 1 {0} 10.0.0.1 0 {1} 1\n".format(name, flags[self.states[name]]) for name in self.states
+            ]
             return header + "".join(rows)
         self.asked.append(line)
         if not self.admin:
