@@ -74,14 +74,20 @@
   gather_facts: false
   become: true
   tasks:
+    # One task for both, because even a skipped task costs a process for each host.
     - name: Prepare every node before the first one changes
       ansible.builtin.include_role:
         name: dbfleet.upgrade.fleet
-        tasks_from: stage
+        tasks_from: "{{ __fleet_preparation }}"
         rolespec_validate: false
       vars:
         __fleet_stages_in_waves: true
-      when: inventory_hostname in hostvars['localhost'].fleet_planned | default([])
+      # Without a loop item that differs, Ansible would include the same file for all hosts.
+      loop:
+        - "{{ 'stage' if inventory_hostname in hostvars['localhost'].fleet_planned | default([]) else 'postpone' }}"
+      loop_control:
+        loop_var: __fleet_preparation
+      when: inventory_hostname in hostvars['localhost'].fleet_planned | default([]) + hostvars['localhost'].fleet_postponed | default([])
 
 - name: Queue
   hosts: *everyone

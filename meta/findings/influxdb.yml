@@ -285,10 +285,9 @@ snapshot-none:
     cannot return some data, such as times before 1970 on 0.10.
   action: Pause overwrites and deletes, or free disk space.
 snapshot-restore:
-  severity: [warning, blocker]
+  severity: warning
   meaning: The rollback restores the snapshot.
-    It is a blocker if the node's latest upgrade is already rolled back, so that the snapshot is that of the upgrade before.
-  action: Check which writes that leaves out. For the blocker, copy the lost points from the newer snapshot, or accept it to undo that earlier upgrade.
+  action: Check which writes that leaves out.
 snapshot-space:
   severity: blocker
   meaning: The snapshot can pin more disk space than is free, so writes could fail once the server expires or compacts its shards.

@@ -46,7 +46,10 @@ options:
         and C(remedy). A saved plan approves a blocker by its optional C(subjects), C(kind) and C(amount).
       - C(unfinished) and C(last) are the interrupted and the last finished change, for a recovery or rollback. Each has C(id), C(source)
         and C(target). A change with C(one_way=true) is finished instead of undone.
-        C(rolled_back) (boolean) is true if an upgrade that came after C(last) was rolled back.
+      - C(rolled_back) (boolean) is true if the node already runs the version to which the rollback returns. It then has no C(last).
+      - C(latest_upgrade) is the last upgrade that a run began on the node. It has C(id), C(source), C(target), the ids of its C(runs),
+        the time at which it C(began), and as C(awaited) the target of a later rollout that has not reached the node.
+      - C(has_outside_peers) (boolean) is true if the node's cluster has members outside O(nodes).
       - C(path) (string) selects a path by id if the role has several for the same versions.
       - C(moved) (boolean) is true if the node's data was already migrated. C(hooks) maps hook names to task files,
         and C(hook_sha256) to the SHA-256 of those files.
@@ -114,6 +117,22 @@ options:
         elements: str
         default: []
         version_added: 0.5.0
+      rollback_version:
+        description: The version to which a rollback returns, as in C(fleet_rollback_version).
+        type: str
+        default: ""
+        version_added: 0.8.0
+      rollback_command:
+        description: The command of the rollback, without its hosts. Remedies begin with it.
+        type: str
+        default: ""
+        version_added: 0.8.0
+      omitted_options:
+        description: The options that the operator must add to that command.
+        type: list
+        elements: str
+        default: []
+        version_added: 0.8.0
   artifact:
     description: The RV(dbfleet.upgrade.fleet_report#module:artifact) of an earlier job. Its plan is used like O(saved).
     type: dict

@@ -94,6 +94,17 @@ def is_ahead(installed: str, target: str) -> bool:
     return own.release[0] == wanted.release[0] and own.release > wanted.release
 
 
+def is_later(version: str, other: str) -> bool:
+    """Return whether a version is later than another. One that cannot be parsed is, unless both are the same text."""
+    parsed = parse(version)
+    parsed_other = parse(other)
+    if parsed is None or parsed_other is None:
+        return version != other
+    if parsed.release == parsed_other.release:
+        return not same(version, other) and bool(parsed_other.candidate)
+    return parsed.release > parsed_other.release
+
+
 def revision_tag(package_version: str) -> str:
     """Return what distinguishes the packages of one version, in a form that can be part of a directory name.
 

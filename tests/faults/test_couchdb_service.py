@@ -227,7 +227,7 @@ def test_settings_and_logins_survive_two_upgrades_and_two_rollbacks(fleet: Start
     sign_up(one, "bob")
     for version in (LAST, MIDDLE, FIRST):
         if version != LAST:
-            passed(one, roll_back(one), version)
+            passed(one, roll_back(one, fleet_rollback_version=version), version)
         now = settings(one)
         assert (now["couchdb"]["max_document_size"], now["chttpd_auth"]["timeout"]) == ("7000000", "3600")
         assert sorted(now["admins"]) == ["admin", "first", "second"]

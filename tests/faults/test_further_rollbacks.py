@@ -2,13 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A rollback that follows another one does not undo the upgrade before by accident, on real servers."""
+"""A rollback undoes the latest rollout once, and an earlier upgrade only if the operator names its version."""
 
 from __future__ import annotations
+
+import shlex
 
 import pytest
 from conftest import refused
 from influxdb2_fleet import NODE, V1, needs_real_servers, start, target, verified
+from runs import FindingId
 from test_cloudant_db import Cluster, package
 from test_couchdb_lockout import needs
 from test_manual_rollbacks import blocks
@@ -19,27 +22,87 @@ from test_verification import ROLLBACK, query
 from dbfleet_lab.datasets.influxdb2_fixture import ORG, TOKEN
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
 
+LATER = target("1.8.10", "influxdb_1.8.10_amd64.deb")
 
-def test_the_older_snapshot_is_restored_only_with_consent(fleet):
+
+def versions(fleet):
+    return [fleet.version(host).strip() for host in fleet.hosts]
+
+
+def changes_nothing(fleet, **variables):
+    before = [fleet.sh(host, "pidof influxd beam.smp") for host in fleet.hosts]
+    run = fleet.run(**variables)
+    assert (run.code, set(run.statuses().values())) == (0, {"nothing"}), run.text
+    assert [fleet.sh(host, "pidof influxd beam.smp") for host in fleet.hosts] == before
+
+
+def choices(run):
+    """Return the options that select each rollout of a refused rollback."""
+    findings = [one for one in run.report["plan"]["findings"] if one["id"] == FindingId("rollouts-differ")]
+    commands = [one["remedy"].splitlines()[-1] for one in findings]
+    assert [command for command in commands if command not in run.console] == [], run.text
+    return [shlex.split(command)[-4:] for command in commands]
+
+
+def test_only_a_named_version_goes_back_further(fleet):
     one = fleet("--nodes", "1", "--data", "none")
     query(one, "CREATE DATABASE db")
     write(one, "before")
     succeed(one)
     write(one, "after")
-    succeed(one, **target("1.8.10", "influxdb_1.8.10_amd64.deb"))
+    succeed(one, **LATER)
+    refused(one, "rollback-version", fleet_rollback_version="1.3.9", **ROLLBACK)
     succeed(one, **ROLLBACK)
 
-    run = refused(one, "snapshot-restore", influxdb_rollback_data="snapshot", **ROLLBACK)
-    assert "from 1.3.9 to 1.4.3" in run.message("snapshot-restore")
-    assert measurements(one) == ["before", "after"]
+    one.sh(NODE, "systemctl restart influxdb; until curl -s localhost:8086/ping; do sleep 0.2; done")
+    changes_nothing(one, **ROLLBACK)
+    assert (versions(one), measurements(one)) == (["1.4.3"], ["before", "after"])
 
-    succeed(one, influxdb_rollback_data="snapshot", fleet_accept=["snapshot-restore"], **ROLLBACK)
-    assert (one.version(NODE).strip(), measurements(one)) == ("1.3.9", ["before"])
+    further = {"influxdb_rollback_data": "snapshot", "fleet_rollback_version": "1.3.9", **ROLLBACK}
+    succeed(one, **further)
+    write(one, "after")
+    changes_nothing(one, **further)
+    assert (versions(one), measurements(one)) == (["1.3.9"], ["before", "after"])
+
+
+def test_a_paused_rollout_is_undone_without_the_one_before(fleet):
+    two = fleet("--nodes", "2", "--cluster", "a,b", "--data", "none")
+    succeed(two, fleet_canary=0)
+    succeed(two, fleet_pause_after=1, **LATER)
+    expected = [
+        ["-e", "fleet_hosts=influx1", "-e", "fleet_rollback_version=1.4.3"],
+        ["-e", "fleet_hosts=influx2", "-e", "fleet_rollback_version=1.3.9"],
+    ]
+    assert choices(refused(two, **ROLLBACK)) == expected
+
+    two.sh("influx1", "systemctl stop ssh; pkill -x sshd || true")
+    assert choices(refused(two, **ROLLBACK)) == expected
+    two.sh("influx1", "systemctl start ssh")
+
+    succeed(two, *expected[0], playbook="rollback")
+    changes_nothing(two, **ROLLBACK)
+    assert versions(two) == ["1.4.3", "1.4.3"]
+
+
+def test_a_cluster_keeps_its_version_while_its_only_upgraded_member_is_unreachable(fleet):
+    two = fleet("--nodes", "2", "--cluster", "a,a", "--data", "none")
+    succeed(two)
+    for _attempt in range(2):
+        run = two.run("--limit", "influx1", **LATER)
+        steps = str(run.report["next"])
+        assert (run.code, "influx2 (1.4.3)" in steps, "cleanup" in steps) == (0, True, False), run.text
+
+    two.sh("influx1", "systemctl stop ssh; pkill -x sshd || true")
+    assert len(choices(refused(two, **ROLLBACK))) == 2
+    two.sh("influx1", "systemctl start ssh")
+    succeed(two, **ROLLBACK)
+    changes_nothing(two, **ROLLBACK)
+    assert versions(two) == ["1.4.3", "1.4.3"]
 
 
 @pytest.mark.vendor
 @needs_real_servers
-def test_influxdb2_gets_its_points_back_as_the_blocker_says(fleet):
+def test_influxdb2_gets_its_points_back_from_the_snapshot_of_an_undone_upgrade(fleet):
     one = start(fleet, V1)
     verified(one.run(influxdb_trial="never", **target(OLD)))
     verified(one.run(influxdb_trial="never"))
@@ -48,9 +111,8 @@ def test_influxdb2_gets_its_points_back_as_the_blocker_says(fleet):
     with pytest.raises(AssertionError):
         one.require(OLD)
 
-    run = refused(one, "snapshot-restore", influxdb_rollback_data="snapshot", **ROLLBACK)
+    changes_nothing(one, influxdb_rollback_data="snapshot", **ROLLBACK)
     snapshot = f"/var/lib/dbfleet/backup/influxdb2-{OLD}-{NEW}/snapshots/1"
-    assert snapshot in run.remedy("snapshot-restore")
     _restore, copy = blocks("influxdb2.md", "To an earlier 2.x")
     copy = copy.replace("/var/lib/influxdb/newer/engine", snapshot)
     one.sh(NODE, f"set -e; INFLUX_TOKEN={TOKEN} INFLUX_ORG={ORG}\n{copy}")
@@ -61,15 +123,18 @@ def test_influxdb2_gets_its_points_back_as_the_blocker_says(fleet):
 @needs("3.5.2")
 def test_members_stay_until_the_last_one_has_rolled_back(fleet):
     three = fleet("--product", "couchdb", "--nodes", "3", kind=Cluster)
+    rollback = {"playbook": "rollback", "fleet_hosts": "cloudant_db"}
     succeed(three, fleet_rollback_package=package("3.2.2"))
     succeed(three, fleet_target_version="3.5.2", fleet_package=package("3.5.2"))
-    succeed(three, "--limit", "db1,db2", playbook="rollback")
 
     three.sh("db3", "systemctl stop ssh; pkill -x sshd || true")
-    run = three.run(playbook="rollback", fleet_hosts="cloudant_db")
-    assert [node for node in three.hosts if run.is_stopped_by("cluster-incomplete", node)] == ["db1", "db2"], run.text
-    assert three.versions() == ["3.3.1", "3.3.1", "3.5.2"]
+    for status in ("done", "nothing"):
+        run = three.run(**rollback)
+        assert [run.statuses()[node] for node in ("db1", "db2")] == [status, status], run.text
+        assert run.is_stopped_by("node-unreachable", "db3"), run.text
+        assert three.versions() == ["3.3.1", "3.3.1", "3.5.2"]
 
     three.sh("db3", "systemctl start ssh")
-    succeed(three, playbook="rollback", fleet_hosts="cloudant_db")
+    succeed(three, **rollback)
+    changes_nothing(three, **rollback)
     assert three.versions() == ["3.3.1", "3.3.1", "3.3.1"]

@@ -41,7 +41,7 @@ EDITS = {"write", "file", "env", "api", "user", "admin", "password", "cq"}
 """A series of these steps shares one run of status."""
 
 SHORT = {
-    "inmem": "env rows 70; upgrade kill stop 1; resume; file auth true; password admin; rollback; status",
+    "inmem": "env rows 70; upgrade kill stop 1; resume; file auth true; password admin; rollback; repeat; status",
     "single": "api timeout 3600; upgrade outage stay 1; resume; admin ann; file uuids 500; rollback; status",
 }
 VENDOR = {
@@ -56,7 +56,7 @@ VENDOR = {
         "user ann; file request 60000000; upgrade;"
         " write; api document 7000000; api timeout 3600; admin bob; password ann; env processes 524288; upgrade;"
         " write; user eve; password bob; password admin; file auth true; api timeout 1800; rollback;"
-        " password eve; file uuids 500; rollback; write",
+        " password eve; file uuids 500; repeat; rollback; write; repeat",
     ),
 }
 

@@ -66,9 +66,25 @@ def test_each_run_continues_the_waves_and_one_run_is_undone_once(tmp_path):
     for expected in (["upgrade n1"], ["upgrade n2", "upgrade n3"]):
         run = fleet.run(fleet_waves="1,50%", fleet_canary=1, fleet_pause_after=1)
         assert (run.code, run.report["outcome"], sorted(fleet.events)) == (0, "paused", expected), run.text
+    run_id = run.report["run"]["id"]
     for expected in (["rollback n2", "rollback n3"], []):
-        run = fleet.run(playbook="rollback", fleet_path="influxdb", fleet_rollback_run=str(tmp_path / "report"))
+        run = fleet.run(playbook="rollback", fleet_path="influxdb", fleet_rollback_run=run_id)
         assert (run.code, sorted(run.nodes), sorted(fleet.events)) == (0, ["n2", "n3"], expected), run.text
+
+
+@pytest.mark.sample
+def test_the_report_of_a_retry_undoes_the_whole_rollout(tmp_path):
+    fleet = Simulation(tmp_path, n1={}, n2={"afterwards": "test -e ../fixed"})
+    assert statuses(fleet.run()) == {"n1": "done", "n2": "rolled_back"}
+    (tmp_path / "fixed").touch()
+    assert statuses(fleet.run()) == {"n1": "nothing", "n2": "done"}
+
+    rollback = {"playbook": "rollback", "fleet_path": "influxdb"}
+    run = fleet.run("--limit", "n1,n2", reports="refused", fleet_rollback_run=None, **rollback)
+    assert (run.report["outcome"], fleet.events) == ("refused", []), run.text
+    for expected in (["rollback n1", "rollback n2"], []):
+        run = fleet.run(fleet_rollback_run=str(tmp_path / "report"), **rollback)
+        assert (run.code, sorted(fleet.events)) == (0, expected), run.text
 
 
 @pytest.mark.parametrize(("culprit", "last"), [("n2", "held"), ("n3", "done")], ids=["between-waves", "at-the-end"])

@@ -70,3 +70,9 @@ def test_every_run_ends_and_names_the_drained_nodes_and_retries_finish(tmp_path,
     assert (run.code, run.report["outcome"], named) == (0, "complete", set()), run.text
     assert {(tmp_path / host / "version").read_text().strip() for host in HOSTS} == {"1.4.3"}
     assert not hosts_with(tmp_path, "fault")
+
+    again = fleet.run("--forks", forks, **SETTINGS)
+    assert (again.code, fleet.events) == (0, []), again.text
+    for expected in (sorted(f"rollback {host}" for host in HOSTS), []):
+        undo = fleet.run(playbook="rollback", fleet_path="influxdb", fleet_rollback_run=str(tmp_path / "report"))
+        assert (undo.code, sorted(fleet.events)) == (0, expected), undo.text

@@ -36,6 +36,7 @@ CONSOLE_IS_THE_SUBJECT = {
     "test_engine.py::test_the_callback_prints_a_failure_once",
     "test_engine.py::test_the_default_callback_fails_one_task_with_a_hook_error",
     "test_engine.py::test_the_default_callback_prints_a_refusal_once",
+    "test_further_rollbacks.py::choices",
     "test_real_clients.py::problems",
     "test_rehearse.py::test_a_rehearsal_leaves_production_alone_however_it_ends",
     "test_rollout.py::test_a_bad_release_stops_itself_and_the_next_plan_names_its_failures",

@@ -67,7 +67,12 @@ def test_no_step_is_repeated_by_its_task():
     steps = [task for task in tasks if "dbfleet.upgrade.fleet_step" in task]
     assert steps
     repeated = {task["dbfleet.upgrade.fleet_step"]["step"] for task in steps if {"loop", "until"} & set(task)}
-    without_facts = {"fleet.run_command", "cloudant_db.read_vm_args", "influxdb_to_enterprise.require_idle_peer"}
+    without_facts = {
+        "fleet.run_command",
+        "fleet.note_awaited_on_peer",
+        "cloudant_db.read_vm_args",
+        "influxdb_to_enterprise.require_idle_peer",
+    }
     assert repeated == without_facts
 
 

@@ -32,7 +32,7 @@ nightly:
   script:
     - ansible-playbook dbfleet.upgrade.fleet -i inventory.yml -e fleet_hosts=databases -e @rollout.yml
 
-# Only the id selects the nodes. With fleet_hosts or --limit, a null id would roll back all of those hosts.
+# Only the id selects the nodes. An empty id is refused.
 undo:
   rules:
     - if: $CI_PIPELINE_SOURCE == "web" && $RUN_ID

@@ -21,7 +21,7 @@ from ...module_utils._product_names import concerns, product_of
 from ...module_utils._release import number as release_number
 from ...module_utils._verdict import accepted_ids
 from .._inputs.values import target_version
-from .._node.changes import is_over, path_of, read_note, undone_after
+from .._node.changes import is_over, path_of, read_note
 from .._node.inventory import cluster_of
 from .._node.product import Routine, recorded_change, role_record
 from .._plan.paths import PATHS
@@ -80,6 +80,7 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
     unreachable_reason = ""
     if not is_reachable:
         unreachable_reason = str(facts.get("fleet_unreachable") or LOST)
+    is_rolled_back = bool(facts.get("fleet_is_rolled_back")) and not recorded_change(facts)  # a join sets that later
     side_effects = []
     if node:
         side_effects = footprint(facts, direction)
@@ -95,8 +96,10 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
         "path": node.get("path") or "",
         "unfinished": recovery.get("unfinished"),
         "last": recovery.get("last"),
-        "rollback_removed": _rollback_removed(facts, version),
-        "rolled_back": _was_rolled_back(facts, recovery),
+        "rollback_removed": not is_rolled_back and _rollback_removed(facts, version),
+        "rolled_back": is_rolled_back,
+        "latest_upgrade": facts.get("fleet_latest_upgrade") or {},
+        "has_outside_peers": bool(facts.get("fleet_peers")),
         "snapshot_bytes": node.get("snapshot_bytes") or 0,
         "revision": list(node.get("revision") or ()),
         "footprint": [str(effect) for effect in side_effects],
@@ -107,7 +110,7 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
         "upgraded": bool(earlier.get("has_succeeded")),
         "interrupted": bool(facts.get("fleet_is_interrupted")),
         "hooks_pending": bool(facts.get("fleet_hooks_pending")),
-        "unverified": _awaits_verification(facts, direction),
+        "unverified": _awaits_verification(facts),
         "moved": bool(node.get("moved")),
         "name": host,
         "machine": machine_id,
@@ -124,17 +127,9 @@ def _plan_node(host: str, facts: Facts, direction: str) -> PlannerNode:
     }
 
 
-def _was_rolled_back(facts: Facts, recovery: Recovery) -> bool:
-    """Return whether a rollback of the node would follow another one, and so go back a further upgrade."""
-    last = recovery.get("last")
-    if not last:
-        return False
-    return bool(undone_after(role_record(facts), last))
-
-
-def _awaits_verification(facts: Facts, direction: str) -> bool:
-    """Return whether an earlier run has left the data unverified. In an upgrade, that counts only at the target."""
-    if direction != "rollback" and not facts.get("fleet_earlier_upgrade"):
+def _awaits_verification(facts: Facts) -> bool:
+    """Return whether an earlier run has brought the node to its target, but has not verified its data."""
+    if not facts.get("fleet_earlier_upgrade"):
         return False
     state: Facts = role_record(facts).get("state", {})
     return bool(state.get("unproved"))

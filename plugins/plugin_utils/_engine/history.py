@@ -24,7 +24,7 @@ from .._stored_wording import versions_in
 from .._versions import revisions_of, same
 
 _RELEVANT = '"event": "started", "phase": "(backup|upgrade|rollback)"|"status": "(failed|ok)"'
-_CLOCK = re.compile(r"^clock=(\d+)", re.MULTILINE)
+CLOCK = re.compile(r"^clock=(\d+)", re.MULTILINE)
 """The last line of the output, unless the journal cannot be read."""
 
 
@@ -59,7 +59,7 @@ def query(state_dir: str) -> str:
 
 def read_attempts(output: str, product: str = "") -> list[Attempt]:
     """Parse the output of query() for a product, oldest first. Raises FleetError if it is incomplete."""
-    clock = _CLOCK.search(output)
+    clock = CLOCK.search(output)
     if not clock:
         raise FleetError(f"{NAME} in the state directory cannot be read")
     attempts: dict[str, Attempt] = {}
@@ -134,6 +134,17 @@ def contributors(attempts: Sequence[Attempt], last: Attempt) -> list[str]:
         if was_resumed and attempt.change and attempt.change == last.change:
             run_ids.append(attempt.run_id)
     return run_ids
+
+
+def runs_of(attempts: Sequence[Attempt], last: Attempt) -> list[str]:
+    """Return the runs that have worked on an upgrade: that of an attempt, and those of the failures that it retried."""
+    run_ids = contributors(attempts, last)
+    for attempt in reversed(attempts[: attempts.index(last)]):
+        has_succeeded = attempt.has_installed and not attempt.failed_phase
+        if has_succeeded or not same(attempt.target, last.target):
+            break
+        run_ids.append(attempt.run_id)
+    return sorted(set(run_ids))
 
 
 def _led_to(attempt: Attempt, version: str, change: Change | None) -> bool:

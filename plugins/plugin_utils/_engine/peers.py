@@ -17,9 +17,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 
-from ...module_utils._errors import FleetError
+from ...module_utils._errors import FleetError, name_list
 from ...module_utils._host.lock import TTL
+from ...module_utils._node_state import APPLIED, CHANGE
 from ...module_utils._product_names import concerns
+from ...module_utils._release import number
 from .._inputs.values import as_list
 from .._node.changes import is_over
 from .._node.checks import blocking_findings, finding
@@ -27,7 +29,9 @@ from .._node.inventory import UNREADABLE_REMEDY, clusters, read_error, unreadabl
 from .._records import Facts, Finding, HostVars, Severity
 from .._records.change import Outcome
 from .._records.run import CheckedPeer, HostSelection, Peer, PeerLock
+from .._report.advice import CLUSTER_MIXED
 from .._steps.errors import reason
+from .._versions import is_later
 from .products import part_of
 from .settings import requested
 
@@ -108,6 +112,38 @@ def peer_findings(locks: Sequence[PeerLock], infos: Sequence[Facts], direction: 
             remedy = f"Repair {name} before another node goes down"
             findings.append(_unhealthy(peer, direction, f"{name} {problem.text}", remedy, problem.kind))
     return findings
+
+
+def lagging_findings(infos: Sequence[Facts], outside: Sequence[Peer], target: str) -> list[Finding]:
+    """Return the finding for the members outside the run that are not known to have the target version."""
+    versions = {info["item"]["name"]: _installed_version(info) for info in infos}
+    lagging = {}
+    for peer in outside:
+        version = versions.get(peer["name"], "")
+        if not version or is_later(target, version):
+            lagging[peer["name"]] = version or "version unknown"
+    if not lagging:
+        return []
+    members = name_list([f"{name} ({version})" for name, version in lagging.items()])
+    message = f"This run does not upgrade these members of the cluster to {target}: {members}"
+    return [finding(CLUSTER_MIXED, "info", message, "Run the same playbook for them too", subjects=list(lagging))]
+
+
+def _installed_version(info: Facts) -> str:
+    """Return a peer's version, or "" if it is unknown. Only the record of its changes has that of a container."""
+    if "node" not in info:
+        return ""
+    part = _own_part(info, info["item"])
+    state = part["node"]["state"]
+    if not state.get("container"):
+        for product in (part["node"], *part["others"]):
+            if product["package"]["installed"]:
+                return number(product["package"].get("upstream") or "")
+    changes = [change for change in state.get("changes", ()) if concerns(change["id"], info["item"]["server"])]
+    match = CHANGE.match(changes[-1]["id"]) if changes else None
+    if not match:
+        return ""
+    return match["target"] if changes[-1]["phase"] == APPLIED else match["source"]
 
 
 def _unhealthy(peer: Peer, direction: str, message: str, remedy: str, kind: str) -> Finding:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Builds the commands of the playbooks recover and restore, from the command line of this run.
+"""Builds the commands of the playbooks recover, rollback and restore, from the command line of this run.
 
 It repeats the inventory, the options for logging in, the files of variables, and the hooks. A variable that was given
 inline may be a secret. Unless its name shows that it is none, it is only listed for the operator to add.
@@ -90,7 +90,7 @@ class PlaybookCommand:
         return {
             "nodes": list(nodes),
             "command": self._command("recover", settings),
-            "omitted": list(self._omitted()),
+            "omitted": list(self.omitted()),
             "inventory": self.inventory,
         }
 
@@ -100,9 +100,17 @@ class PlaybookCommand:
         settings = [*self._settings(without=replaced), *(_setting(name, value) for name, value in choice.items())]
         if "fleet_accept" not in self._inline and self._variables.get("fleet_accept"):  # a file sets it
             settings.append(_setting("fleet_accept", ""))
-        if omitted := list(self._omitted()):
+        if omitted := list(self.omitted()):
             purpose += f" (add {names(omitted, len(omitted))} as in this run)"
         return f"{purpose}:\n{self._command('restore', settings)}"
+
+    def rollback(self) -> str:
+        """Return the command of a rollback of the same product, without its hosts."""
+        settings = list(self._settings())
+        for name, value in self._inline.items():
+            if name in ("fleet_product", "fleet_path") or name.startswith("fleet_hook_"):
+                settings.append(_setting(name, ",".join(map(str, as_list(value)))))
+        return self._command("rollback", settings)
 
     def _command(self, playbook: str, settings: Sequence[str]) -> str:
         words = ["ansible-playbook", f"dbfleet.upgrade.{playbook}", *self._access()]
@@ -136,7 +144,8 @@ class PlaybookCommand:
             if name not in self._inline and self._variables.get(name):
                 yield _setting(name, neutral)
 
-    def _omitted(self) -> Iterator[str]:
+    def omitted(self) -> Iterator[str]:
+        """Yield the options of this run that the operator must add to a command."""
         for name in self._inline:
             is_needed = not name.startswith("fleet_") or name in _ENGINE_SECRETS
             if is_needed and not _REPEATED.fullmatch(name):

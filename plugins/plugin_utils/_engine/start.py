@@ -15,6 +15,7 @@ from .._records import HostVars
 from .._records.plan import PlanRecord
 from .._records.run import HostSelection, RunInfo, RunSettings, RunStart
 from .._report.artifacts import job_name
+from .._versions import parse
 from .hooks import hook_files
 from .packages import packages, running_packages
 from .peers import outside_peers
@@ -53,6 +54,9 @@ def _read_input(result: RunStart, run: RunInfo, hostvars: HostVars, selection: H
     result["settings"] = run_settings
     result["undoes"] = _runs_to_undo(run_settings.get("rollback_run"), direction)
     run_settings["rollback_run"] = result["undoes"]
+    run_settings["rollback_version"] = _version_to_return_to(run_settings.get("rollback_version"), direction)
+    if run_settings["rollback_run"] and run_settings["rollback_version"]:
+        raise FleetError("fleet_rollback_run and fleet_rollback_version are both set", remedy="set only one of them")
     _read_rollout(run_settings)
     if direction == "rollback" and not selection["named"] and not run_settings["rollback_run"]:
         raise FleetError(
@@ -110,6 +114,18 @@ def _runs_to_undo(value: object, direction: str) -> list[str]:
     if not ids:  # an unset variable of a pipeline must not select every node
         raise FleetError("fleet_rollback_run is empty", "a run's id or its report.json")
     return ids
+
+
+def _version_to_return_to(value: object, direction: str) -> str:
+    """Return the version in fleet_rollback_version, or "" if it does not apply."""
+    if value is None or direction != "rollback":
+        return ""
+    version = str(value).strip().removeprefix("v")
+    if not version:
+        raise FleetError("fleet_rollback_version is empty", "a version such as 1.8.10")
+    if not parse(version):
+        raise FleetError(f"fleet_rollback_version is {value!r}", "a whole version such as 1.8.10")
+    return version
 
 
 def refusal(reason: str, direction: str) -> PlanRecord:

@@ -23,7 +23,9 @@ def run_ids(value: object) -> list[str]:
     """Return the ids of the runs to undo, each given as its id, its report.json or its report directory."""
     ids = []
     for item in as_list(value):
-        text = str(item)
+        text = str(item or "").strip()
+        if not text:  # as a path, it would be the working directory
+            continue
         if RUN_ID.fullmatch(text):
             ids.append(text)
         else:
@@ -41,10 +43,20 @@ def _ids_in_report(name: str) -> list[str]:
         )
     run = load(files.read(path), str(path))["run"]
     # A rollback replaces the report that it has read. When it is repeated, it must still mean the same runs.
-    ids = run["undoes"] or RUN_ID.findall(run["id"] or "")
-    if not ids:
+    if run["undoes"]:
+        return list(run["undoes"])
+    own_ids = RUN_ID.findall(run["id"] or "")
+    if not own_ids:
         raise FleetError(f"{path} does not name its run", remedy="set fleet_rollback_run to the run's id")
-    return list(ids)
+    return list(dict.fromkeys([*run["continues"], *own_ids]))
+
+
+def continued_runs(hosts: Sequence[str], hostvars: HostVars) -> list[str]:
+    """Return the ids of the earlier runs that have worked on the same upgrade of some hosts."""
+    ids: set[str] = set()
+    for host in hosts:
+        ids.update(hostvars[host].get("fleet_earlier_runs") or ())
+    return sorted(ids)
 
 
 def without_bystanders(nodes: Sequence[PlannerNode], hostvars: HostVars) -> list[PlannerNode]:

@@ -31,6 +31,16 @@ def planned(plan: PlanRecord, hostvars: HostVars) -> list[str]:
     return names
 
 
+def postponed(plan: PlanRecord, hostvars: HostVars) -> list[str]:
+    """Return the nodes that an upgrade leaves to another run, and whose previous upgrade can be rolled back."""
+    names = []
+    for node in plan["nodes"]:
+        recovery: Recovery = hostvars[node["name"]].get("fleet_kept") or {}
+        if node["state"] in ("later", "refused") and recovery.get("last"):
+            names.append(node["name"])
+    return names
+
+
 def _is_settled(facts: Facts) -> bool:
     is_left_alone = bool(facts.get("fleet_outcome"))  # by a recovery, because another run has locked it
     return is_left_alone or is_verified(facts)

@@ -16,14 +16,12 @@ import json
 import re
 from typing import Any, Literal
 
-from ...module_utils._node_state import UNDONE
 from ...module_utils._packages.order import is_newer
-from ...module_utils._product_names import product_of
 from .._records import Facts
-from .._records.change import Swap
+from .._records.change import LatestUpgrade, Swap
 from .._records.node import Change, Node, NodeInfo, NodeSummary, Recovery, Slurped
 from .._records.packages import PackageInfo, PlanPackage
-from .._versions import revision_tag, revisions_of, same
+from .._versions import is_later, revision_tag, revisions_of, same
 
 
 def read_note(result: Slurped) -> dict[str, Any]:
@@ -128,22 +126,16 @@ def last_change(node: Facts, pattern: re.Pattern[str], version: str) -> Change |
     return changes[-1] if changes else None
 
 
-def undone_after(node: Facts, change: Change) -> str:
-    """Return the id of a later change whose rollback was the last thing that happened to the server, or "".
+def is_undone(latest: LatestUpgrade, last: Change | None, version: str) -> bool:
+    """Return whether a node is back where it was before its latest upgrade, or never got further.
 
-    An operator who asks for a rollback then may still mean that change, and not this one.
+    last is the change that led to the installed package, if it still has its backup.
     """
-    product = product_of(change["id"])
-    recorded = node.get("state", {}).get("changes", ())
-    of_server = [entry for entry in recorded if product_of(entry["id"]) == product]
-    if not of_server:
-        return ""
-    latest = of_server[-1]
-    if latest["id"] == change["id"] or latest["phase"] != UNDONE:
-        return ""
-    if not latest["stopped"]:  # its version never ran
-        return ""
-    return str(latest["id"])
+    if last and last["id"] == latest["id"]:
+        return False
+    if _is_revision_change(latest["id"]) and latest["stands"]:  # its versions do not show that
+        return False
+    return not is_later(version, latest["source"])
 
 
 def _change(match: re.Match[str]) -> Change:

@@ -31,6 +31,7 @@ from .._records.change import (
     Handback,
     HealthOptions,
     JournalEntry,
+    LatestUpgrade,
     Outage,
     Outcome,
     ScheduledWork,
@@ -80,6 +81,7 @@ class Run(Scope):
     input_error = Fact[str]()
     planning = LargeFact[Planning]()
     planned = LargeFact[list[str]]()  # the nodes to change, to verify or to unlock
+    postponed = LargeFact[list[str]]([])  # those that are left to a later run, and could undo an earlier upgrade
     backed_up = LargeFact[list[str]]([])  # the nodes that get a full backup
     reused_backups = LargeFact[dict[str, FinishedBackup]]({})  # of those that rely on an earlier one
     backup_obstacle = Fact("")  # why no node will change, so that none needs its backup
@@ -175,6 +177,9 @@ class Fleet(Scope):
     lock_lost = Fact("")  # how; the run then leaves the node alone
     failed_phase = Fact("")  # of an earlier run's attempt with the same package
     earlier_upgrade = Fact[EarlierUpgrade]({})
+    earlier_runs = Fact[list[str]]([])  # the ids of those that worked on the same upgrade
+    latest_upgrade = Fact[LatestUpgrade]({})  # only in a rollback that names neither a run nor a version
+    is_rolled_back = Fact(False)  # it already runs the version to which this rollback returns
     is_interrupted = Fact(False)  # an earlier run has begun its upgrade
     is_bystander = Fact(False)  # no run of fleet_rollback_run has changed the node
     staging_wave = Fact(0)  # set while staging is put off until that wave

@@ -15,12 +15,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from ...module_utils._node_state import FINDINGS, Evidence, state_of
+from ...module_utils._node_state import CHANGE, FINDINGS, Evidence, state_of
 from ...module_utils._release import number
 from .._records import Facts, Finding, Severity
+from .._records.change import LatestUpgrade
 from .._records.node import NodeState
-from .._versions import parse, same
-from .changes import path_of
+from .._versions import is_later, parse, same
+from .changes import is_undone, path_of
 from .checks import finding
 from .fleet import Fleet
 
@@ -128,6 +129,30 @@ def record_state(fleet: Fleet, state: NodeState, restores: bool = False) -> None
             fleet.node = {**fleet.node, "version": state["undo"]["target"]}
     if adopts(fleet):
         fleet.node = {**fleet.node, "verified": False}
+    fleet.is_rolled_back = fleet.direction == "rollback" and _is_rolled_back(fleet, state)
+    if fleet.is_rolled_back:  # the change that led to its version is an earlier upgrade, which stays
+        fleet.recovery = {**fleet.recovery, "last": None}
+
+
+def _is_rolled_back(fleet: Fleet, state: NodeState) -> bool:
+    """Return whether the node has reached fleet_rollback_version, or else the version before its latest upgrade."""
+    version = fleet.node.get("version")
+    if not version or fleet.recovery.get("unfinished") or fleet.run.info.get("undoes"):
+        return False
+    if wanted := fleet.run.info.get("returns_to"):
+        return not is_later(version, wanted)
+    if state["undo"]:
+        return False
+    latest = fleet.latest_upgrade or _latest_on_record(state)
+    return bool(latest) and is_undone(latest, fleet.recovery.get("last"), version)
+
+
+def _latest_on_record(state: NodeState) -> LatestUpgrade:
+    """Return the latest change of a node that has lost its journal, or {}."""
+    match = CHANGE.match(state["latest"])
+    if not match:
+        return {}
+    return {"id": state["latest"], "source": match["source"], "target": match["target"], "stands": False}
 
 
 def adopts(fleet: Fleet) -> bool:

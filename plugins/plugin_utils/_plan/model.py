@@ -162,6 +162,23 @@ def read_change(data: Reader | None) -> Change | None:
     return Change(data.text("id"), data.text("source"), data.text("target"), data.flag("one_way", default=False))
 
 
+@dataclass(frozen=True)
+class LatestUpgrade:
+    """The last upgrade that a run began on a node. _records/change.py describes the fields."""
+
+    change: Change
+    runs: tuple[str, ...]
+    began: int
+    awaited: str
+
+
+def _read_latest_upgrade(data: Reader | None) -> LatestUpgrade | None:
+    if data is None:
+        return None
+    change = Change(data.text("id"), data.text("source"), data.text("target"))
+    return LatestUpgrade(change, tuple(data.texts("runs")), data.integer("began"), data.text("awaited"))
+
+
 class Hook(NamedTuple):
     """An operator's task file, and the point of the run at which it is included."""
 
@@ -209,8 +226,10 @@ class Node:
     upgraded: bool = False  # by an earlier run, to its target
     is_interrupted: bool = False
     has_pending_hooks: bool = False
-    is_unverified: bool = False  # the data, after an earlier run's upgrade or rollback
-    was_rolled_back: bool = False  # from an upgrade that came after last
+    is_unverified: bool = False  # the data, after an earlier run's upgrade
+    is_rolled_back: bool = False  # as far as this rollback asks for
+    latest_upgrade: LatestUpgrade | None = None
+    has_outside_peers: bool = False  # its cluster has members that are not selected
 
     @property
     def has_work_left(self) -> bool:
@@ -276,7 +295,9 @@ def read_node(entry: Any) -> Node:
         is_interrupted=data.flag("interrupted", default=False) or bool(data.part("unfinished")),
         has_pending_hooks=data.flag("hooks_pending", default=False),
         is_unverified=data.flag("unverified", default=False),
-        was_rolled_back=data.flag("rolled_back", default=False),
+        is_rolled_back=data.flag("rolled_back", default=False),
+        latest_upgrade=_read_latest_upgrade(data.part("latest_upgrade")),
+        has_outside_peers=data.flag("has_outside_peers", default=False),
         reachable=data.flag("reachable"),
         reason=data.text("reason"),
     )
@@ -297,6 +318,9 @@ class Options:
     max_failures: str = ""
     skip_refused: str = "0"
     rollback_run: tuple[str, ...] = ()
+    rollback_version: str = ""
+    rollback_command: str = "ansible-playbook dbfleet.upgrade.rollback -i INVENTORY"
+    omitted_options: tuple[str, ...] = ()
     saved_canaries: tuple[str, ...] = ()
     pools_progress: bool = False  # all products share their canaries, and any node at its target counts
 
@@ -326,6 +350,9 @@ def read_options(entry: Any) -> Options:
         pause_after=data.number("pause_after"),
         soak_time=data.number("soak_time"),
         deadline=data.number("deadline"),
+        rollback_version=data.text("rollback_version"),
+        rollback_command=data.text("rollback_command") or Options.rollback_command,
+        omitted_options=tuple(data.texts("omitted_options")),
         **_read_rollout(data),
     )
 

@@ -63,11 +63,11 @@ from .resolve import (
 from .review import refuse_excluded
 from .rollback import (
     plan_rollback,
-    refuse_further_rollbacks,
     refuse_split_clusters,
     refuse_without_backup,
     skip_rolled_back,
 )
+from .rollback_goal import keep_to_one_rollout, require_version
 from .schedule import (
     changed_together,
     current_waves,
@@ -92,6 +92,8 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
     fleet = flag_duplicate_machines([read_node(node) for node in nodes])
     check_names(fleet)
     fleet = keep_later_versions(fleet, settings, paths)
+    if settings.rollback_version:
+        fleet = require_version(fleet, settings)
 
     planned: list[PlannedNode] = []
     findings: list[Finding] = []
@@ -105,9 +107,9 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
         planned = skip_rolled_back(planned, fleet, settings)
         planned, backup_errors = refuse_without_backup(planned, fleet)
         findings += backup_errors
-        if not settings.rollback_run:
-            planned, repeat_errors = refuse_further_rollbacks(planned, fleet)
-            findings += repeat_errors
+        if not settings.rollback_run and not settings.rollback_version:
+            planned, rollout_errors = keep_to_one_rollout(planned, fleet, settings)
+            findings += rollout_errors
 
     findings = weigh_relapses(planned, findings)
     planned = skip_refused(planned, findings, settings)
@@ -285,6 +287,8 @@ def _notes(
         notes.append(
             f"Only the changes of run {names(options.rollback_run)} are undone. Other nodes keep their versions."
         )
+    if not options.rollback_version and any(node.is_rolled_back for node in nodes):
+        notes.append("A rollback undoes only the latest upgrade. To go back further, set fleet_rollback_version.")
     if options.soak_time:
         notes.append(f"Soak time between waves: {options.soak_time} s.")
     if options.deadline:

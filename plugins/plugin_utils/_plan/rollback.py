@@ -8,8 +8,8 @@ A recovery undoes only an interrupted change. A rollback undoes that, or else th
 finished instead of undone. A finding that stops a node refuses that node, and not the plan: the others may be urgent.
 
 A rollback leaves a node alone that already runs the version to which another member of its cluster returns. After a
-partial upgrade or rollback, that node's last change is an earlier upgrade, which must stay. So a node that is already
-rolled back is refused while the version of another member is unknown.
+partial upgrade, that node's last change is an earlier upgrade, which must stay. rollback_goal.py has the rules that
+keep the other earlier upgrades.
 
 Nothing here checks that a backup is usable. It only knows whether the cleanup playbook has removed one.
 """
@@ -20,9 +20,8 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from ...module_utils._errors import name_list
 from ...module_utils._release import number
-from .._versions import revisions_of
+from .._versions import revisions_of, same
 from .model import (
     NOTHING,
     REFUSED,
@@ -57,6 +56,8 @@ def plan_rollback(node: Node, options: Options) -> PlannedNode:
         entry = replace(
             plan_entry(node, options, UPGRADE), footprint=node.footprint, routine_footprint=node.routine_footprint
         )
+    elif node.is_rolled_back:
+        entry = plan_entry(node, options, NOTHING, f"It already runs {node.version}, and has no later upgrade to undo")
     else:
         entry = plan_entry(node, options, NOTHING, nothing_to_undo(options))
 
@@ -114,7 +115,7 @@ def _undoing(entry: PlannedNode, change: Change) -> PlannedNode:
 
 def skip_rolled_back(planned: Sequence[PlannedNode], nodes: Sequence[Node], options: Options) -> list[PlannedNode]:
     """Skip nodes that already run their cluster's rollback target, as after a partial upgrade."""
-    targets = _rollback_targets(planned, nodes)
+    targets = _rollback_targets(planned)
     entries = []
     for entry, node in zip(planned, nodes, strict=True):
         undoes_finished_change = entry.state == UPGRADE and not node.unfinished
@@ -133,38 +134,28 @@ def refuse_without_backup(
 
     Return all entries, and the errors.
     """
-    targets = _rollback_targets(planned, nodes)
+    targets = _rollback_targets(planned)
     errors = []
     for entry, node in zip(planned, nodes, strict=True):
-        if entry.state == NOTHING and node.rollback_removed and not _runs_target(node, targets):
+        if entry.state != NOTHING or not node.rollback_removed:
+            continue
+        if not _runs_target(node, targets) and not _missed_later_upgrade(node, nodes):
             errors.append(_backup_removed(node))
     return refuse(planned, errors), errors
 
 
-def refuse_further_rollbacks(
-    planned: Sequence[PlannedNode], nodes: Sequence[Node]
-) -> tuple[list[PlannedNode], list[Finding]]:
-    """Refuse a second rollback of a node while a member of its cluster may still lack the first.
-
-    Return all entries, and the errors.
-    """
-    unknown_members: dict[str, list[str]] = {}
-    for node in nodes:
-        if not node.reachable or not node.version:
-            unknown_members.setdefault(node.cluster, []).append(node.name)
-
-    errors = []
-    for entry, node in zip(planned, nodes, strict=True):
-        goes_back_further = entry.state == UPGRADE and node.was_rolled_back and not node.unfinished
-        if goes_back_further and node.cluster in unknown_members:
-            members = name_list(unknown_members[node.cluster])
-            message = f"It is already rolled back to {node.version}, and the version of {members} is unknown"
-            remedy = (
-                f"Fix {members} first. To undo the previous upgrade too, and return to {entry.to_version},"
-                f" exclude {members} with --limit"
-            )
-            errors.append(Finding(node.name, "cluster-incomplete", "error", message, remedy))
-    return refuse(planned, errors), errors
+def _missed_later_upgrade(node: Node, nodes: Sequence[Node]) -> bool:
+    """Return whether another node has since been upgraded from this one's version. A rollback then means that upgrade."""
+    own = node.latest_upgrade
+    for other in nodes:
+        later = other.latest_upgrade
+        if not later or other.product != node.product or other.rollback_removed:
+            continue
+        if own and (later.began < own.began or later.change.id == own.change.id):
+            continue
+        if same(later.change.source, node.version):
+            return True
+    return False
 
 
 def refuse_split_clusters(
@@ -195,14 +186,12 @@ def _backup_removed(node: Node) -> Finding:
     )
 
 
-def _rollback_targets(planned: Sequence[PlannedNode], nodes: Sequence[Node]) -> set[_Target]:
+def _rollback_targets(planned: Sequence[PlannedNode]) -> set[_Target]:
     targets = set()
-    for entry, node in zip(planned, nodes, strict=True):
+    for entry in planned:
         if entry.backup_id:  # also of a refused node, which is still to roll back
             old_revision, _new_revision = revisions_of(entry.backup_id)
             targets.add(_Target(entry.cluster, number(entry.to_version), old_revision))
-        elif node.is_unverified:  # its rollback lacks only the verification
-            targets.add(_Target(entry.cluster, number(node.version), ""))
     return targets
 
 

@@ -6,6 +6,7 @@
 
 An upgrade is refused as a whole if any node has an error, or a blocker that is not accepted, unless it may be skipped
 (skipping.py). A rollback or a recovery goes on without its refused nodes, because the others may be urgent.
+Only a rollback that could mean different rollouts is refused as a whole (rollback_goal.py).
 In every direction, a plan is refused if it has no nodes or only refused ones.
 Otherwise the verdict is "go" if this run changes a node, and "nothing" if it does not.
 """
@@ -18,6 +19,7 @@ from typing import NamedTuple
 
 from ...module_utils._errors import name_list
 from ...module_utils._text import plural
+from .._report.advice import ROLLOUTS_DIFFER
 from .amounts import count_of
 from .model import (
     FORWARD,
@@ -52,6 +54,8 @@ def decide(planned: Sequence[PlannedNode], findings: Sequence[Finding], options:
         hosts = names(finding.node for finding in stopping)
         ids = ", ".join(sorted({finding.id for finding in stopping}))
         return Decision(REFUSED, f"Preflight failed on {hosts} ({ids}).")
+    if any(finding.id == ROLLOUTS_DIFFER for finding in stopping):
+        return Decision(REFUSED, f"It is not clear which rollout to undo ({ROLLOUTS_DIFFER}).")
     if are_all_refused:
         return Decision(REFUSED, _why_all_refused(planned, findings, options))
     if not any(node.state == UPGRADE for node in planned):

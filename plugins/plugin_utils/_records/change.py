@@ -118,6 +118,18 @@ class EarlierUpgrade(TypedDict, total=False):
     inspected: float  # preflight has judged the crashes before this
 
 
+class LatestUpgrade(TypedDict, total=False):
+    """fleet_latest_upgrade: the last upgrade that a run began on a node, whatever became of it."""
+
+    id: str  # of its change; "" before 0.5.0
+    source: str
+    target: str
+    stands: bool  # it was installed, and has neither failed nor been rolled back
+    runs: list[str]  # the ids of the runs that worked on it
+    began: int  # by the controller's clock
+    awaited: str  # the target of a later rollout that has not reached the node
+
+
 class Outage(TypedDict, total=False):
     """fleet_outage: the downtime that _node/outage.py has counted so far."""
 

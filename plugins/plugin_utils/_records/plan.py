@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import TypedDict
 
 from . import Finding, FindingDetails, ModuleResult
+from .change import LatestUpgrade
 from .node import Change
 from .packages import PlanPackage
 
@@ -38,6 +39,8 @@ class PlannerNode(TypedDict, total=False):
     snapshot_bytes: int
     rollback_removed: bool
     rolled_back: bool
+    latest_upgrade: LatestUpgrade
+    has_outside_peers: bool
     findings: list[Finding]
     unfinished: Change | None
     last: Change | None
@@ -76,6 +79,9 @@ class PlannerOptions(TypedDict, total=False):
     max_failures: str
     skip_refused: str
     rollback_run: list[str]
+    rollback_version: str
+    rollback_command: str
+    omitted_options: list[str]
 
 
 class PlanStep(TypedDict):

@@ -22,6 +22,8 @@ class RunInfo(TypedDict, total=False):
     direction: str  # upgrade, rollback, recover or status
     check: bool  # check mode
     undoes: list[str]  # the ids in fleet_rollback_run
+    returns_to: str  # fleet_rollback_version
+    continues: list[str]  # the ids of the earlier runs of an upgrade's rollout
 
 
 class ReportedRun(RunInfo, total=False):
@@ -47,6 +49,7 @@ class RunSettings(TypedDict, total=False):
     max_failures: str
     skip_refused: str
     rollback_run: list[str]
+    rollback_version: str
     slice: str
     plan: str  # an approved plan: its file, or "artifact"
     plan_only: bool | str

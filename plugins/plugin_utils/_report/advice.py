@@ -26,6 +26,12 @@ from .full_backup import last_resort, restore_command
 from .handback import TITLE, handback
 from .records import Advice, NodeFinding, NodeReport, PlanFindingReport, PlanReport, RunDetails
 
+ROLLOUTS_DIFFER = "rollouts-differ"
+"""The finding whose remedy is one of the rollbacks that a run could mean."""
+
+CLUSTER_MIXED = "cluster-mixed"
+"""The finding that names the members of a cluster which an upgrade leaves on their version."""
+
 # The console looks for these parts in the steps, which report.json stores as text.
 SAME_PLAYBOOK = "the same playbook again"
 NOTHING = "Nothing. "
@@ -46,10 +52,6 @@ _AFTER_MIGRATION = NOTHING + "The source keeps its data until you remove it."
 UPDATE_OWNERS = f"{TITLE}, as listed at the end of this report."
 
 _CHECK_FIRST = "Check first which version it runs and whether it serves."
-_LEAVE_OUT = (
-    f"Run {SAME_PLAYBOOK} only for the nodes that did not finish, with --limit."
-    " On those that are rolled back, it would undo a further upgrade: "
-)
 _FIND_CAUSE = "Find the cause in the service's log, or in swap.log in the node's state directory, and fix it."
 _UNFINISHED = (
     "If the run is still active, wait: it replaces this report. Otherwise, check that the nodes are reachable."
@@ -85,22 +87,12 @@ class _Context:
 def advice(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]) -> list[Advice]:
     """Return the next steps, the most urgent first."""
     entries = _entries(run, plan, nodes)
-    if finished := _must_not_roll_back_again(run, plan, nodes):
-        _drop_plain_retry(entries)
-        entries.append(_general_entry([f"{_LEAVE_OUT}{fmt.names(finished)}."]))
     interrupted = interruptions.hosts(nodes)
     if not interrupted:
         return entries
-    _drop_plain_retry(entries)
     for entry in entries:
-        entry["steps"] = [step.removeprefix(NOTHING) for step in entry["steps"]]
+        entry["steps"] = [step.removeprefix(NOTHING) for step in entry["steps"] if step != AGAIN]
     return [_general_entry([f"{fmt.hosts(interrupted)}: {interruptions.STEP}"]), *entries]
-
-
-def _drop_plain_retry(entries: list[Advice]) -> None:
-    """Remove the advice to run the same playbook again, where another step says how to retry."""
-    for entry in entries:
-        entry["steps"] = [step for step in entry["steps"] if step != AGAIN]
 
 
 def _entries(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]) -> list[Advice]:
@@ -137,18 +129,6 @@ def _entries(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeRepor
     return [reminder, *entries]
 
 
-def _must_not_roll_back_again(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeReport]) -> list[str]:
-    """Return the nodes that an incomplete rollback has finished, and on which a retry would undo a further upgrade."""
-    if plan is None or plan["direction"] != "rollback" or run["undoes"]:
-        return []
-    unfinished = [node for node in nodes if node["status"] not in status.GOOD]
-    if not unfinished:
-        return []
-    # The planner skips or refuses a member that is rolled back while another one is not.
-    protected = {node["cluster"] for node in unfinished if node["cluster"]}
-    return [node["name"] for node in nodes if node["status"] == "done" and node["cluster"] not in protected]
-
-
 def disk_warning(nodes: Sequence[NodeReport]) -> str:
     """Return the warning for changed nodes whose snapshot can fill their disk, or ""."""
     at_risk = [node["name"] for node in nodes if status.was_changed(node) and _lacks_snapshot_space(node)]
@@ -174,6 +154,8 @@ def _run_steps(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeRep
         if any(node["status"] == "unknown" for node in nodes):
             return []
         return ["Fix the planning error. The playbook's output has its details.", AGAIN]
+    if choices := rollback_choices(plan):
+        return choices
     if status.is_refused(plan):
         if remedies := plan_remedies(plan):
             return ["Fix the errors and blockers.", *remedies, AGAIN]
@@ -194,12 +176,30 @@ def _run_steps(run: RunDetails, plan: PlanReport | None, nodes: Sequence[NodeRep
         return [_AFTER_MIGRATION]
     if status.is_rollback(plan):
         return _undo_steps(nodes) or [_AFTER_ROLLBACK]
+    if steps := _steps_for_other_members(nodes):
+        return steps
     if any(node["one_way"] for node in nodes):
         return [_AFTER_ONE_WAY]
     converted = [node for node in nodes if _has_converted(node)]
     if any(node["full_backup"] for node in converted):
         return [_AFTER_CONVERSION]
     return [_AFTER_ONE_WAY if converted else _AFTER_UPGRADE]
+
+
+def rollback_choices(plan: PlanReport) -> list[str]:
+    """Return the command for each rollout that a refused rollback could undo."""
+    return [finding["remedy"] or "" for finding in plan["findings"] if finding["id"] == ROLLOUTS_DIFFER]
+
+
+def _steps_for_other_members(nodes: Sequence[NodeReport]) -> list[str]:
+    """Return a step for each cluster that is only partly upgraded. It still needs its rollback, so no cleanup is due."""
+    in_run = {node["name"] for node in nodes}  # a merged report may have the members that one of its runs left out
+    steps = []
+    for node in nodes:
+        for finding in node["findings"]:
+            if finding["id"] == CLUSTER_MIXED and not in_run.issuperset(finding["subjects"]):
+                steps.append(f"{fmt.clause(finding['message'])}. {fmt.clause(finding['remedy'])}.")
+    return list(dict.fromkeys(steps))
 
 
 def _undo_steps(nodes: Sequence[NodeReport]) -> list[str]:
@@ -243,6 +243,8 @@ def _is_covered(node: NodeReport, run: RunDetails, plan: PlanReport | None) -> b
     if is_unchanged and interruptions.among(node["findings"]):
         return True
     if plan is None or status.is_refused(plan):
+        if plan and rollback_choices(plan):
+            return True
         if node["status"] == "refused":
             return any(status.stops(finding) for finding in node["findings"])
         return node["status"] in ("held", "later")

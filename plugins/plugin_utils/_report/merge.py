@@ -135,11 +135,14 @@ def _merged_run(reports: Sequence[Report], absent: list[OutOfService]) -> RunDet
     starts = [run["started"] for run in runs if run["started"]]
     ends = [run["ended"] for run in runs if run["ended"]]
     undone = set()
+    continued = set()
     for run in runs:
         undone.update(run["undoes"])
+        continued.update(run["continues"])
     return {
         "id": _joined(run["id"] for run in runs),
         "undoes": sorted(undone),
+        "continues": sorted(continued),
         "out_of_service": absent,
         "controller": _joined(run["controller"] for run in runs),
         "user": _joined(run["user"] for run in runs),

@@ -20,6 +20,8 @@ def next_steps(report: Report, follows_plan: bool) -> list[str]:
     if plan and status.is_refused(plan) and not any(status.may_have_changed(node) for node in report["nodes"]):
         if is_interrupted:
             return report["next"][0]["steps"]
+        if choices := advice.rollback_choices(plan):
+            return choices
         remedies = advice.plan_remedies(plan, offers_accept=False)
         if remedies and not follows_plan:
             return [*remedies, "Then run the same playbook again."]

@@ -319,6 +319,7 @@ class RunDetails(TypedDict):
     unfinished: bool
     slice: str | None
     undoes: list[str]
+    continues: list[str]
     out_of_service: list[OutOfService]
 
 

@@ -19,7 +19,6 @@ fleet_waves: []
 fleet_wave_limit: null
 fleet_max_failures: ""
 fleet_skip_refused: 0
-fleet_rollback_run: null
 fleet_pause_after: 0
 fleet_plan: ""
 fleet_plan_only: false

@@ -140,9 +140,19 @@ argument_specs:
         default: 0
         version_added: 0.5.0
       fleet_rollback_run:
-        description: Roll back only the nodes whose current version this run installed. Its id, its report.json, or a list of those.
+        description:
+          - Roll back only the nodes whose current version this run installed. Its id, its report.json, or a list of those.
+          - A report also stands for the earlier runs whose rollout its run continued. An id stands for one run.
+          - A rollback is refused if this variable is set, but empty or null.
         type: raw
         version_added: 0.5.0
+      fleet_rollback_version:
+        description:
+          - The version to which a rollback returns, such as V(1.6.7). Without it, a rollback undoes only the latest upgrade.
+          - A node that runs this version is left alone. One that is several upgrades ahead of it is refused, with the version to return to first.
+          - A rollback is refused if this variable is set, but empty or null, or if O(fleet_rollback_run) is set too.
+        type: raw
+        version_added: 0.8.0
       fleet_pause_after:
         description: End the run after this wave, and postpone the remaining nodes. 0 disables the pause.
         type: int

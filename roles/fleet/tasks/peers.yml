@@ -44,3 +44,7 @@
 
 - name: Check that the peers are idle and healthy
   dbfleet.upgrade.fleet_step: {step: fleet.judge_peers}
+
+- name: Name the peers that keep an older version
+  dbfleet.upgrade.fleet_step: {step: fleet.find_lagging_peers}
+  when: __fleet_upgrades and not fleet_entered

@@ -46,6 +46,10 @@ class Player:
     product: Product
     chain: Sequence[str]
     interrupted: Change | None = None
+    latest_target: str = ""
+    """The target of the latest upgrade. Only that one is undone without naming a version."""
+    last_command: tuple[str, Mapping[str, Any]] | None = None
+    """The playbook and the variables of the last run, if it has succeeded and no other owner has interfered since."""
     chance: random.Random = field(default_factory=lambda: random.Random(0))
 
     def __post_init__(self) -> None:
@@ -104,10 +108,25 @@ class Player:
         if undone := self.interrupted:
             self._change(Change("rollback", variables, undone.target, undone.source), fault)
         elif self.model.previous:
+            if self.latest_target != self.model.path[-1] and not self.model.drift:
+                variables["fleet_rollback_version"] = self.model.previous
             self._change(Change("rollback", variables, self.model.path[-1], self.model.previous), fault)
         else:
             # There is no way back. Whether the run refuses or finds nothing to do, the nodes must stay as they are.
             self._start("rollback", variables).wait()
+
+    def repeat(self) -> None:
+        if not self.last_command:
+            return
+        playbook, variables = self.last_command
+        processes = self._processes()
+        run = self._start(playbook, variables).wait()
+        _succeeded(run)
+        assert self._processes() == processes, f"a server was restarted: {run.output}"
+        if playbook == "cleanup":
+            assert not any(run.recap("changed").values()), run.output
+        else:
+            assert set(run.statuses().values()) == {"nothing"}, run.output
 
     def resume(self) -> None:
         if self.interrupted:
@@ -118,6 +137,7 @@ class Player:
         with load(self.product):
             run = self._start("recover", {"fleet_hosts": self.fleet.playbook}).wait()
         _succeeded(run)
+        self.last_command = ("recover", {"fleet_hosts": self.fleet.playbook})
         if change := self.interrupted:
             versions = self._versions()
             assert set(versions.values()) <= {change.source, change.target}, f"the nodes serve {versions}"
@@ -132,6 +152,7 @@ class Player:
                 assert FindingId("change-undone") in run.error_of("cleanup.remove"), run.text
         elif len(set(self.model.versions.values())) == 1:
             _succeeded(start().wait())
+            self.last_command = ("cleanup", {"fleet_hosts": self.fleet.playbook})
             del self.model.path[:-1]
             self.model.backups.clear()
 
@@ -146,6 +167,7 @@ class Player:
         position = {"oldest": 0, "older": max(position - 1, 0), "newer": min(position + 1, len(self.chain) - 1)}[which]
         if (version := self.chain[position]) != former and not self.product.loses_data(host, version):
             self.product.install(host, version)
+            self.last_command = None
             self.model.drift = Drift(former, version, self.product.reads(version, former))
             if self.product.package_restarts:
                 self.model.versions[host.name] = version
@@ -192,12 +214,15 @@ class Player:
     def _upgrade_to(self, source: str, target: str, fault: Sequence[str]) -> None:
         old, new = ({"file": str(self.product.package(one))} for one in (source, target))
         variables = {"fleet_target_version": target, "fleet_package": new, "fleet_rollback_package": old}
+        if source != target:
+            self.latest_target = target
         self._change(Change(self.fleet.playbook, variables, source, target), fault)
         if source != target and not (self.interrupted and fault[1].startswith(("stage", "backup"))):
             self.model.backups[target] = source
 
     def _change(self, change: Change, fault: Sequence[str]) -> None:
         start = partial(self._start, change.playbook, change.variables)
+        self.last_command = None
         interruption, down = None, set[str]()
         if fault:
             host = self.hosts[int(fault[2]) - 1]
@@ -217,6 +242,7 @@ class Player:
             self.interrupted = change
             return
         _succeeded(run)
+        self.last_command = (change.playbook, change.variables)
         if len(self.hosts) > 1 and not (reached or self.interrupted):
             assert not errors, f"clients of the cluster saw errors: {errors[:5]}"
         self._finish(change, run, dict.fromkeys(self.model.versions, change.target))
@@ -246,6 +272,9 @@ class Player:
             with suppress(*FAILED):
                 versions[host.name] = self.product.version(host)
         return versions
+
+    def _processes(self) -> list[str]:
+        return [host.sh("pidof influxd beam.smp") for host in self.hosts]
 
     def _down(self) -> set[str]:
         return {name for name, version in self._versions().items() if version == "none"}

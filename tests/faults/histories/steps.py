@@ -9,7 +9,8 @@ A history is a list of steps, separated by semicolons:
     user|admin NAME            add a user or an administrator
     password NAME              change a password
     cq NAME                    add a continuous query
-    upgrade, leap, rollback    go to the next version, to the last one, or back
+    upgrade, leap, rollback    go to the next version, to the last one, or back one upgrade
+    repeat                     run the last successful command again, which must succeed and change nothing
     resume, recover, cleanup   repeat the interrupted command, or run that playbook
     status                     compare that playbook's result with the model
     watchdog                   from now on, start the service whenever it is down
@@ -78,9 +79,15 @@ class Generator:
     def _turn(self, turn: int) -> Iterator[str]:
         for number in range(self.chance.randint(2, 4)):
             yield self._edit(f"{turn}{number}")
+        if turn and self.chance.random() < 0.3:  # after the edits and their restarts
+            yield "repeat"
         yield from self._change()
+        if self.chance.random() < 0.5:
+            yield "repeat"
         if self.chance.random() < 0.15:
             yield "cleanup"
+            if self.chance.random() < 0.5:
+                yield "repeat"
             self.path = self.path[-1:]
         if self.nodes == 1 and self.chance.random() < 0.6:
             yield from self._outside_change()
@@ -128,7 +135,7 @@ class Generator:
         if self.chance.random() < (0.1 if moment in SWAP_STEPS else 0.5):
             return [f"{command} lock {moment} {self.chance.randint(1, self.nodes)}"]
         fault = f"{self.chance.choice(['kill', 'crash', 'outage'])} {moment} {self.chance.randint(1, self.nodes)}"
-        # Before the swap, a rollback would undo the previous upgrade instead.
+        # Before its swap, the node may have no record of the upgrade yet.
         can_undo = command != "rollback" and moment in SWAP_STEPS
         sequel = self.chance.choice(["resume", "resume", "recover", *["rollback"] * can_undo])
         if sequel == "rollback" or (sequel == "recover" and command != "rollback"):

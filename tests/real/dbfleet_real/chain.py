@@ -111,7 +111,8 @@ class Chain:
                 settings = {"fleet_target_version": target.version, "fleet_package": {"file": str(target.file)}}
                 self._hop("influxdb", target.version, settings)
             for target in reversed(self.packages[:-1]):
-                self._hop("rollback", target.version, {"fleet_hosts": "influxdb"})
+                settings = {"fleet_hosts": "influxdb", "fleet_rollback_version": target.version}
+                self._hop("rollback", target.version, settings)
         finally:
             self._finish()
 

@@ -12,8 +12,10 @@ A dry run or a refused plan leaves no planned nodes, and the plays that change n
 from __future__ import annotations
 
 from datetime import datetime, timezone
+from typing import Any
 
 from ..._ansible import console
+from ..._ansible.invocation import given_options
 from ..._node.fleet import Fleet, new_run_id
 from ..._node.inventory import playbook_group, possible_peers
 from ..._records import Facts
@@ -27,9 +29,10 @@ from .. import waves
 from ..backup_plan import BackupPlan
 from ..detection import plan_nodes
 from ..packages import architecture_errors
+from ..playbook_command import PlaybookCommand
 from ..spelling import spelling_warning
 from ..start import refusal, start
-from ..undo import without_bystanders
+from ..undo import continued_runs, without_bystanders
 from . import review
 from .selection import doubts
 
@@ -67,13 +70,22 @@ def _run_settings(variables: Facts) -> RunSettings:
         "waves": variables["fleet_waves"],
         "max_failures": variables["fleet_max_failures"],
         "skip_refused": variables["fleet_skip_refused"],
-        "rollback_run": variables["fleet_rollback_run"],
+        "rollback_run": _if_set(variables, "fleet_rollback_run"),
+        "rollback_version": _if_set(variables, "fleet_rollback_version"),
         "slice": variables["fleet_slice"],
         "plan": variables["fleet_plan"],
         "plan_only": variables["fleet_plan_only"],
         "report_dir": variables["fleet_report_dir"],
         "cache_dir": variables["fleet_cache_dir"],
     }
+
+
+def _if_set(variables: Facts, name: str) -> Any:
+    """Return a variable that has no default, or None. A null, as from an empty field of a job, counts as empty."""
+    if name not in variables:
+        return None
+    value = variables[name]
+    return "" if value is None else value
 
 
 def record_settings_failure(fleet: Fleet) -> None:
@@ -111,7 +123,10 @@ def start_run(fleet: Fleet) -> None:
     run.selected_hosts = run.start["hosts"]
     run.settings = run.start["settings"]
     run.info = {**run.info, "undoes": run.start.get("undoes", [])}
+    if version := run.settings.get("rollback_version"):
+        run.info = {**run.info, "returns_to": version}
     run.planned = []
+    run.postponed = []
     run.queue = []
     run.locked = []
     run.watched = []
@@ -177,6 +192,9 @@ def plan(fleet: Fleet) -> None:
     else:
         run.planning = {"verdict": "refused", "plan": refusal(reason(result), fleet.direction)}
 
+    if fleet.direction == "upgrade":
+        run.info = {**run.info, "continues": continued_runs(run.selected_hosts, fleet.host.hostvars)}
+
     is_dry_run = fleet.host.check_mode or flag(run.settings["plan_only"])
     if is_dry_run or run.planning["verdict"] == "refused":
         run.planned = []
@@ -186,6 +204,7 @@ def plan(fleet: Fleet) -> None:
         planned = waves.planned(run.plan, fleet.host.hostvars)
         run.planned = list(dict.fromkeys([*planned, *run.backed_up]))
     is_upgrading = bool(run.planned) and fleet.direction == "upgrade"
+    run.postponed = waves.postponed(run.plan, fleet.host.hostvars) if is_upgrading else []
     run.resumes_first = is_upgrading and waves.resumes_first(run.plan, fleet.host.hostvars)
 
 
@@ -210,6 +229,11 @@ def _call_planner(fleet: Fleet, nodes: list[PlannerNode]) -> Planning:
         "skip_refused": settings["skip_refused"],
         "rollback_run": settings["rollback_run"],
     }
+    if fleet.direction == "rollback":
+        command = PlaybookCommand(given_options(), fleet.variables)
+        options["rollback_command"] = command.rollback()
+        options["omitted_options"] = list(command.omitted())
+        options["rollback_version"] = settings["rollback_version"]
 
     # The setting fleet_plan names an approved plan: a file, or the artifact of an earlier job.
     saved_file = None

@@ -2,21 +2,26 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The part of the preflight that looks at what earlier runs did to a node."""
+"""Reads what earlier runs did to a node, and notes a rollout on the nodes that it has not reached."""
 
 from __future__ import annotations
 
 import time
 from collections.abc import Sequence
+from contextlib import suppress
+
+from ansible.errors import AnsibleConnectionFailure
 
 from ....module_utils._errors import abridged
 from ....module_utils._evidence import RELAPSED, relapsed_until
 from ....module_utils._text import plural
+from ..._ansible.raw import NoResultError
 from ..._node.checks import finding
 from ..._node.fleet import Fleet
+from ..._node.gates import plan_node
 from ..._records import Facts
 from ..._versions import same
-from .. import history
+from .. import awaited, history
 from ..history import Attempt
 from ..packages import moves
 from . import relapse
@@ -31,6 +36,7 @@ def check(fleet: Fleet) -> None:
         return
     if fleet.direction == "upgrade" and fleet.node.get("version"):
         attempts = _attempts(fleet, fleet.product)
+        _note_rollout(fleet, attempts)
         if fleet.is_at_target(fleet.node["version"]):
             _note_upgrade(fleet, attempts)
             _check_relapse(fleet, attempts)
@@ -39,6 +45,57 @@ def check(fleet: Fleet) -> None:
             _check_failure(fleet, attempts)
     elif run_ids := fleet.run.info.get("undoes"):
         _select_for_rollback(fleet, _attempts(fleet, fleet.product), run_ids)
+
+
+def read_latest_upgrade(fleet: Fleet) -> None:
+    """Find the upgrade that a rollback undoes if it names neither a run nor a version. Detection relies on it."""
+    run_info = fleet.run.info
+    if fleet.direction != "rollback" or run_info.get("undoes") or run_info.get("returns_to") or not fleet.journal_size:
+        return
+    commands = [awaited.read_command(fleet.state_dir, fleet.product), history.query(fleet.state_dir)]
+    output = fleet.host.shell("; ".join(commands))["stdout"]
+    # A migration that has failed is an attempt too, but has no source.
+    attempts = [attempt for attempt in history.read_attempts(output, fleet.product) if attempt.source]
+    if not attempts:
+        return
+    latest = attempts[-1]
+    fleet.latest_upgrade = {
+        "id": latest.change,
+        "source": latest.source,
+        "target": latest.target,
+        "stands": latest.has_installed and latest.stands,
+        "runs": history.runs_of(attempts, latest),
+        "began": int(time.time() - latest.first_age),
+        "awaited": awaited.target_in(output, latest.first_age),
+    }
+
+
+def note_awaited(fleet: Fleet) -> None:
+    """Leave the rollout's target on a node that waits for its wave, or for a later run."""
+    _write_awaited(fleet, fleet.state_dir, plan_node(fleet.run.plan, fleet.host.name)["to"])
+
+
+def note_awaited_on_peer(fleet: Fleet) -> None:
+    """Leave the rollout's target on the task's delegate, a member of the node's cluster outside the run."""
+    _write_awaited(fleet, fleet.variables["item"]["state_dir"], fleet.plan_node["to"])
+
+
+def _write_awaited(fleet: Fleet, state_dir: str, target: str) -> None:
+    # The run leaves this node as it is, or checks it again. So its loss is no reason to fail here.
+    with suppress(AnsibleConnectionFailure, NoResultError):
+        fleet.host.shell(awaited.write_command(state_dir, fleet.product, target))
+
+
+def _note_rollout(fleet: Fleet, attempts: Sequence[Attempt]) -> None:
+    """Note the earlier runs whose work on the node this one continues. A cleanup has ended a rollout."""
+    if not attempts or not same(attempts[-1].target, fleet.target_version):
+        return
+    latest = attempts[-1]
+    is_open = bool(latest.failed_phase) or not latest.precedes_rollback
+    if fleet.is_at_target(fleet.node["version"]):
+        is_open = bool(fleet.recovery.get("unfinished") or fleet.recovery.get("last"))
+    if is_open:
+        fleet.earlier_runs = history.runs_of(attempts, latest)
 
 
 def _attempts(fleet: Fleet, product: str) -> list[Attempt]:

@@ -40,7 +40,7 @@ from ..detection import detected, machine
 from ..hook_findings import hook_failure, read_findings
 from ..hooks import succeeded
 from ..packages import moves
-from ..peers import peer_findings, peer_gate, peers_to_check, unreadable_findings
+from ..peers import lagging_findings, peer_findings, peer_gate, peers_to_check, unreadable_findings
 from ..restore import undo
 from . import container, earlier_runs, handback, host_checks, pulse, review, selection
 from .journal import announce
@@ -89,6 +89,7 @@ def connect(fleet: Fleet) -> None:
     announce(fleet, "preflight", "started")
     try:
         selection.select_server(fleet)
+        earlier_runs.read_latest_upgrade(fleet)
     except AnsibleConnectionFailure as error:  # as a finding, it reaches the plan
         raise FleetError(str(error)) from error
     selection.require_own_lock(fleet.product, lock, fleet.break_lock)
@@ -152,8 +153,6 @@ def select_peers(fleet: Fleet) -> None:
             hostvars = fleet.host.hostvars
             soaked = [name for name in fleet.plan_node["after"] if _is_unwatched(hostvars[name])]
         peers = peers_to_check(fleet.peers, soaked)
-    elif fleet.direction == "upgrade" and fleet.is_at_target(fleet.node["version"]) and not moves(fleet.role):
-        peers = []
     else:
         peers = fleet.peers
     checked_peers = []
@@ -211,8 +210,23 @@ def judge_peers(fleet: Fleet) -> None:
     if fleet.entered:
         findings = review.bind_late_findings(fleet, findings)
         fleet.outcome = peer_gate(findings, fleet.accept)
-    else:
+    elif not _keeps_version(fleet):  # otherwise it stays in service, whatever its peers do
         fleet.findings += findings
+
+
+def _keeps_version(fleet: Fleet) -> bool:
+    version = fleet.node.get("version")
+    if not version or fleet.direction != "upgrade" or moves(fleet.role):
+        return False
+    return fleet.is_at_target(version)
+
+
+def find_lagging_peers(fleet: Fleet) -> None:
+    """Name the members outside the run that keep an older version than its target."""
+    if moves(fleet.role):
+        return
+    infos = _peer_results(fleet, "__fleet_peer_states")
+    fleet.findings += lagging_findings(infos, [*fleet.checked_peers, *fleet.unreadable_peers], fleet.target_version)
 
 
 def enter_preflight_hook(fleet: Fleet) -> None:

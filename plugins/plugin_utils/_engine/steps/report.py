@@ -35,7 +35,7 @@ def discard_report(fleet: Fleet) -> None:
     except OSError as error:
         console.show(f"WARNING: The previous report could not be kept in {directory / earlier.DIRECTORY}: {error}")
     names = [files.HTML, files.MARKDOWN, files.JUNIT]
-    if not fleet.variables["fleet_rollback_run"]:  # which may name this file
+    if not fleet.variables.get("fleet_rollback_run"):  # which may name this file
         names.append(files.JSON)
     if absent := earlier.run_of(directory)["out_of_service"]:  # which must outlast any failure of this run
         nodes = unfinished_nodes(out_of_service.hosts(absent))

@@ -33,6 +33,7 @@ from ..absence import Found
 from ..rollout import Rollout
 from . import pulse
 from .container import check_image
+from .earlier_runs import note_awaited
 from .handback import hand_back, node_record
 from .journal import announce, journal, journal_failure
 from .locks import lost_lock, require_unchanged
@@ -75,6 +76,8 @@ def lock(fleet: Fleet) -> None:
             pulse.hurry(fleet)
     if is_prepared:
         require_unchanged(fleet)
+        if is_upgrade and fleet.recovery.get("last"):
+            note_awaited(fleet)
         fleet.staging_wave = _staging_wave(fleet)
         if not fleet.staging_wave:
             _begin_stage(fleet)

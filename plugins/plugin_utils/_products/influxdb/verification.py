@@ -21,9 +21,7 @@ from typing import Any
 from ....module_utils._evidence import not_checked, unknown
 from ....module_utils._text import byte_size, plural
 from ....module_utils._verdict import ACCEPT_PARTIAL, gaps, objection
-from ..._node.changes import undone_after
 from ..._node.checks import finding
-from ..._node.fleet import Fleet
 from ..._records import Facts, Finding, Severity
 from ..._records.change import Verification
 from . import estimates, restored_users
@@ -196,28 +194,6 @@ def restore_findings(snapshots: Facts, node: InfluxNode) -> list[Finding]:
     if node["settings"].get("requires_login") and snapshots.get("is_due", True):
         findings += _restored_access(snapshots.get("users", {}))
     return findings
-
-
-def older_snapshot_findings(fleet: Fleet, node: InfluxNode) -> list[Finding]:
-    """Return a blocker if a rollback to the snapshot passes over an upgrade that is already rolled back."""
-    change = fleet.recovery["last"]
-    if not change or fleet.recovery["unfinished"]:
-        return []
-    if fleet.run.info.get("undoes"):  # the operator has named the upgrade
-        return []
-    later_id = undone_after(node, change)
-    if not later_id:
-        return []
-    snapshot = f"{fleet.backup_dir_of(later_id)}/snapshots/1"
-    message = (
-        f"The change {later_id} is already rolled back. This run would also undo the upgrade from {change['source']}"
-        f" to {change['target']}, and return to the data from before that upgrade"
-    )
-    remedy = (
-        f"to get lost points back, copy them from that change's snapshot, normally {snapshot}: see docs/rollback.md."
-        f" To return to {change['source']} and its data, add snapshot-restore to fleet_accept"
-    )
-    return [finding("snapshot-restore", "blocker", message, remedy, subjects=[change["id"]])]
 
 
 def _restored_access(users: Facts) -> list[Finding]:

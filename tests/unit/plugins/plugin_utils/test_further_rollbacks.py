@@ -2,158 +2,285 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A rollback that follows another one does not undo the upgrade before by accident."""
+"""A rollback undoes the latest rollout once, and an earlier upgrade only if the operator names its version."""
+
+import json
+import time
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import detection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.steps import preflight
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.verification import (
-    older_snapshot_findings,
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import awaited, detection, undo
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import earlier_runs
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import record_state
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import is_later
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._engine.test_earlier_runs import (
+    attempt,
+    checked,
+    shell,
 )
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._engine.test_run_start import started
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan import test_planner as planner
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._products.influxdb import (
-    test_step_conditions as influxdb,
-)
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._products.influxdb2 import (
-    test_steps as influxdb2,
-)
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import RUN
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
-EARLIER = {"id": "influxdb-1.3.9-1.4.3", "source": "1.3.9", "target": "1.4.3"}
-LATER = {"id": "influxdb-1.4.3-1.8.10", "source": "1.4.3", "target": "1.8.10"}
-EARLIER_APPLIED = {"id": EARLIER["id"], "phase": "applied", "stopped": True}
-LATER_UNDONE = {"id": LATER["id"], "phase": "undone", "stopped": True}
-COUCHDB_APPLIED = {"id": "cloudant_db-3.2.2-3.3.1", "phase": "applied", "stopped": True}
-SNAPSHOT = {"influxdb_snapshot_info": {"in_use": True, "restore_problem": "", "taken": "noon"}}
+EARLIER = {"id": "influxdb-1.2.4-1.3.9", "source": "1.2.4", "target": "1.3.9"}
+LATER = {"id": "influxdb-1.3.9-1.4.3", "source": "1.3.9", "target": "1.4.3"}
+REVISION = {"id": "influxdb-1.3.9_1-1.3.9_2", "source": "1.3.9", "target": "1.3.9"}
+COUCHDB = {"id": "couchdb-3.2.2-3.3.1", "source": "3.2.2", "target": "3.3.1"}
+COMMAND = "ansible-playbook dbfleet.upgrade.rollback -i INVENTORY"
 
 
-def influxdb_node(changes, unfinished=None, **variables):
-    record = {**influxdb.NODE, "state": {**influxdb.NODE["state"], "changes": changes}}
-    db, _modules = influxdb.node(
-        SNAPSHOT,
-        direction="rollback",
-        influxdb_node=record,
-        fleet_node={"stages_rollback": True},
-        fleet_kept={"unfinished": unfinished, "last": EARLIER},
-        **{"influxdb_rollback_data": "snapshot", **variables},
+def record(directory, run_id, phase, change=None, state="started", age=0):
+    data = {**change, "change": change["id"], "package": ""} if change else {}
+    journal.append(str(directory / journal.NAME), journal.entry(run_id, phase, state, "", data, time.time() - age))
+
+
+def detected(directory, version, last, recorded="", unfinished=None, undo_change=None, **run):
+    """Return a node after the detection of a rollback."""
+    fleet, _modules = scripted(
+        Fleet,
+        {"shell": shell},
+        fleet_state_dir=str(directory),
+        fleet_journal_size=1,
+        fleet_role="influxdb",
+        fleet_target_version="",
+        fleet_node={"version": version},
+        fleet_kept={"unfinished": unfinished, "last": last},
+        run={"fleet_run": {"direction": "rollback", **run}},
     )
-    return db
-
-
-def severities(db):
-    return [finding["severity"] for finding in db.fleet.findings if finding["id"] == "snapshot-restore"]
+    earlier_runs.read_latest_upgrade(fleet)
+    name = "downgraded" if undo_change else "consistent"
+    record_state(fleet, {"name": name, "is_sound": True, "undo": undo_change, "latest": recorded})
+    return fleet
 
 
 @pytest.mark.parametrize(
-    ("changes", "expected"),
+    ("phases", "change", "version", "last", "is_rolled_back"),
     [
-        ([EARLIER_APPLIED, LATER_UNDONE], ["blocker", "warning"]),
-        ([EARLIER_APPLIED, LATER_UNDONE, COUCHDB_APPLIED], ["blocker", "warning"]),
-        ([EARLIER_APPLIED], ["warning"]),
-        ([LATER_UNDONE, EARLIER_APPLIED], ["warning"]),
-        ([EARLIER_APPLIED, {**LATER_UNDONE, "stopped": False}], ["warning"]),
-        ([EARLIER_APPLIED, {**COUCHDB_APPLIED, "phase": "undone"}], ["warning"]),
-        # Someone has installed the node's version by hand.
-        ([{**EARLIER_APPLIED, "phase": "undone"}], ["warning"]),
-        ([EARLIER_APPLIED, {**LATER_UNDONE, "phase": "applied"}], ["warning"]),
-        ([], ["warning"]),
+        pytest.param(["upgrade"], LATER, "1.4.3", LATER, False, id="first rollback"),
+        pytest.param(["upgrade", "rollback"], LATER, "1.3.9", EARLIER, True, id="second rollback"),
+        pytest.param(["upgrade", "rollback"], LATER, "1.3.9", None, True, id="earlier backup removed"),
+        pytest.param(["upgrade", "rollback"], LATER, "1.2.4", None, True, id="gone back further"),
+        pytest.param(["upgrade", "rollback"], LATER, "1.4.3", LATER, False, id="rollback failed"),
+        pytest.param(["backup"], LATER, "1.3.9", EARLIER, True, id="ended before the swap"),
+        pytest.param(["upgrade"], LATER, "1.4.3", None, False, id="backup removed"),
+        pytest.param(["upgrade"], REVISION, "1.3.9", REVISION, False, id="revision"),
+        pytest.param(["upgrade"], REVISION, "1.3.9", None, False, id="backup of the revision removed"),
+        pytest.param(["upgrade", "rollback"], REVISION, "1.3.9", EARLIER, True, id="revision undone"),
     ],
 )
-def test_the_snapshot_of_the_upgrade_before_needs_consent(changes, expected):
-    db = influxdb_node(changes)
-    preflight.preflight(db)
-    assert severities(db) == expected
+def test_only_the_latest_upgrade_is_undone(tmp_path, phases, change, version, last, is_rolled_back):
+    record(tmp_path, "r1", "upgrade", EARLIER)
+    for phase in phases:
+        record(tmp_path, "r2", phase, change)
+    fleet = detected(tmp_path, version, last)
+    assert (fleet.is_rolled_back, fleet.recovery["last"]) == (is_rolled_back, None if is_rolled_back else last)
 
 
-def test_a_plain_rollback_still_goes_back_a_further_upgrade():
-    db = influxdb_node([EARLIER_APPLIED, LATER_UNDONE], influxdb_rollback_data="keep")
-    preflight.preflight(db)
-    assert severities(db) == []
+@pytest.mark.parametrize(("recorded", "last"), [(LATER["id"], None), (EARLIER["id"], EARLIER), ("", EARLIER)])
+def test_without_a_journal_the_record_of_changes_decides(tmp_path, recorded, last):
+    assert detected(tmp_path, "1.3.9", EARLIER, recorded).recovery["last"] == last
 
 
 @pytest.mark.parametrize(
     "case",
-    [{"unfinished": LATER}, {"run": {"fleet_run": {**RUN, "direction": "rollback", "undoes": ["r0"]}}}],
-    ids=["unverified rollback", "named run"],
+    [{"returns_to": "1.2.4"}, {"undoes": ["r1"]}, {"undo_change": EARLIER}, {"unfinished": EARLIER}],
+    ids=["named version", "named run", "downgraded from outside", "interrupted"],
 )
-def test_no_consent_is_needed_if_the_upgrade_is_clear(case):
-    db = influxdb_node([EARLIER_APPLIED, LATER_UNDONE], **case)
-    assert older_snapshot_findings(db.fleet, db.node) == []
+def test_an_earlier_upgrade_can_still_be_undone(tmp_path, case):
+    record(tmp_path, "r2", "upgrade", LATER)
+    record(tmp_path, "r3", "rollback")
+    assert detected(tmp_path, "1.3.9", EARLIER, **case).recovery["last"] == EARLIER
 
 
-def test_the_data_from_before_a_conversion_needs_consent_too():
-    found = influxdb2.inspected("2.9.1", [influxdb2.CONVERSION])
-    found["node"]["state"]["changes"] = [
-        {"id": influxdb2.CONVERSION["id"], "phase": "applied", "stopped": True},
-        {"id": "influxdb2-2.9.1-2.9.2", "phase": "undone", "stopped": True},
-    ]
-    db, _modules = influxdb2.checked(found, direction="rollback", influxdb_rollback_data="snapshot")
-    assert severities(db) == ["blocker", "warning"]
+def test_a_node_at_the_named_version_stays(tmp_path):
+    fleet = detected(tmp_path, "1.3.9", EARLIER, returns_to="1.3.9")
+    assert (fleet.is_rolled_back, fleet.recovery["last"]) == (True, None)
 
 
-@pytest.mark.parametrize(("changes", "expected"), [([EARLIER_APPLIED, LATER_UNDONE], True), ([EARLIER_APPLIED], False)])
-def test_the_planner_learns_that_a_node_is_rolled_back(changes, expected):
+@pytest.mark.parametrize("is_rolled_back", [True, False])
+def test_a_node_that_is_rolled_back_needs_no_backup(is_rolled_back, monkeypatch):
+    monkeypatch.setattr(detection, "read_note", lambda _result: {"changes": [EARLIER["id"]]})
     facts = {
         "fleet_wish": {"accept": [], "target_version": "", "cluster": "a", "rank": 0},
-        "fleet_role": "influxdb",
-        "fleet_kept": {"unfinished": None, "last": EARLIER},
-        "influxdb_node": {"state": {"changes": changes}},
+        "fleet_node": {"version": "1.3.9", "cluster": "a"},
+        "fleet_is_rolled_back": is_rolled_back,
     }
     [node] = detection.plan_nodes(["a"], {"a": facts}, "rollback")
-    assert node["rolled_back"] is expected
+    assert (node["rolled_back"], node["rollback_removed"]) == (is_rolled_back, not is_rolled_back)
 
 
-@pytest.mark.parametrize(("unverified", "state"), [([{"id": LATER["id"], "since": 1}], "nothing"), ([], "upgrade")])
-def test_a_member_waits_for_one_whose_rollback_is_unverified(unverified, state):
-    facts = {
-        "fleet_wish": {"accept": [], "target_version": "", "cluster": "a", "rank": 0},
-        "fleet_role": "influxdb",
-        "fleet_node": {"product": "influxdb", "version": "1.4.3", "cluster": "a"},
-        "influxdb_node": {"state": {"unproved": unverified}},
-    }
-    [other] = detection.plan_nodes(["a2"], {"a2": facts}, "rollback")
-    assert states(planner.back(member("a1"), other)) == {"a1": state, "a2": "nothing"}
+def test_a_rollout_is_awaited_until_the_next_upgrade_of_the_node(tmp_path):
+    command = {"command": awaited.write_command(str(tmp_path), "influxdb", "1.4.3")}
+    shell(command)
+    assert list(tmp_path.iterdir()) == []
+
+    record(tmp_path, "r1", "upgrade", EARLIER, age=60)
+    shell(command)
+    assert detected(tmp_path, "1.3.9", EARLIER).latest_upgrade["awaited"] == "1.4.3"
+    record(tmp_path, "r2", "upgrade", LATER)
+    assert detected(tmp_path, "1.4.3", LATER).latest_upgrade["awaited"] == ""
 
 
-def member(name, cluster="a", **facts):
-    return planner.node(name, cluster, **{"version": "1.4.3", "last": EARLIER, **facts})
+@pytest.mark.parametrize(
+    ("version", "other", "expected"),
+    [("1.10.0", "1.9.9", True), ("2.0.0", "1.12.4", True), ("1.4.3-1", "1.4.3", False), ("1.3.9", "1.4.3", False)],
+)
+def test_versions_are_ordered_by_their_numbers(version, other, expected):
+    assert is_later(version, other) is expected
 
 
-def states(plan):
-    return {node.name: node.state for node in plan.nodes}
+@pytest.mark.parametrize(
+    ("settings", "error"),
+    [
+        ({"rollback_version": "v1.3.9"}, ""),
+        ({"rollback_version": " "}, "fleet_rollback_version is empty"),
+        ({"rollback_version": 1.1}, "fleet_rollback_version is 1.1"),
+        ({"rollback_run": []}, "fleet_rollback_run is empty"),
+        ({"rollback_run": " , "}, "fleet_rollback_run is empty"),
+        ({"rollback_run": [""]}, "fleet_rollback_run is empty"),
+        ({"rollback_run": [None]}, "fleet_rollback_run is empty"),
+        ({"rollback_version": "1.3.9", "rollback_run": "20300131T020000Z-7"}, "are both set"),
+    ],
+)
+def test_an_unclear_goal_is_bad_input(settings, error):
+    result = started("rollback", settings=settings)
+    assert (error in result["error"], bool(result["error"])) == (True, bool(error))
+
+
+def upgraded(name, change, cluster="", run=None, began=None, awaited_target="", **facts):
+    """Return a planner's node whose latest upgrade is a change. LATER came after the others."""
+    began = began or (200 if change is LATER else 100)
+    latest = {**change, "runs": [run or f"run of {name}"], "began": began, "awaited": awaited_target}
+    product = change["id"].partition("-")[0]
+    defaults = {"product": product, "version": change["target"], "last": change, "latest_upgrade": latest}
+    return planner.node(name, cluster, **{**defaults, **facts})
+
+
+def undone(name, change, cluster="", **facts):
+    return upgraded(name, change, cluster, version=change["source"], last=None, rolled_back=True, **facts)
+
+
+def cleaned(name, change, cluster=""):
+    return upgraded(name, change, cluster, last=None, rollback_removed=True)
+
+
+def dead(name, cluster=""):
+    return planner.node(name, cluster, version="", reachable=False)
+
+
+def rolled_back(plan):
+    return sorted(name for wave in plan.waves for name in wave)
+
+
+def commands(plan):
+    remedies = [finding.remedy for finding in plan.findings if finding.id == "rollouts-differ"]
+    return [remedy.partition(f"\n{COMMAND} ")[2] for remedy in remedies]
+
+
+@pytest.mark.parametrize(
+    ("nodes", "expected"),
+    [
+        pytest.param([upgraded("a", LATER), upgraded("b", LATER, began=900)], ["a", "b"], id="several runs"),
+        pytest.param([upgraded("a", LATER, run="r"), upgraded("b", COUCHDB, run="r")], ["a", "b"], id="two products"),
+        pytest.param(
+            [upgraded("a", LATER), upgraded("b", COUCHDB, run="r"), upgraded("c", LATER, run="r")],
+            ["a", "b", "c"],
+            id="two products in several runs",
+        ),
+        pytest.param([upgraded("a1", LATER, "a"), upgraded("a2", EARLIER, "a")], ["a1"], id="part of a cluster"),
+        pytest.param([undone("a1", LATER, "a"), upgraded("a2", EARLIER, "a")], [], id="that again"),
+        pytest.param([undone("a1", LATER, "a"), cleaned("a2", EARLIER, "a")], [], id="that after a cleanup"),
+        pytest.param([upgraded("a", LATER), cleaned("b", EARLIER)], ["a"], id="canary after a cleanup"),
+        pytest.param([undone("a", LATER), upgraded("b", EARLIER)], [], id="canary rolled back automatically"),
+        pytest.param([undone("a", LATER), upgraded("b", LATER)], ["b"], id="retry"),
+        pytest.param([undone("a", LATER), upgraded("b", EARLIER, began=900)], ["b"], id="upgraded since"),
+    ],
+)
+def test_one_rollout_is_undone_without_a_finding(nodes, expected):
+    plan = planner.back(*nodes)
+    assert (rolled_back(plan), planner.ids(plan)) == (expected, [])
+
+
+@pytest.mark.parametrize(
+    ("nodes", "expected"),
+    [
+        pytest.param(
+            [upgraded("b", EARLIER), upgraded("a", LATER), upgraded("c", EARLIER)],
+            ["-e fleet_hosts=a -e fleet_rollback_version=1.3.9", "-e fleet_hosts=b,c -e fleet_rollback_version=1.2.4"],
+            id="paused after the canary",
+        ),
+        pytest.param(
+            [upgraded("a", REVISION, began=300), upgraded("b", EARLIER)],
+            ["-e fleet_hosts=a", "-e fleet_hosts=b -e fleet_rollback_version=1.2.4"],
+            id="revision",
+        ),
+        pytest.param(
+            [undone("a", LATER), upgraded("b", COUCHDB)],
+            ["-e fleet_hosts=b -e fleet_rollback_version=3.2.2"],
+            id="earlier rollout of another product",
+        ),
+        pytest.param(
+            [dead("a1", "a"), upgraded("a2", EARLIER, "a", awaited_target="1.4.3")],
+            ["-e fleet_hosts=a1 -e fleet_rollback_version=1.3.9", "-e fleet_hosts=a2 -e fleet_rollback_version=1.2.4"],
+            id="only upgraded member unreachable",
+        ),
+        pytest.param(
+            [upgraded("a2", EARLIER, "a", awaited_target="1.4.3", has_outside_peers=True)],
+            ["", "-e fleet_hosts=a2 -e fleet_rollback_version=1.2.4"],
+            id="only upgraded member excluded",
+        ),
+    ],
+)
+def test_different_rollouts_are_refused_with_a_command_for_each(nodes, expected):
+    plan = planner.back(*nodes)
+    assert (plan.verdict, plan.waves, commands(plan)) == ("refused", (), expected)
+
+
+def test_a_dead_member_does_not_stop_a_fully_upgraded_cluster():
+    plan = planner.back(dead("a1", "a"), upgraded("a2", LATER, "a"), upgraded("a3", LATER, "a"))
+    assert (rolled_back(plan), commands(plan)) == (["a2", "a3"], [])
 
 
 def test_a_member_waits_for_one_whose_rollback_is_refused():
-    locked = member("a2", version="1.8.10", last=LATER, findings=[planner.found("lock-held", "error")])
-    assert states(planner.back(member("a1"), locked)) == {"a1": "nothing", "a2": "refused"}
+    locked = upgraded("a2", LATER, "a", findings=[planner.found("lock-held", "error")])
+    plan = planner.back(upgraded("a1", EARLIER, "a"), locked)
+    assert [node.state for node in plan.nodes] == ["nothing", "refused"]
 
 
 @pytest.mark.parametrize(
-    "unknown",
-    [{"reachable": False}, {"version": "", "findings": [planner.found("detection-failed", "error")]}],
-    ids=["unreachable", "undetected"],
+    ("nodes", "version", "expected", "problem"),
+    [
+        ([upgraded("a", EARLIER), undone("b", EARLIER)], "1.2.4", ["a"], ""),
+        ([upgraded("a", LATER), undone("b", EARLIER)], "1.3.9", ["a"], ""),
+        ([upgraded("a", LATER)], "1.2.4", [], "returns it to 1.3.9 and not to 1.2.4"),
+        ([upgraded("a", LATER)], "1.4.0", [], "cannot return to 1.4.0"),
+        ([upgraded("a", LATER, last=None)], "1.3.9", [], "has no upgrade to undo"),
+        ([undone("a", LATER)], "1.30.9", [], "older than 1.30.9"),
+        ([upgraded("a", LATER, unfinished={**LATER, "one_way": True})], "1.3.9", [], "cannot be undone"),
+    ],
 )
-def test_a_member_is_not_rolled_back_again_while_another_is_unknown(unknown):
-    plan = planner.back(
-        member("a1", rolled_back=True),
-        member("a2", last=None, **unknown),
-        member("b1", "b", rolled_back=True),
-    )
-    assert states(plan) == {"a1": "refused", "a2": "refused", "b1": "upgrade"}
-    [error] = [finding for finding in plan.findings if finding.node == "a1"]
-    assert error.id == "cluster-incomplete"
-    assert (
-        error.remedy == "Fix a2 first. To undo the previous upgrade too, and return to 1.3.9, exclude a2 with --limit"
-    )
+def test_a_named_version_is_reached_or_refused(nodes, version, expected, problem):
+    plan = planner.plan(*nodes, direction="rollback", path="influxdb", target_version="", rollback_version=version)
+    assert rolled_back(plan) == expected
+    assert [problem in finding.message for finding in plan.findings] == ([True] if problem else [])
 
 
-@pytest.mark.parametrize(
-    ("facts", "options"),
-    [({}, {}), ({"rolled_back": True, "unfinished": EARLIER}, {}), ({"rolled_back": True}, {"rollback_run": ["r0"]})],
-    ids=["first rollback", "interrupted", "named run"],
-)
-def test_an_unreachable_member_stops_no_other_rollback(facts, options):
-    nodes = [member("a1", **facts), member("a2", last=None, reachable=False)]
-    plan = planner.plan(*nodes, direction="rollback", path="influxdb", target_version="", **options)
-    assert states(plan) == {"a1": "upgrade", "a2": "refused"}
+def test_an_upgrade_continues_the_runs_that_installed_its_target_or_failed_to(tmp_path):
+    attempt(tmp_path, "r1", "1.2.4", "1.3.9")
+    assert checked(tmp_path, "1.3.9", "1.2.4").earlier_runs == []
+    attempt(tmp_path, "r2", "1.3.9", "1.4.3", error="It broke")
+    assert checked(tmp_path, "1.3.9", "1.2.4").earlier_runs == ["r2"]
+    attempt(tmp_path, "r3", "1.3.9", "1.4.3")
+    assert checked(tmp_path, "1.4.3", "1.3.9").earlier_runs == ["r2", "r3"]
+    assert checked(tmp_path, "1.4.3").earlier_runs == []  # after a cleanup
+    record(tmp_path, "r4", "rollback")
+    assert checked(tmp_path, "1.3.9", "1.2.4").earlier_runs == []
+
+
+def test_a_report_names_its_whole_rollout(tmp_path):
+    first, retry = "20300131T020000Z-7", "20300131T030000Z-8"
+    continues = undo.continued_runs(["a", "b"], {"a": {"fleet_earlier_runs": [first]}, "b": {}})
+    (tmp_path / "report.json").write_text(json.dumps({"schema": 1, "run": {"id": retry, "continues": continues}}))
+    assert undo.run_ids(str(tmp_path)) == [first, retry]

@@ -32,7 +32,7 @@ from ..rollback import metadata_loss_findings
 from ..scope import InfluxDB
 from ..summaries import config_summary
 from ..trial import trial_outcome
-from ..verification import older_snapshot_findings, restore_findings
+from ..verification import restore_findings
 from . import data, preview
 from .clients import check_clients
 from .restart import compare_edited_config
@@ -170,7 +170,6 @@ def _check_rollback(db: InfluxDB) -> None:
         change = fleet.recovery["unfinished"] or last
         if change:
             snapshots = data.inspect_snapshots(db, fleet.backup_dir_of(change["id"]), check_restore=True)
-            fleet.findings += older_snapshot_findings(fleet, db.node)
             fleet.findings += restore_findings(snapshots, db.node)
 
 

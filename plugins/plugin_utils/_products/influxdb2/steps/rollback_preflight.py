@@ -33,7 +33,7 @@ from ...influxdb.steps.clients import check_clients
 from ...influxdb.steps.data import inspect_snapshots
 from ...influxdb.steps.service import service_options
 from ...influxdb.steps.trial import check_data_and_plan_trial
-from ...influxdb.verification import older_snapshot_findings, restore_findings
+from ...influxdb.verification import restore_findings
 from .. import checks, conversion, estimates, replications
 from ..scope import InfluxDB2
 from .data import check_data
@@ -208,7 +208,6 @@ def unit_of_1x(db: InfluxDB2) -> Facts:
 
 def _check_restore(db: InfluxDB2, change: Change) -> None:
     """Add the findings for a rollback that returns to the data from before the upgrade."""
-    db.fleet.findings += older_snapshot_findings(db.fleet, db.node)
     if db.converts:
         db.fleet.findings += [_restore_of_1x(db, change)]
     else:

@@ -245,3 +245,7 @@ def test_a_rollout_keeps_its_rules_and_finishes(seed, size):
         if run.report["outcome"] == "complete":
             break
         assert (run.report["outcome"], bool(run.results)) == ("paused", True)
+
+    again = Run(servers, options, choices, trouble=0)
+    list(again.steps())
+    assert (again.report["outcome"], again.plan["waves"]) == ("complete", [])

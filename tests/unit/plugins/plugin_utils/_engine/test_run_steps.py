@@ -174,12 +174,12 @@ def test_a_blocker_from_staging_stops_a_change_unless_accepted(state, accept, re
     ("direction", "version", "entered", "peers"),
     [
         ("upgrade", "1", False, ["b"]),
-        ("upgrade", "2", False, []),
+        ("upgrade", "2", False, ["b"]),
         ("rollback", "2", False, ["b"]),
         ("upgrade", "2", True, ["b"]),
     ],
 )
-def test_peers_are_checked_except_in_the_preflight_of_a_node_at_its_target(direction, version, entered, peers):
+def test_peers_are_read_in_every_direction_and_at_any_version(direction, version, entered, peers):
     facts = {"fleet_node": {"version": version}, "fleet_target_version": "2", "fleet_peers": [{"name": "b"}]}
     run = {"fleet_wave_timing": {"soak": 0}}
     fleet, _modules = node(direction=direction, run=run, fleet_entered=entered, **facts)

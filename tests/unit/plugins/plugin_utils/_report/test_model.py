@@ -736,21 +736,7 @@ def test_the_mixed_run() -> None:
     assert not report["ok"]
 
 
-@pytest.mark.parametrize(
-    ("direction", "undoes", "other", "clusters", "is_warned"),
-    [
-        ("rollback", [], "rollback_failed", ("a", "b"), True),
-        ("rollback", [], "unreachable", ("a", "b"), True),
-        ("rollback", [], "done", ("a", "b"), False),
-        ("rollback", [], "rollback_failed", ("east", "east"), False),
-        ("rollback", ["20300131T020000Z-4711"], "rollback_failed", ("a", "b"), False),
-        ("recover", [], "rollback_failed", ("a", "b"), False),
-    ],
-)
-def test_an_incomplete_rollback_names_the_nodes_that_must_not_repeat_it(direction, undoes, other, clusters, is_warned):
-    rows = [row(name, cluster=cluster) for name, cluster in zip("ab", clusters, strict=True)]
-    facts = [done("a"), done("b") if other == "done" else bad("b", other)]
-    report = build({**RUN, "undoes": undoes}, plan(*rows, direction=direction), facts)
-    assert ("it would undo a further upgrade: a." in str(report["next"])) is is_warned
-    if is_warned:
-        assert "resumes where this run stopped" not in str(report["next"])
+@pytest.mark.parametrize("other", ["rollback_failed", "unreachable"])
+def test_an_incomplete_rollback_can_simply_be_repeated(other):
+    report = build(RUN, plan(row("a"), row("b"), direction="rollback"), [done("a"), bad("b", other)])
+    assert "resumes where this run stopped" in str(report["next"])
