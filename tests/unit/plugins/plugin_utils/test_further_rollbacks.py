@@ -11,9 +11,13 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import awaited, detection, undo
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.playbook_command import PlaybookCommand
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import earlier_runs
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import record_state
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.table import table
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.next_steps import next_steps
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import is_later
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._engine.test_earlier_runs import (
     attempt,
@@ -236,6 +240,25 @@ def test_one_rollout_is_undone_without_a_finding(nodes, expected):
 def test_different_rollouts_are_refused_with_a_command_for_each(nodes, expected):
     plan = planner.back(*nodes)
     assert (plan.verdict, plan.waves, commands(plan)) == ("refused", (), expected)
+
+
+@pytest.mark.parametrize("follows_plan", [True, False])
+def test_the_next_steps_are_the_commands_of_this_run_for_each_rollout(follows_plan):
+    given = {"inventory": ["hosts.yml"], "extra_vars": ["fleet_product=influxdb influxdb_password=s3cr3t"]}
+    command = PlaybookCommand(given, {})
+    options = {"rollback_command": command.rollback(), "omitted_options": list(command.omitted())}
+    nodes = [upgraded("a", LATER), upgraded("b", EARLIER)]
+    plan = planner.plan(*nodes, direction="rollback", path="influxdb", target_version="", **options)
+    report = build({"id": "r1"}, plan.to_dict(), [{"name": name, "status": "refused"} for name in "ab"])
+
+    first, second = next_steps(report, follows_plan)
+    assert first.splitlines() == [
+        "To undo the upgrade of a to 1.4.3 (add -e influxdb_password as in this run):",
+        "ansible-playbook dbfleet.upgrade.rollback -i hosts.yml -e fleet_product=influxdb"
+        " -e fleet_hosts=a -e fleet_rollback_version=1.3.9",
+    ]
+    assert [entry["steps"] for entry in report["next"]] == [[first, second]]
+    assert "rollouts-differ" in table(plan)
 
 
 def test_a_dead_member_does_not_stop_a_fully_upgraded_cluster():
