@@ -5,9 +5,12 @@
 """What holds a rollout after its canary was verified, on real servers, and the remedies that let it go on."""
 
 import json
+import shlex
 
 from conftest import packages
 from test_nightly_rollout import NEW, OLD, needs_influxdb
+
+from dbfleet_lab.provisioning.influxdb import CONFIG
 
 pytestmark = needs_influxdb
 
@@ -39,6 +42,28 @@ def test_a_canary_rejects_its_client_and_later_crashes(fleet, tmp_path):
     run = two.run(fleet_accept=entry)
     assert (run.code, "2 times" in run.message("node-relapsed")) == (0, True), run.text
     assert "node-relapsed" in run.report["verdict"]
+
+
+def test_without_a_request_log_a_rejected_writer_fails_every_run_until_it_is_fixed(fleet):
+    old, new = "1.8.10", "1.12.4"
+    package = str(min(packages().glob(f"influxdb_{new}*.deb")))
+    one = fleet("--version", old, "--data", "none", fleet_target_version=new, fleet_package=package)
+    one.sh(
+        "influx1",
+        f"sed -i '/^.http.$/a log-enabled = false' {CONFIG}; systemctl restart influxdb; echo us > /tmp/precision;"
+        " curl -sf --retry 9 --retry-connrefused localhost:8086/query -d 'q=CREATE DATABASE db'",
+    )
+    write = "curl -s \"localhost:8086/write?db=db&precision=$(cat /tmp/precision)\" -d 'm v=1'"
+    one.sh("influx1", f"systemd-run sh -c {shlex.quote(f'while sleep 0.5; do {write}; done')}")
+
+    run = one.run()
+    assert (run.code, run.statuses()) == (2, {"influx1": "relapsed"}), run.text
+    run = one.run()
+    assert run.is_stopped_by("clients-rejected", "influx1"), run.text
+
+    one.sh("influx1", "echo u > /tmp/precision")
+    run = one.run()
+    assert (run.code, run.statuses()) == (0, {"influx1": "nothing"}), run.text
 
 
 def test_a_host_that_is_ahead_keeps_its_version(fleet):

@@ -17,7 +17,7 @@ from types import SimpleNamespace
 import pytest
 import requests
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients import comparison, rejections
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients import comparison, failures, rejections
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations.products.selection import observer_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import STATES, check_clients
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.clients import Move
@@ -248,6 +248,30 @@ def test_a_client_that_is_rejected_after_a_restart_is_reported_without_an_object
         "Requests to /write succeeded before, and now get HTTP 401: agent/1 at 127.0.0.1 as writer"
     ]
     assert not result["objection"]
+
+
+def test_without_a_log_a_rejected_writer_is_told_from_one_that_pauses(start, monkeypatch):
+    monkeypatch.setattr(comparison, "RECONNECT", 1)
+    monkeypatch.setattr(failures, "MAX_PAUSE", 2)
+    server = start({"log-enabled": False})
+
+    def check():
+        options = {"backup_dir": str(server.directory / "backup"), "period": 3600}
+        return check_clients({**options, "username": ADMIN[0], "password": ADMIN[1]}, observer_of)["rejected"]
+
+    with repeating(lambda: post(server)):
+        wait_until("the writer is served", lambda: post(server) == 204)
+        call(server, "recorded", earlier={"uses": [], "time": 0})
+    server.restart()
+    call(server, "compared")
+    with repeating(lambda: post(server, "/query", {"q": "no statement"})):
+        assert not check()
+    with repeating(lambda: post(server, data="malformed")):
+        assert "wrote steadily to /write" in check()
+    with repeating(lambda: (post(server), post(server, auth=WRITER[::-1]))):
+        assert "wrote steadily to /write" in check()
+    with repeating(lambda: post(server)):
+        assert not check()
 
 
 @needs_real_servers

@@ -14,7 +14,8 @@ import time
 
 from .._errors import FleetError, problem_of
 from .._host import procfs
-from . import counters
+from . import counters, failures
+from .comparison import MAX_PAUSE, is_stream
 from .usage import is_counter, new_usage, span
 
 try:
@@ -41,7 +42,8 @@ class Reader(object):
 
     has_traffic = True
     """False if a load balancer may keep clients away while the node is verified."""
-    shows_failed_logins = True
+    counts_failures = False
+    """Whether failure_totals() reaches back to the server's start."""
 
     def __init__(self, process):
         # type: (Dict[str, Any]) -> None
@@ -64,6 +66,16 @@ class Reader(object):
         # type: (Dict[str, Any]) -> bool
         """Return whether the running server may get and serve the requests of an earlier use again."""
         return True
+
+    def hides_failures(self, use):
+        # type: (Dict[str, Any]) -> bool
+        """Return whether requests of an earlier use can fail without a refusal in the usage."""
+        return False
+
+    def failure_totals(self):
+        # type: () -> failures.Totals
+        """Return the counters of such failures. May raise FleetError."""
+        raise NotImplementedError
 
     def since_start(self):
         # type: () -> Dict[str, Any]
@@ -97,10 +109,24 @@ class Reader(object):
                 usage["uses"] = counters.within(usage["uses"], self.counters, period)
                 usage["sources"][-1] = "the counters (watched for up to {0})".format(span(period))
             elif earlier is not None and self.has_traffic:
-                usage["uses"] = counters.with_streams(usage["uses"], self.counters, earlier)
+                usage = self._with_streams(usage, earlier)
         except FleetError as error:
             return new_usage(gaps=[problem_of(error)])
         return dict(usage, since=since)
+
+    def _with_streams(self, usage, earlier):
+        # type: (Dict[str, Any], List[Dict[str, Any]]) -> Dict[str, Any]
+        """Return a usage with the pauses of its counted writers, and with usual_failures if one of them is steady."""
+        begun = time.time()
+        first_totals = None
+        if self.counts_failures and any(self.hides_failures(use) for use in usage["uses"]):
+            first_totals = self.failure_totals()
+        usage = dict(usage, uses=counters.with_streams(usage["uses"], self.counters, earlier))
+        has_stream = any(self.hides_failures(use) and is_stream(use, usage["time"]) for use in usage["uses"])
+        if first_totals and has_stream:
+            time.sleep(max(0, begun + MAX_PAUSE - time.time()))
+            usage["usual_failures"] = failures.between(first_totals, self.failure_totals())
+        return usage
 
     def read_log(self, open_tail, parse, is_filtered):
         # type: (Callable[[], Optional[Tail]], Callable[[Tail], Tally], bool) -> Optional[Log]

@@ -2,13 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds the clients that an upgraded server keeps rejecting, minutes or days after its change. They hold a rollout.
+"""Finds the clients that a changed server keeps rejecting, seconds or days after its change. They fail the node.
 
 comparison.py reports whatever deserves a look. This needs more evidence: the client was served before the change, did
 not get this refusal then, was not named by the plan, and has not been served since. So it ends once the client works.
 
-Not seen: a client whose refusals come between successes of its own, or of another with the same names. On a server that
-does not count failed logins, only a steady writer that has never returned shows them.
+Silence is no evidence, because a writer may pause. Where a server does not name its failed requests, failures.py
+finds those of a steady writer.
+
+Not seen: a client whose named refusals come between successes of its own, or of another with the same names.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -18,6 +20,7 @@ __metaclass__ = type
 import time
 
 from .._errors import FleetError
+from . import failures
 from .comparison import MAX_PAUSE, POLL, is_nameless_refusal, is_new, is_stream, matching, refused_name
 from .usage import client_name, identity, is_counter, served
 
@@ -64,6 +67,7 @@ class Rejections(object):
         self._is_whole = is_whole
         self._clock = clock
         self._later_volumes = None  # type: Any
+        self._are_failures_steady = None  # type: Any
 
     def of(self, use, may_lose_login):
         # type: (Use, bool) -> List[str]
@@ -78,8 +82,9 @@ class Rejections(object):
             if self._lasts(use, refusal, current):
                 name = refused_name(use, refusal)
                 problems.append("{0} gets {1} on {2}".format(name, refusal["refusal"], use["endpoint"]))
-        if not problems and not may_lose_login and self._is_locked_out(use, current):
-            problems.append("{0} wrote steadily to {1}, and no longer does".format(client_name(use), use["endpoint"]))
+        if not problems and not may_lose_login and self._has_hidden_failures(use, current):
+            problem = "{0} wrote steadily to {1}, and requests now keep failing (the server does not name their client)"
+            problems.append(problem.format(client_name(use), use["endpoint"]))
         return problems
 
     def _lasts(self, use, refusal, current):
@@ -109,11 +114,24 @@ class Rejections(object):
         usual_pause = max(MAX_PAUSE, success["pause"] or 0)
         return bool(refusal["last"] - success["last"] > usual_pause)
 
-    def _is_locked_out(self, use, current):
+    def _has_hidden_failures(self, use, current):
         # type: (Use, List[Use]) -> bool
-        if self._reader.shows_failed_logins or not self._is_whole:
+        """Return whether a steady writer's requests keep failing, although no refusal in the usage shows that."""
+        if not is_stream(use, self._before["time"]) or not self._reader.hides_failures(use):
             return False
-        return is_stream(use, self._before["time"]) and all(match["refusal"] for match in current)
+        usual = self._before.get("usual_failures")
+        has_successes = any(not match["refusal"] for match in current)
+        # The successes may be another writer's. Then only failures that have come with the change are evidence.
+        if has_successes:
+            if usual is None or not self._reader.counts_failures:
+                return False
+            uptime = self._clock.time() - self._reader.started
+            if not failures.fit_a_steady_writer(self._reader.failure_totals(), uptime):
+                return False
+        if self._are_failures_steady is None:
+            self._are_failures_steady = False  # a read that fails is not repeated for each client
+            self._are_failures_steady = failures.are_steady(self._reader.failure_totals, usual or 0, self._clock)
+        return bool(self._are_failures_steady)
 
     def _is_rising(self, counter):
         # type: (Use) -> bool

@@ -14,6 +14,7 @@ A *usage* has:
     log        only if the log has queries that a trial can try: the pid, path and read_time for log_tail.of_process(),
                and the time of the first_query
     announced  the uses that the plan has named, because the change breaks them
+    usual_failures   only before a change, if a counter shows a steady writer: the failures in a window of failures.py
     before_upgrade   only for a rollback: the time at which the upgrade ended, and the uses that its baseline has
 
 A *use* has:

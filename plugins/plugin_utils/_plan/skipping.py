@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ...module_utils._evidence import ROLLOUT_BLOCKERS
+from ...module_utils._evidence import RELAPSED, ROLLOUT_BLOCKERS
 from .._records.change import CLUSTER_REFUSED
 from .._versions import same
 from .amounts import count_of
@@ -26,12 +26,15 @@ def left_out_with(refused: str) -> str:
 
 
 def weigh_relapses(planned: Sequence[PlannedNode], findings: Sequence[Finding]) -> list[Finding]:
-    """Turn a relapse into a warning unless another node is still to get that version."""
+    """Turn a crash into a warning unless another node is still to get that version.
+
+    Rejected clients remain a blocker, because that harm goes on.
+    """
     pending = {node.to_version for node in planned if node.state == UPGRADE}
     version_of = {node.name: node.to_version for node in planned}
     weighed = []
     for finding in findings:
-        is_relapse = finding.id in ROLLOUT_BLOCKERS and finding.severity == "blocker"
+        is_relapse = finding.id == RELAPSED and finding.severity == "blocker"
         if is_relapse and not any(same(version_of[finding.node], version) for version in pending):
             weighed.append(replace(finding, severity="warning", accepted=False, remedy="Look at the service's log"))
         else:

@@ -20,8 +20,9 @@ import time
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._clients import log_tail
+from ..._clients.failures import Totals
 from ..._clients.reader import Reader, log_source
-from ..._clients.usage import endpoints_of, is_served, new_horizon, new_usage, new_use
+from ..._clients.usage import endpoints_of, is_counter, is_served, new_horizon, new_usage, new_use
 from ..._errors import FleetError
 from ..._runtime.current import runtime
 from ..api.metadata import INTERNAL
@@ -52,10 +53,15 @@ INPUT_COUNTERS = ("pointsRx", "pointsTx")
 """Not OpenTSDB's tlPointsRx: it counts any line, also those of the collection's TLS handshake (handleTelnetConn)."""
 HTTP_CONNECTIONS = "httpConnsHandled"
 """The only counter of OpenTSDB's /api/put. The collection sends no HTTP request to an input."""
+ERROR_COUNTERS = ("clientError", "serverError")
+READ_COUNTERS = ("queryReq", "pingReq", "statusReq", "promReadReq", "fluxQueryReq")
+"""Any other request may be a write: writeReq lacks those with a wrong login or precision (serveWriteV1)."""
 
 
 class V1Reader(Reader):
     """settings: those of the running server, by their names in an observation."""
+
+    counts_failures = True
 
     def __init__(self, process, api, settings, has_traffic=True):
         # type: (Dict[str, Any], Any, Dict[str, str], bool) -> None
@@ -72,6 +78,19 @@ class V1Reader(Reader):
         # type: (Dict[str, Any]) -> bool
         # 1.x has no management API. The plan has named its clients.
         return use["endpoint"] != routes.MANAGEMENT and manual.may_return(use)
+
+    def hides_failures(self, use):
+        # type: (Dict[str, Any]) -> bool
+        # Writes are known from the counter only if the log lacks them.
+        return is_counter(use) and use["endpoint"] == routes.WRITE
+
+    def failure_totals(self):
+        # type: () -> Totals
+        for row in self._api.query("SHOW STATS FOR 'httpd'"):
+            errors = sum(row.get(name) or 0 for name in ERROR_COUNTERS)
+            reads = sum(row.get(name) or 0 for name in READ_COUNTERS)
+            return Totals(errors, possible_writes=(row.get("req") or 0) - reads)
+        raise FleetError("SHOW STATS returns no counters")
 
     def counters(self):
         # type: () -> List[Dict[str, Any]]

@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads how clients use InfluxDB 2, from /metrics. It has no request log, and does not count failed logins."""
+"""Reads how clients use InfluxDB 2, from /metrics. It has no request log, and does not count failed logins.
+
+Its own log has a line for each rejected token, without the client. A wrong password on the 1.x API leaves no trace.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -12,12 +15,15 @@ import collections
 import contextlib
 import io
 import re
+import time
 
 try:
     from http.client import HTTPException
 except ImportError:  # Python 2.7
     from httplib import HTTPException  # type: ignore[import-not-found, no-redef]
 
+from ..._clients import log_tail
+from ..._clients.failures import Totals
 from ..._clients.reader import Reader
 from ..._clients.usage import MAX_USES, PROGRAM_BY_RUNTIME, new_horizon, new_usage, new_use
 from ..._errors import FleetError
@@ -42,6 +48,9 @@ WRITE_REFUSALS = {
 """By status. The server counts these without the client's name."""
 PROGRAM_BY_LABEL = {"unknown": "", "Sha": "influx", "Date": "influx"}
 """The server counts a request under any word of its agent. The CLI's is "influx/2.7.5 (linux) Sha/... Date/..."."""
+LOG_TIME = re.compile(r'\bts"?[=:]"?(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)')
+REJECTED_TOKEN = re.compile(r'\bmsg"?[=:]"?Unauthorized\b')
+"""The line of AuthenticationHandler.unauthorized(), as logfmt or JSON."""
 
 Counter = collections.namedtuple("Counter", ["endpoint", "program", "refusal"])
 
@@ -49,13 +58,12 @@ Counter = collections.namedtuple("Counter", ["endpoint", "program", "refusal"])
 class V2Reader(Reader):
     """probe: connects to the server's HTTP API. Reading the metrics needs no token."""
 
-    shows_failed_logins = False
-
     def __init__(self, process, probe, timeout):
         # type: (Dict[str, Any], Any, int) -> None
         super(V2Reader, self).__init__(process)
         self._probe = probe
         self._timeout = timeout
+        self._created = time.time()
 
     def read(self, since):
         # type: (float) -> Dict[str, Any]
@@ -70,6 +78,20 @@ class V2Reader(Reader):
         # type: (Dict[str, Any]) -> bool
         # 2.x lacks these statements. The plan has named their clients.
         return use["endpoint"] not in routes.STATEMENTS and manual.may_return(use)
+
+    def hides_failures(self, use):
+        # type: (Dict[str, Any]) -> bool
+        return use["endpoint"] in routes.HTTP_WRITES
+
+    def failure_totals(self):
+        # type: () -> Totals
+        """Count the tokens that the server has rejected since this reader was created."""
+        tail = log_tail.of_process(self.pid, self._created)
+        if not tail:
+            raise FleetError("the server's log goes to neither a file nor the journal")
+        with contextlib.closing(tail.lines):
+            count = rejected_tokens(tail.lines, self._created)
+        return Totals(errors=count, possible_writes=count)
 
     def counters(self):
         # type: () -> List[Dict[str, Any]]
@@ -88,6 +110,22 @@ class V2Reader(Reader):
         if not any(line.startswith("http_api_requests_total{") and SAMPLE.match(line) for line in lines):
             raise FleetError("/metrics has no request counters")
         return uses_of(lines)
+
+
+def rejected_tokens(lines, since):
+    # type: (Iterable[str], float) -> int
+    """Count the rejected tokens since a time, in a log whose newest line comes first."""
+    earliest = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(since))
+    count = 0
+    for line in lines:
+        logged = LOG_TIME.search(line)
+        if not logged:
+            continue
+        if logged.group(1) < earliest:
+            break
+        if REJECTED_TOKEN.search(line):
+            count += 1
+    return count
 
 
 def uses_of(lines):

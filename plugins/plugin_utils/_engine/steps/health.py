@@ -123,10 +123,16 @@ def _health_with_retries(fleet: Fleet) -> Result:
     return _health(fleet)
 
 
+def _checks_clients(fleet: Fleet) -> bool:
+    if fleet.direction == "upgrade":
+        return True
+    # Rejected clients fail a rollback only after its last wave, so that they keep no other node from returning.
+    return fleet.direction == "rollback" and "fleet_wave" not in fleet.variables
+
+
 def _health(fleet: Fleet) -> Result:
     change = ""
-    # Rejected clients only hold further waves. They fail neither a finished upgrade nor a rollback.
-    if fleet.direction == "upgrade" and "fleet_wave" in fleet.variables:
+    if _checks_clients(fleet):
         change = fleet.plan_node.get("backup_id") or ""
         if not change and (earlier := fleet.recovery.get("last")):  # an earlier run has made it
             change = earlier["id"]

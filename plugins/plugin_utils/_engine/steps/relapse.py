@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Asks an upgraded node for the blockers of its rollout: crashes, and rejected clients.
+"""Asks a changed node for the blockers of its rollout: crashes, and rejected clients.
 
-Preflight does so for the upgrades of earlier runs, and the health check before each wave.
+Preflight does so for the upgrades of earlier runs, and the health check before each wave and after the last.
 """
 
 from __future__ import annotations
@@ -20,8 +20,8 @@ from ..._products.registry import BY_ROLE
 from ..._records import Facts, Finding, Result
 from ..._steps.scope import text
 
-REJECTION_REMEDY = (
-    "fix these clients or roll the node back. If they have moved or now log in differently,"
+_REMEDY = (
+    "fix these clients or {0}. If they have moved or now log in differently,"
     " set fleet_clients_period=60 a minute later"
 )
 
@@ -48,8 +48,9 @@ def record_clients(fleet: Fleet, health: Facts) -> Finding | None:
         _add_once(fleet, not_checked("whether every client is served after the change", clients["gap"]))
     if not clients.get("rejected"):
         return None
-    message = f"Clients that were served before the upgrade are rejected: {clients['rejected']}"
-    blocker = finding(REJECTED, "blocker", message, REJECTION_REMEDY, subjects=clients.get("subjects"))
+    message = f"Clients that were served before the change are rejected: {clients['rejected']}"
+    remedy = _REMEDY.format("roll the node back" if fleet.direction == "upgrade" else "upgrade the node again")
+    blocker = finding(REJECTED, "blocker", message, remedy, subjects=clients.get("subjects"))
     _add_once(fleet, blocker)
     return blocker
 

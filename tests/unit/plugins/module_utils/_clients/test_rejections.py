@@ -8,8 +8,10 @@ __metaclass__ = type
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.failures import Totals
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.rejections import Rejections, expected_uses
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.clients.reader_v2 import rejected_tokens
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import client_watch
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._clients.test_comparison import (
     NIGHTLY,
@@ -26,8 +28,10 @@ LATE = range(NOW + 100, NOW + 200, 10)
 
 
 class Reader(object):
+    counts_failures = False
+
     def __init__(self, later):
-        self.shows_failed_logins = later is None
+        self.hides_failures = lambda use: False
         self.counters = lambda: later
         self.expects = lambda use: True
 
@@ -80,10 +84,60 @@ def test_a_nameless_refusal_is_not_held_against_a_client_that_is_not_due():
     assert not holds(logged(NIGHTLY), refused(counted(5, ""), 404), refused(counted(9, ""), 404))
 
 
-def test_a_steady_writer_must_return_to_a_server_that_hides_failed_logins():
-    assert holds(logged(STEADY), [], later=[])
-    assert not holds(logged(STEADY), [], later=[], is_whole=False)
-    assert not holds(logged(NIGHTLY), [], later=[])
+class NamelessReader(object):
+    """A server that only counts failures. Each of its failing clients sends a request in one of the intervals."""
+
+    counts_failures = True
+
+    def __init__(self, clock, intervals, has_writes=True, started=NOW - 20):
+        self.started = started
+        self._clock = clock
+        self._intervals = intervals
+        self._has_writes = has_writes
+
+    def hides_failures(self, _use):
+        return True
+
+    def failure_totals(self):
+        errors = sum((self._clock.now - NOW + 20) // interval for interval in self._intervals)
+        return Totals(errors, errors if self._has_writes else 0)
+
+
+HIDDEN = {
+    # The failures of a window before the change, the successes after it, the server, and whether it is a rejection.
+    "rejected": (0, [], {"intervals": [1]}, True),
+    "rejected every ten seconds": (0, [], {"intervals": [10]}, True),
+    "rejected beside another writer": (0, counted(5), {"intervals": [1]}, True),
+    "rejected beside a client that always failed": (2, [], {"intervals": [1, 10]}, True),
+    "rejected, with a baseline of 0.7.0": (None, [], {"intervals": [1]}, True),
+    "paused": (0, [], {"intervals": []}, False),
+    "paused beside a client that always failed": (1, [], {"intervals": [10]}, False),
+    "paused beside a failing monitor": (0, [], {"intervals": [15]}, False),
+    "paused beside failing queries": (0, [], {"intervals": [1], "has_writes": False}, False),
+    "served, and the usual failures are unknown": (None, counted(5), {"intervals": [1]}, False),
+    "served for days until a stranger fails": (0, counted(5), {"intervals": [1], "started": 0}, False),
+}
+
+
+@pytest.mark.parametrize("case", sorted(HIDDEN))
+def test_without_a_log_only_new_and_steady_failures_are_a_rejection(case):
+    usual, successes, server, expected = HIDDEN[case]
+    stream = dict(counted(9)[0], first=NOW - 5, last=NOW, pause=1)
+    clock = Clock()
+    before = dict(usage([stream]), usual_failures=usual)
+    rejections = Rejections(before, usage(successes), NamelessReader(clock, **server), True, clock)
+    assert bool(rejections.of(stream, may_lose_login=False)) == expected
+
+
+def test_influxdb_2_logs_its_rejected_tokens():
+    lines = [
+        'ts=1970-01-01T00:01:03.000000Z lvl=info msg=Unauthorized log_id=0 error="authorization not found"',
+        '{"lvl":"info","ts":"1970-01-01T00:01:02.000000Z","msg":"Unauthorized"}',
+        "a line of the start script",
+        'ts=1970-01-01T00:01:01.000000Z lvl=info msg="Retention policy deletion check (start)"',
+        "ts=1970-01-01T00:00:59.000000Z lvl=info msg=Unauthorized",
+    ]
+    assert rejected_tokens(lines, since=60) == 2
 
 
 def test_an_announcement_covers_only_its_own_client_or_refusal():

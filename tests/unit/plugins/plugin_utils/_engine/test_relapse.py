@@ -65,11 +65,12 @@ def test_only_a_relapse_takes_a_time_and_only_a_past_one(entry):
         ({"fleet_wave": 2, "fleet_accept": "node-relapsed"}, "relapsed"),
         ({"fleet_wave": 2, "fleet_accept": "clients-rejected"}, "done"),
         ({"fleet_wave": 2, "run": {"fleet_run": {"direction": "rollback"}}}, "done"),
-        ({}, "done"),
+        ({"run": {"fleet_run": {"id": "r2", "direction": "rollback"}}}, "relapsed"),
+        ({}, "relapsed"),
     ],
 )
 @pytest.mark.parametrize("role", ["influxdb", "influxdb2", "influxdb_enterprise", "cloudant_db"])
-def test_rejected_clients_hold_the_further_waves_of_an_upgrade(role, variables, status):
+def test_rejected_clients_fail_a_node_and_hold_the_further_waves_of_an_upgrade(role, variables, status):
     fleet, _modules = scripted(
         Fleet,
         {"node_health_info": rejects_clients, "node_journal": {}},
@@ -84,8 +85,9 @@ def test_rejected_clients_hold_the_further_waves_of_an_upgrade(role, variables, 
     assert set(BY_ROLE[role].login_variables.values()) <= set(dict(BY_ROLE[role].scope.declared()))
 
 
-def test_rejected_clients_hold_the_next_run_while_nodes_are_left(tmp_path):
+def test_rejected_clients_fail_the_next_run_until_they_are_accepted(tmp_path):
     assert next_night(tmp_path, rejects_clients).has_finding("clients-rejected")
     canary = node("a", version="1.4.3", findings=[found("clients-rejected", "blocker")])
     assert plan(canary, node("b"), skip_refused="100%").verdict == "refused"
-    assert plan(canary).verdict == "nothing"
+    assert plan(canary).verdict == "refused"
+    assert plan(canary, accept=["clients-rejected"]).verdict == "nothing"

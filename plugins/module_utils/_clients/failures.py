@@ -1,0 +1,59 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Tells a steady writer that is rejected from one that pauses, on a server that does not name its failed requests.
+
+A rejected writer keeps sending, so requests fail in every window of MAX_PAUSE seconds. Whose they are is unknown.
+They count only if there are clearly more than before the change, and for longer than a monitor's usual interval.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+
+from .._errors import FleetError
+from .comparison import MAX_PAUSE, RECONNECT
+
+try:
+    from typing import Any, Callable  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+WINDOWS = 5
+"""A monitor that fails every 15 seconds misses one of so many windows."""
+
+Totals = collections.namedtuple("Totals", ["errors", "possible_writes"])
+"""Two counters: the requests of any kind that have failed, and those of any result that may be writes."""
+
+
+def between(first, last):
+    # type: (Totals, Totals) -> int
+    """Return how many writes can have failed between two readings."""
+    errors = last.errors - first.errors
+    if errors < 0:
+        raise FleetError("the server's counters were reset while they were read")
+    possible_writes = max(0, last.possible_writes - first.possible_writes)
+    return int(min(errors, possible_writes))
+
+
+def fit_a_steady_writer(totals, uptime):
+    # type: (Totals, float) -> bool
+    """Return whether enough requests have failed for a writer that was rejected during much of the uptime."""
+    return bool(totals.errors >= (uptime - RECONNECT) / (2 * MAX_PAUSE))
+
+
+def are_steady(read, usual, clock):
+    # type: (Callable[[], Totals], int, Any) -> bool
+    """Return whether writes keep failing. usual: the failures of one window before the change."""
+    previous = read()
+    for _window in range(WINDOWS):
+        clock.sleep(MAX_PAUSE)
+        current = read()
+        # The same client can fall into a window once or twice.
+        if between(previous, current) <= 2 * usual:
+            return False
+        previous = current
+    return True
