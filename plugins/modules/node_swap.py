@@ -139,8 +139,8 @@ options:
     description:
       - Files and directories to back up while the service is stopped, such as the metadata directory. Copying adds to the downtime. With
         O(stop_first), files that have been unchanged for two seconds are copied before the stop.
-      - A rollback restores them if the new version never became ready. Otherwise they may hold acknowledged changes, so they are set
-        aside and restored only if the old version does not start on them. RV(notes) reports that.
+      - A rollback restores them if the new version never became ready. Otherwise they may hold acknowledged changes, and stay as
+        they are. If the old version exits twice on them, the rollback fails.
       - If a rollback is given other paths than the upgrade, the data has moved, and the copy is not used.
       - See O(put_back) for versions whose data the old one does not read.
     type: list

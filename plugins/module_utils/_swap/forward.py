@@ -85,6 +85,15 @@ class Forward(object):
         self.needs_install = not context.has_new_package(observed)
         self.needs_restart = self._needs_restart()
         self.starting = None  # type: Optional[Starting]
+        self._is_keep_copy_current = False
+
+    def has_watched_first_start(self):
+        # type: () -> bool
+        """Return whether this process saw every start since the copy of the kept paths.
+
+        After an interruption, the new version may have served without a record of that.
+        """
+        return self._is_keep_copy_current and self.starting is not None
 
     def _needs_restart(self):
         # type: () -> bool
@@ -318,10 +327,12 @@ class Forward(object):
         """Copy the kept paths, or finish restoring them after an interrupted rollback."""
         if self.needs_restart and self.keep_copy.needs_restore():
             self.keep_copy.restore(self.journal.note)
+            self._is_keep_copy_current = True
             return True
         if not self._needs_keep_copy():
             return False
         self.keep_copy.finish()
+        self._is_keep_copy_current = True
         return True
 
     def change_data(self, change):

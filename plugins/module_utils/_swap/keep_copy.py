@@ -243,14 +243,6 @@ class KeepCopy(object):
                 moved.append(further)
         return moved
 
-    def undo_restore(self, aside):
-        # type: (str) -> None
-        """Undo restore(), given the directory that it returned."""
-        for entry in self._copied_entries():
-            newer_data = _copy_in(aside, entry)
-            if os.path.lexists(newer_data):
-                files.mirror_entry(newer_data, entry["path"])
-
     def _unused_suffix(self):
         # type: () -> str
         number = 1

@@ -8,9 +8,10 @@ The backup supplies only what the upgrade replaced: a file that was edited since
 swap still serves, it is not restarted. A healthy new version serves until the old package is installed (SERVING_ORDER),
 unless the request says stop_first. A step returns False if it had nothing to do.
 
-The new version may have acknowledged writes, so the old version is first tried on the current data. The copy of the
-kept paths is restored at once only if that data is known to be unusable, or if this process started the new version
-and it never served. Before any restore, the current data is set aside.
+The new version may have acknowledged writes, so the old version starts on the current data. The copy of the kept paths
+is restored only if that data is known to be unusable, or if this process saw the new version's only start fail. Before
+any restore, the current data is set aside. A failed start of the old version says nothing about the data: it may have
+been killed for lack of memory. So it is started once more, and then the rollback fails.
 
 Whether the old version serves all of its data is not checked here: only that it responds and stays up.
 """
@@ -71,7 +72,7 @@ NAMED_PATHS = 5
 class Rollback(object):
     """Runs the rollback.
 
-    observed is the node's state at the start. has_watched_start: this process started the new version and saw it fail.
+    observed is the node's state at the start. has_watched_start: this process saw the new version's first start fail.
     """
 
     def __init__(self, context, journal, observed, has_watched_start):
@@ -110,16 +111,20 @@ class Rollback(object):
                 self._step(name, actions[name])
 
         try:
-            self._step(steps.WAIT_READY, self.wait_ready)
+            self._require_serving()
         except FleetError as error:
             if not self.needs_restart:
                 self._start_after_exit()
-            elif self._may_keep_copy_help():
-                self._retry_on_keep_copy(str(error))
+            elif self.starting and self.starting.has_exited:
+                self._start_again(problem_of(error))
             else:
                 raise
-        self._step(steps.CHECK_STABLE, self.check_stable)
         self.journal.attempt(self._new_files.discard)
+
+    def _require_serving(self):
+        # type: () -> None
+        self._step(steps.WAIT_READY, self.wait_ready)
+        self._step(steps.CHECK_STABLE, self.check_stable)
 
     def _prepare(self):
         # type: () -> None
@@ -253,14 +258,12 @@ class Rollback(object):
         return any(change.needs_copy() for change in self.context.data_changes)
 
     def _set_aside_and_restore(self):
-        # type: () -> str
-        """Restore the kept paths, and return where their current content went."""
+        # type: () -> None
         self._has_undone_data = True
         aside = self.keep_copy.restore(self.journal.note)
         self.journal.note(
             "what the new version left in the kept paths was moved to {0}, and their copy restored".format(aside)
         )
-        return aside
 
     def install(self):
         # type: () -> bool
@@ -399,32 +402,16 @@ class Rollback(object):
         """Start the service because the original process has exited, for example by a killed run's stop command."""
         self.needs_restart = True
         self._step(steps.START, self.start)
-        self._step(steps.WAIT_READY, self.wait_ready)
+        self._require_serving()
 
-    def _may_keep_copy_help(self):
-        # type: () -> bool
-        if not self.keep_copy.exists() or self.keep_copy.has_moved(self.request.keep):
-            return False
-        return self.keep_copy.differs()
-
-    def _retry_on_keep_copy(self, problem):
+    def _start_again(self, problem):
         # type: (str) -> None
-        """Restore the kept paths and start again, because the old version does not start on the current data."""
-        self.journal.note("the old version did not start on the new version's data: {0}".format(problem))
+        """Start the old version once more, on the same data."""
+        self.journal.note("the old version exited after its first start, and was started again: {0}".format(problem))
         self._step(steps.STOP, self.stop)
-        had_undone_data = self._has_undone_data
-        aside = self._step(steps.RESTORE_KEEP_COPY, self._set_aside_and_restore)
-        try:
-            self._step(steps.RELOAD, self.reload)
-            self._step(steps.START, self.start)
-            self._step(steps.WAIT_READY, self.wait_ready)
-        except FleetError:
-            if not self.keep_copy.is_always_restored():
-                self.context.stop()
-                self.keep_copy.undo_restore(aside)
-                self._has_undone_data = had_undone_data
-                self.journal.note("the copy did not help, so the kept paths have their current content again")
-            raise
+        self._step(steps.RELOAD, self.reload)
+        self._step(steps.START, self.start)
+        self._require_serving()
 
     # Reversing a failed rollback
 

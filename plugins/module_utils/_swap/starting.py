@@ -58,6 +58,7 @@ class Starting(object):
         self._next_query = node.clock() + WATCH_PAUSE
         self._states = []  # type: List[State]
         self._was_daemon_gone = False
+        self.has_exited = False  # the start failed because the process ended, and not because it was slow
 
     def wait(self, probe, answered, on_progress=lambda: None):
         # type: (Probe, Callable[[], None], Callable[[], None]) -> None
@@ -77,8 +78,14 @@ class Starting(object):
             on_progress()
             return True
 
+        def start_failure():
+            # type: () -> str
+            problem = self._start_failure()
+            self.has_exited = bool(problem)
+            return problem
+
         try:
-            wait_ready(probe, node.clock, node.sleep, self._start_failure, has_advanced)
+            wait_ready(probe, node.clock, node.sleep, start_failure, has_advanced)
         except FleetError as error:
             log_tail = self._log_tail()
             if node.service.state().starting:
@@ -102,6 +109,7 @@ class Starting(object):
         last = service.state()
         problem = _instability(first, last)
         if problem:
+            self.has_exited = not last.starting
             raise FleetError("the server responded, but {0}".format(problem), log_tail=self._log_tail())
         return str(service.reset_start_timeout(self._seconds_until_ready))
 

@@ -79,7 +79,7 @@ class Swap(object):
             if self.context.request.rollback == MANUAL_ROLLBACK:
                 self._fail(upgrade_error)
             else:
-                self._roll_back(upgrade_error, has_watched_start=forward.starting is not None)
+                self._roll_back(upgrade_error, has_watched_start=forward.has_watched_first_start())
         else:
             self._end(SWAPPED)
 

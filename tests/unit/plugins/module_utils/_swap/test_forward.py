@@ -30,6 +30,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.lock imp
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Fields, Installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import backup as copies
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check, completion, control, keep_copy
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import FileSpec, Node, Package, Request
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import Call
@@ -828,6 +829,19 @@ class Once(dict):
         return self.pop(key)
 
 
+class Unreadable(DataChange):
+    """Knows that the old version cannot read converted data, as the migration of a Raft metastore does."""
+
+    def __init__(self, host):
+        self._host = host
+
+    def needs_copy(self):
+        return self._host.get("meta/meta.db").startswith("converted")
+
+    def undo(self, note):
+        return False
+
+
 class TestKeep(object):
     def test_data_is_restored_if_the_new_version_never_served(self, host):
         host.behaviour[NEW] = CRASHES
@@ -851,14 +865,46 @@ class TestKeep(object):
         assert "by 1.4.3" in host.get("meta/meta.db")
         assert_old(host)
 
-    def test_only_if_the_old_version_cannot_use_it_the_copy_is_restored(self, host):
+    @pytest.mark.parametrize("has_responded", [False, True])
+    def test_a_killed_first_start_is_repeated_on_the_current_data(self, host, has_responded):
+        swap(host)
+        host.calls = []
+        advance, run_process = host.sleep, host._run_process
+
+        def kill():
+            if host.running == OLD and host.calls.count("start") == 1:
+                host.running = ""
+
+        if has_responded:
+            host.sleep = lambda seconds: (advance(seconds), kill())
+        else:
+            host._run_process = lambda: (run_process(), kill())
+        result = swap(host, state="restored")
+        assert (result["outcome"], host.calls.count("start")) == ("restored", 2)
+        assert "by 1.4.3" in host.get("meta/meta.db")
+        assert_old(host)
+
+    @pytest.mark.parametrize(("roll_forward", "running"), [(True, NEW), (False, "")])
+    def test_data_on_which_the_old_version_does_not_start_is_not_replaced(self, host, roll_forward, running):
         host.converts = True
         swap(host)
-        result = swap(host, state="restored")
-        assert result["outcome"] == "restored"
-        assert "by 1.4.3" not in host.get("meta/meta.db")
-        assert "did not start on the new version's data" in result["notes"][0] and "moved to" in result["notes"][1]
-        assert_old(host)
+        assert "The rollback failed" in swap(host, state="restored", roll_forward=roll_forward)["error"]
+        assert host.running == running
+        assert all(line in host.get("meta/meta.db") for line in host.acknowledged)
+
+    def test_an_old_version_that_hangs_is_not_started_again(self, host):
+        swap(host)
+        host.behaviour[OLD], host.calls = MUTE, []
+        assert "not ready after" in swap(host, state="restored")["error"]
+        assert host.calls.count("start") == 1
+
+    def test_writes_during_an_interruption_survive_a_later_failed_start(self, host):
+        host.failing = {"started": Killed()}
+        with pytest.raises(Killed):
+            swap(host)
+        host.failing, host.running, host.behaviour[NEW] = {}, "", CRASHES
+        assert swap(host)["outcome"] == "restored"
+        assert "by 1.4.3" in host.get("meta/meta.db")
 
     def test_an_interrupted_restore_finishes_before_the_old_version_starts(self, host):
         host.converts = True
@@ -869,10 +915,10 @@ class TestKeep(object):
             host.put(name, "converted")
         host.failing = {"after _mirror": Killed()}
         with pytest.raises(Killed):
-            swap(host, state="restored")
+            swap(host, data=[Unreadable(host)], state="restored")
         assert (host.get("meta/a"), host.get("meta/z")) == ("plain", "converted")
         host.failing, host.calls = {}, []
-        result = swap(host, state="restored")
+        result = swap(host, data=[Unreadable(host)], state="restored")
         assert [step["status"] for step in result["steps"] if step["name"] == "undo_keep"] == ["ok"]
         assert host.calls.count("start") == 1
         assert (host.get("meta/a"), host.get("meta/z")) == ("plain", "plain")
@@ -882,7 +928,7 @@ class TestKeep(object):
         host.converts = True
         swap(host)
         host.put("meta/more", "of the new release")
-        swap(host, state="restored")
+        swap(host, data=[Unreadable(host)], state="restored")
         assert os.listdir(host.path("meta")) == ["meta.db"]
         assert "of the new release" in texts_below(host.path("state"))
 
@@ -918,7 +964,7 @@ class TestKeep(object):
     def test_a_single_file_can_be_kept(self, host):
         host.converts = True
         swap(host, keep=[host.path("meta/meta.db")])
-        swap(host, state="restored", keep=[host.path("meta/meta.db")])
+        swap(host, data=[Unreadable(host)], state="restored", keep=[host.path("meta/meta.db")])
         assert_old(host)
 
 
@@ -1665,10 +1711,10 @@ class TestKilled(object):
             at += 1
             scenario_host(tmp_path, host, at).converts = converts
             swap(host)
-            if not killed_swap(host, at, state="restored"):
+            if not killed_swap(host, at, data=[Unreadable(host)], state="restored"):
                 break
             where = list(host.calls)
-            result = swap(host, state="restored")
+            result = swap(host, data=[Unreadable(host)], state="restored")
             assert result["outcome"] in ("restored", "unchanged"), (where, result["error"])
             assert_old(host)
         assert at > 20
