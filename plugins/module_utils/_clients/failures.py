@@ -18,25 +18,33 @@ from .._errors import FleetError
 from .comparison import MAX_PAUSE, RECONNECT
 
 try:
-    from typing import Any, Callable  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 WINDOWS = 5
 """A monitor that fails every 15 seconds misses one of so many windows."""
 
-Totals = collections.namedtuple("Totals", ["errors", "possible_writes"])
-"""Two counters: the requests of any kind that have failed, and those of any result that may be writes."""
+Totals = collections.namedtuple("Totals", ["errors", "possible_writes", "unread"])
+"""Counters of requests.
+
+errors: those of any kind that have failed. possible_writes: those of any result that may be writes.
+unread: the possible writes whose points the server has not even read.
+"""
 
 
 def between(first, last):
-    # type: (Totals, Totals) -> int
-    """Return how many writes can have failed between two readings."""
+    # type: (Totals, Totals) -> Dict[str, int]
+    """Return how many writes can have failed between two readings, and how many of them were not read.
+
+    An error alone can mislead: InfluxDB 1.8 answers an unknown precision with HTTP 400, and then stores the points.
+    """
     errors = last.errors - first.errors
     if errors < 0:
         raise FleetError("the server's counters were reset while they were read")
     possible_writes = max(0, last.possible_writes - first.possible_writes)
-    return int(min(errors, possible_writes))
+    unread = max(0, last.unread - first.unread)
+    return {"failed": min(errors, possible_writes), "unread": min(errors, unread)}
 
 
 def fit_a_steady_writer(totals, uptime):
@@ -46,14 +54,14 @@ def fit_a_steady_writer(totals, uptime):
 
 
 def are_steady(read, usual, clock):
-    # type: (Callable[[], Totals], int, Any) -> bool
-    """Return whether writes keep failing. usual: the failures of one window before the change."""
+    # type: (Callable[[], Totals], Dict[str, int], Any) -> bool
+    """Return whether writes keep failing. usual: between() for a window before the change, or {}."""
     previous = read()
     for _window in range(WINDOWS):
         clock.sleep(MAX_PAUSE)
         current = read()
         # The same client can fall into a window once or twice.
-        if between(previous, current) <= 2 * usual:
+        if all(count <= 2 * usual.get(kind, 0) for kind, count in between(previous, current).items()):
             return False
         previous = current
     return True

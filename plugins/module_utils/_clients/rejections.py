@@ -130,7 +130,7 @@ class Rejections(object):
                 return False
         if self._are_failures_steady is None:
             self._are_failures_steady = False  # a read that fails is not repeated for each client
-            self._are_failures_steady = failures.are_steady(self._reader.failure_totals, usual or 0, self._clock)
+            self._are_failures_steady = failures.are_steady(self._reader.failure_totals, usual or {}, self._clock)
         return bool(self._are_failures_steady)
 
     def _is_rising(self, counter):

@@ -89,7 +89,8 @@ class V1Reader(Reader):
         for row in self._api.query("SHOW STATS FOR 'httpd'"):
             errors = sum(row.get(name) or 0 for name in ERROR_COUNTERS)
             reads = sum(row.get(name) or 0 for name in READ_COUNTERS)
-            return Totals(errors, possible_writes=(row.get("req") or 0) - reads)
+            possible_writes = (row.get("req") or 0) - reads
+            return Totals(errors, possible_writes, unread=possible_writes - (row.get("writeReq") or 0))
         raise FleetError("SHOW STATS returns no counters")
 
     def counters(self):

@@ -91,7 +91,7 @@ class V2Reader(Reader):
             raise FleetError("the server's log goes to neither a file nor the journal")
         with contextlib.closing(tail.lines):
             count = rejected_tokens(tail.lines, self._created)
-        return Totals(errors=count, possible_writes=count)
+        return Totals(errors=count, possible_writes=count, unread=count)
 
     def counters(self):
         # type: () -> List[Dict[str, Any]]

@@ -100,22 +100,28 @@ class NamelessReader(object):
 
     def failure_totals(self):
         errors = sum((self._clock.now - NOW + 20) // interval for interval in self._intervals)
-        return Totals(errors, errors if self._has_writes else 0)
+        writes = errors if self._has_writes else 0
+        return Totals(errors, writes, unread=writes)
+
+
+def usually(failed, unread):
+    return {"failed": failed, "unread": unread}
 
 
 HIDDEN = {
     # The failures of a window before the change, the successes after it, the server, and whether it is a rejection.
-    "rejected": (0, [], {"intervals": [1]}, True),
-    "rejected every ten seconds": (0, [], {"intervals": [10]}, True),
-    "rejected beside another writer": (0, counted(5), {"intervals": [1]}, True),
-    "rejected beside a client that always failed": (2, [], {"intervals": [1, 10]}, True),
+    "rejected": (usually(0, 0), [], {"intervals": [1]}, True),
+    "rejected every ten seconds": (usually(0, 0), [], {"intervals": [10]}, True),
+    "rejected beside another writer": (usually(0, 0), counted(5), {"intervals": [1]}, True),
+    "rejected beside a client that always failed": (usually(2, 2), [], {"intervals": [1, 10]}, True),
     "rejected, with a baseline of 0.7.0": (None, [], {"intervals": [1]}, True),
-    "paused": (0, [], {"intervals": []}, False),
-    "paused beside a client that always failed": (1, [], {"intervals": [10]}, False),
-    "paused beside a failing monitor": (0, [], {"intervals": [15]}, False),
-    "paused beside failing queries": (0, [], {"intervals": [1], "has_writes": False}, False),
+    "rejected, and formerly stored despite an error": (usually(11, 0), counted(5), {"intervals": [1]}, True),
+    "paused": (usually(0, 0), [], {"intervals": []}, False),
+    "paused beside a client that always failed": (usually(1, 1), [], {"intervals": [10]}, False),
+    "paused beside a failing monitor": (usually(0, 0), [], {"intervals": [15]}, False),
+    "paused beside failing queries": (usually(0, 0), [], {"intervals": [1], "has_writes": False}, False),
     "served, and the usual failures are unknown": (None, counted(5), {"intervals": [1]}, False),
-    "served for days until a stranger fails": (0, counted(5), {"intervals": [1], "started": 0}, False),
+    "served for days until a stranger fails": (usually(0, 0), counted(5), {"intervals": [1], "started": 0}, False),
 }
 
 
