@@ -199,6 +199,7 @@ served:
   description:
     - The comparison with the live server alone. It also has C(lost_shards), and C(rounds), the number of clones that were started.
     - C(surplus) and C(surplus_shards) are for the differences in which the trial server has more. C(probed_shards) were not counted.
+    - C(unopened_shards) are the C(surplus_shards) that the live server has never opened.
     - Empty if there is a RV(problem).
   returned: after a trial
   type: dict

@@ -287,9 +287,24 @@ def test_a_delete_that_the_wal_lacks_is_a_surplus(server, served):
         "40 values appear in addition to 60",
         "100 values appear in addition to 0",
     ]
-    assert (record["differences"], record["lost_shards"]) == (record["surplus"], [])
+    assert (record["differences"], record["lost_shards"], record["unopened_shards"]) == (record["surplus"], [], [])
     server.flush()
     assert served()["differences"] == []
+
+
+@pytest.mark.parametrize("has_other_shard", [True, False])
+def test_a_shard_that_the_live_server_could_not_open_is_named(server, served, has_other_shard):
+    server.write("db", [f"m v=1 {moment}" for moment in range(100)])
+    server.flush()
+    [shard] = server.data_dir.glob("db/autogen/*")
+    if has_other_shard:
+        server.write("db", "m v=1")
+    server.stop()
+    shard.rename(server.directory / "unreadable")
+    server.start()
+    (server.directory / "unreadable").rename(shard)
+    record = served()
+    assert record["unopened_shards"] == record["surplus_shards"] == [f"db/autogen/{shard.name}"]
 
 
 def test_a_lost_tombstone_is_a_surplus_until_the_delete_is_repeated(server, served):

@@ -31,7 +31,9 @@ from ..._host.paths import os_path, path_text
 from ..._text import plural
 from ..api.metadata import INTERNAL
 from ..api.query import QueryFailed
+from ..formats import integrity
 from ..formats.shard import find, storage_files
+from ..verify.memory import Statistics
 from . import shards_to_count
 from .count import Tally, place_of
 from .count_plan import CountPlan
@@ -306,9 +308,22 @@ class Served(object):
             "sentence": self._sentence(differences),
             "lost_shards": sorted(lost_shards),
             "surplus_shards": sorted(surplus_shards),
+            "unopened_shards": self._unopened(surplus_shards),
             "probed_shards": len(self.uncounted),
             "rounds": self.rounds,
         }
+
+    def _unopened(self, shards):
+        # type: (Set[str]) -> List[str]
+        """Return those of some shards that the live server is known not to have open."""
+        if not shards:
+            return []
+        open_shards = Statistics(self._api).open_shards()
+        if open_shards is not None:
+            return sorted(shards.difference(open_shards))
+        # The server reports no shard if it has opened none, and some versions never do.
+        directories = {shard: os.path.join(self._dirs["data"], os_path(shard)) for shard in shards}
+        return sorted(shard for shard in shards if integrity.unopened(directories[shard]))
 
     def add_gaps(self, outcome):
         # type: (Any) -> None

@@ -21,6 +21,7 @@ from typing import Any
 from ....module_utils._errors import name_list, split_remedy
 from ....module_utils._evidence import is_gap, not_checked
 from ....module_utils._influxdb.trial.resources import size
+from ....module_utils._text import plural
 from ....module_utils._verdict import accepted_ids, gaps, objection
 from ....module_utils._version_rules.influxdb import FIRST_WITHOUT_TRIAL, V2
 from ..._inputs.values import target_version
@@ -69,6 +70,11 @@ LOSS_REMEDY = (
 SURPLUS_REMEDY = (
     f"if these values were deleted, repeat the DELETE, run {BACKUP_COMMAND}, and run again."
     " If they remain, or if you want them back, add trial-surplus to fleet_accept, and delete what you do not want after the change"
+)
+UNOPENED = "unopened"
+UNOPENED_REMEDY = (
+    "a restart recovers the values of an unopened shard, and the server's log says why it did not open."
+    " Restart the server and run again, or add trial-surplus to fleet_accept"
 )
 
 
@@ -202,11 +208,23 @@ def _findings(result: Facts, target: str) -> list[Finding]:
         message = f"A restart with {target} would lose what the running server serves: {first_few(losses)}"
         findings.append(finding("trial-loss", "blocker", message, LOSS_REMEDY))
     if surplus:
-        message = f"A restart with {target} would serve what the running server does not: {first_few(surplus)}"
-        findings.append(finding("trial-surplus", "blocker", message, SURPLUS_REMEDY))
+        findings.append(_surplus_finding(served, target))
     for entry in result.get("findings", []):
         findings.append(finding(entry["id"], entry["severity"], mask(entry["message"]), entry["remedy"]))
     return findings + query_findings(result.get("queries", []), target)
+
+
+def _surplus_finding(served: Facts, target: str) -> Finding:
+    """Return the finding for values that only the trial server has. Those of an unopened shard were not deleted."""
+    message = f"A restart with {target} would serve what the running server does not: {first_few(served['surplus'])}"
+    unopened = served.get("unopened_shards")
+    if not unopened:
+        return finding("trial-surplus", "blocker", message, SURPLUS_REMEDY)
+    message += f". The running server never opened {plural(len(unopened), 'shard')}: {name_list(unopened)}"
+    remedy = UNOPENED_REMEDY
+    if not set(served["surplus_shards"]).issubset(unopened):
+        remedy += f". For the other shards: {SURPLUS_REMEDY}"
+    return {**finding("trial-surplus", "blocker", message, remedy), "kind": UNOPENED}
 
 
 def _is_dry_run(result: Facts) -> bool:

@@ -24,7 +24,7 @@ from ...._node.checks import blocker_messages
 from ...._records import Facts, Finding, Result
 from ...._versions import release
 from ..scope import InfluxDB
-from ..trial import TRIAL_MISSING, missing_trial, trial_outcome, trial_refusal
+from ..trial import TRIAL_MISSING, UNOPENED, missing_trial, trial_outcome, trial_refusal
 from ..trial_queries import input_findings, not_run
 from .data import query_deferred
 
@@ -193,7 +193,8 @@ def _report_outcome(db: InfluxDB, outcome: Facts, result: Result) -> None:
     for entry in outcome["findings"]:
         if entry["id"] == "trial-surplus" and _is_repair(db, result["served"]):
             entry["severity"] = "warning"
-            entry["remedy"] = "if these values were deleted, delete them again afterwards"
+            if entry.get("kind") != UNOPENED:
+                entry["remedy"] = "if these values were deleted, delete them again afterwards"
         fleet.findings += [entry]
     if outcome["status"] == "failed" and fleet.has_finding("trial-skipped"):
         fleet.findings += not_run(db.trial_queries)

@@ -193,3 +193,11 @@ def test_the_remedy_of_a_loss_also_works_without_portable_backups():
 def test_a_rehearsal_names_the_variables_for_a_refused_login():
     node = NODE | {"server": None, "api": {"reason": "credentials", "message": "set username and password"}}
     assert "influxdb_admin_user" in trial.trial_refusal(node, "1.12.4", {})
+
+
+@pytest.mark.parametrize(("shards", "suggests_delete"), [(["db/rp/1"], False), (["db/rp/1", "db/rp/2"], True)])
+def test_the_surplus_of_an_unopened_shard_is_not_taken_for_a_delete(shards, suggests_delete):
+    served = {**SURPLUS["served"], "surplus_shards": shards, "unopened_shards": ["db/rp/1"]}
+    [surplus] = trial.trial_outcome({**SURPLUS, "served": served}, "1.12.4", [], "auto")["findings"]
+    assert "never opened 1 shard: db/rp/1" in surplus["message"]
+    assert ("DELETE" in surplus["remedy"]) == suggests_delete
