@@ -52,6 +52,8 @@ ONE_OFF_SECONDS = 600
 """Logged requests within fewer seconds are one visit."""
 ONE_OFF_REQUESTS = 2
 """A counter has no times, so at most this many reads are one visit."""
+REPEATED = 3
+"""Fewer refusals can be a mistyped query, or a moment of overload."""
 POLL = 1.0
 SILENT = "no such request had come yet when the service was compared, so check those that are still in use"
 SHARED = "a counter shows only that one of them is"
@@ -75,7 +77,8 @@ def look_again(before, read, since, has_traffic=True, clock=time, expects=lambda
         after = read()
         silence = clock.time() - since
         silent = _silent(streams, after)
-        if all(silence > 2 * stream["pause"] + RECONNECT for stream in silent):
+        awaited = silent + [stream for stream in streams if _has_few_server_errors(stream, after)]
+        if all(silence > 2 * stream["pause"] + RECONNECT for stream in awaited):
             break
         clock.sleep(POLL)
 
@@ -272,6 +275,15 @@ def _silent(streams, usage):
     # A refusal without a name may be anybody's.
     signs_of_life = [use for use in usage["uses"] if not is_nameless_refusal(use)]
     return [stream for stream in streams if not matching(stream, signs_of_life)]
+
+
+def _has_few_server_errors(stream, usage):
+    # type: (Dict[str, Any], Dict[str, Any]) -> bool
+    """Return whether a stream has only had errors that a starting server may also give."""
+    current = matching(stream, usage["uses"])
+    if not current or not all(use["refusal"].startswith("HTTP 5") for use in current):
+        return False
+    return bool(sum(use["count"] for use in current) < REPEATED)
 
 
 def matching(use, others):

@@ -21,7 +21,7 @@ import time
 
 from .._errors import FleetError
 from . import failures
-from .comparison import MAX_PAUSE, POLL, is_nameless_refusal, is_new, is_stream, matching, refused_name
+from .comparison import MAX_PAUSE, POLL, REPEATED, is_nameless_refusal, is_new, is_stream, matching, refused_name
 from .usage import client_name, identity, is_counter, served
 
 try:
@@ -31,8 +31,6 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-REPEATED = 3
-"""Fewer refusals can be a mistyped query, or a moment of overload."""
 LOGIN_REFUSALS = ("HTTP 401", "HTTP 403")
 
 

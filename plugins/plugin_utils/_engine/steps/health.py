@@ -31,6 +31,8 @@ RETRY_SECONDS = 5
 RETRIES = 2
 """One dropped connection must not hold a rollout."""
 _REPORT_THEIR_VERSION = ("influxdb", "couchdb")
+_LOSSES_OF_CLIENTS = ("clients-", "logins-", "metadata-")
+"""How the ids of the findings begin that announce rejected clients in a rollback."""
 _REMEDY = "look at the service and its log on the node, which was left as it is"
 
 
@@ -127,7 +129,10 @@ def _checks_clients(fleet: Fleet) -> bool:
     if fleet.direction == "upgrade":
         return True
     # Rejected clients fail a rollback only after its last wave, so that they keep no other node from returning.
-    return fleet.direction == "rollback" and "fleet_wave" not in fleet.variables
+    if fleet.direction != "rollback" or "fleet_wave" in fleet.variables:
+        return False
+    # Some rollbacks keep the upgrade's baseline, which does not say whose loss the operator has now accepted.
+    return not any(accepted.startswith(_LOSSES_OF_CLIENTS) for accepted in fleet.accept)
 
 
 def _health(fleet: Fleet) -> Result:

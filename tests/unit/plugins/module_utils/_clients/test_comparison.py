@@ -63,6 +63,8 @@ def usage(uses, gaps=()):
         (logged(STEADY) + logged([5], refusal="HTTP 401"), usage(logged([NOW], refusal="HTTP 401")), "HTTP 401", False),
         (logged([5]) + logged(STEADY, refusal="HTTP 401"), usage(logged([NOW], refusal="HTTP 401")), "", False),
         (logged(STEADY), usage(logged([NOW], refusal="HTTP 503") + logged([NOW + 1])), "", False),
+        (logged(STEADY), usage(logged([NOW], refusal="HTTP 500")), "HTTP 500", True),
+        (logged(STEADY), usage(logged([NOW, NOW + 1, NOW + 2], refusal="HTTP 500")), "HTTP 500", False),
     ],
 )
 def test_only_a_new_refusal_or_the_silence_of_a_steady_writer_is_a_problem(before, after, problem, waits):

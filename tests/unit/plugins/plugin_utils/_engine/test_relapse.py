@@ -66,6 +66,7 @@ def test_only_a_relapse_takes_a_time_and_only_a_past_one(entry):
         ({"fleet_wave": 2, "fleet_accept": "clients-rejected"}, "done"),
         ({"fleet_wave": 2, "run": {"fleet_run": {"direction": "rollback"}}}, "done"),
         ({"run": {"fleet_run": {"id": "r2", "direction": "rollback"}}}, "relapsed"),
+        ({"fleet_accept": "logins-lost", "run": {"fleet_run": {"direction": "rollback"}}}, "done"),
         ({}, "relapsed"),
     ],
 )
