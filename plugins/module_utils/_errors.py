@@ -14,6 +14,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import errno
+import os
 import re
 
 from ._payload import compile_once
@@ -102,6 +104,45 @@ def problem_of(error):
     return ("%s" % (error,)).rstrip(".")
 
 
+def is_full(error):
+    # type: (Exception) -> bool
+    """Return whether an error says that a disk or a quota is full."""
+    return getattr(error, "errno", None) in (errno.ENOSPC, errno.EDQUOT)
+
+
+def full_disk_error(error, paths):
+    # type: (Any, Iterable[Any]) -> FleetError
+    """Return the error for an is_full() one. A failed write has no file name, so paths has the candidates.
+
+    Values in paths that are no absolute paths are ignored.
+    """
+    candidates = [error.filename] if error.filename else paths
+    mount_points = {_mount_point(path) for path in candidates if isinstance(path, str) and os.path.isabs(path)}
+    disk = "The disk at " + " or ".join(sorted(mount_points)) if mount_points else "A disk of the node"
+    return FleetError(
+        "{0} is full ({1})".format(disk, os.strerror(error.errno)), remedy="free disk space, and run the command again"
+    )
+
+
+def _mount_point(path):
+    # type: (str) -> str
+    point = os.path.realpath(path)
+    while not os.path.ismount(point):
+        point = os.path.dirname(point)
+    return point
+
+
+def execute_operation(execute, params, check_mode):
+    # type: (Callable[[Dict[str, Any], bool], Dict[str, Any]], Dict[str, Any], bool) -> Dict[str, Any]
+    """Return execute(params, check_mode). A full disk raises FleetError."""
+    try:
+        return execute(params, check_mode)
+    except EnvironmentError as error:
+        if not is_full(error):
+            raise
+        raise full_disk_error(error, params.values())
+
+
 def split_remedy(text):
     # type: (str) -> List[str]
     """Lay out a text that has no fields, such as a node's joined reasons, as a description and a remedy.
@@ -141,7 +182,7 @@ def run_module(execute, argument_spec, **options):
     module = AnsibleModule(argument_spec, **options)
     params = without_aliases(module.params, argument_spec)
     try:
-        result = execute(params, module.check_mode)
+        result = execute_operation(execute, params, module.check_mode)
         exit_module = module.exit_json
     except FleetError as error:
         result = dict(error.facts, failed=True, **error.fields())

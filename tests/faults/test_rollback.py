@@ -8,7 +8,12 @@ from collections.abc import Callable
 
 from conftest import Fleet
 from test_acknowledged_writes import flood, survived
+from test_restore_hosts import give_disk
 from triggers import SWAP, step
+
+BACKUPS = "/var/lib/dbfleet/backup"
+DROP_INS = "/etc/systemd/system/influxdb.service.d"
+QUERY = "curl -sf localhost:8086/query -d"
 
 
 def test_an_upgrade_and_its_rollback_keep_every_acknowledged_write(fleet: Callable[..., Fleet]) -> None:
@@ -38,3 +43,44 @@ def test_an_upgrade_and_its_rollback_keep_every_acknowledged_write(fleet: Callab
     assert (back.report["outcome"], back.plan["direction"]) == ("complete", "rollback")
     node = back.nodes["influx1"]
     assert (node["from"], node["to"], node["data"]) == ("1.4.3", "1.3.9", "same")
+
+
+def add_drop_in(one: Fleet, setting: str, script: str) -> None:
+    """Make the unit run a script as root, once the file /armed exists."""
+    one.sh(
+        "influx1",
+        f"echo 'test -e /armed || exit 0; {script}' > /fault.sh; mkdir -p {DROP_INS};"
+        f" printf '[Service]\\n{setting}=+/bin/sh /fault.sh\\n' > {DROP_INS}/fault.conf; systemctl daemon-reload",
+    )
+
+
+def test_a_failed_first_start_of_a_rollback_keeps_the_newer_metadata(fleet: Callable[..., Fleet]) -> None:
+    one = fleet("--nodes", "1", "--data", "none")
+    add_drop_in(one, "ExecStartPre", "rm /armed; exit 137")
+    one.sh("influx1", f"printf 'Restart=no\\n' >> {DROP_INS}/fault.conf; systemctl daemon-reload")
+    assert one.run().code == 0
+    one.sh("influx1", f"{QUERY} 'q=CREATE DATABASE newer'; curl -sf localhost:8086/write?db=newer -d 'm v=4711'")
+
+    one.sh("influx1", "touch /armed")
+    run = one.run(playbook="rollback", fleet_hosts="influxdb")
+    assert (run.code, one.version("influx1")) == (0, "1.3.9"), run.text
+    assert "4711" in one.sh("influx1", f"test ! -e /armed && {QUERY} 'q=SELECT v FROM newer..m'")
+
+
+def test_an_upgrade_finishes_once_the_disk_that_filled_at_its_stop_has_space(fleet: Callable[..., Fleet]) -> None:
+    one = fleet("--nodes", "1", "--data", "none")
+    one.sh("influx1", f"{QUERY} 'q=CREATE DATABASE db'; curl -sf localhost:8086/write?db=db -d 'm v=4711'")
+    one.sh("influx1", f"mkdir -p -m 700 {BACKUPS}")
+    give_disk(one, "influx1", BACKUPS, "400m")
+    add_drop_in(one, "ExecStopPost", f"cat /dev/zero >> {BACKUPS}/.ballast; exit 0")
+
+    one.sh("influx1", "touch /armed")
+    failed = one.run()
+    assert (failed.code, one.version("influx1")) == (2, "1.3.9"), failed.text
+    assert BACKUPS in failed.nodes["influx1"]["reason"]
+    assert "Errno" not in failed.nodes["influx1"]["reason"]
+
+    one.sh("influx1", f"rm /armed {BACKUPS}/.ballast")
+    run = one.run()
+    assert (run.code, one.version("influx1")) == (0, "1.4.3"), run.text
+    assert "4711" in one.sh("influx1", f"{QUERY} 'q=SELECT v FROM db..m'")

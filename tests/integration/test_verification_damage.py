@@ -15,6 +15,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import start
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage, objection
 from dbfleet_lab.loopback.influxd import Influxd
 from dbfleet_lab.shell import wait_until
@@ -314,6 +315,14 @@ def test_a_missing_snapshot_is_not_a_verification(change, corrections):
     (change.backup_dir / "swap" / "keep").mkdir(parents=True)
     (change.backup_dir / "snapshots").rename(change.backup_dir / "gone")
     assert "has no snapshot" in objection(change.verify())
+
+
+def test_no_snapshot_is_needed_if_the_new_version_never_ran(change, corrections):
+    change.check()
+    (change.backup_dir / "swap" / "keep").mkdir(parents=True)
+    Backup(str(change.backup_dir / "swap")).mark_never_ran()
+    record = change.verify()
+    assert (record["skipped"], record["differences"]) == ([], [])
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,6 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import errno
 import json
 import os
 import select
@@ -20,7 +19,7 @@ import signal
 import time
 import traceback
 
-from .._errors import FleetError, error_in
+from .._errors import FleetError, error_in, is_full
 from .._host import lock as node_lock
 from .._host.job import STDERR, STDIN, STDOUT, Lock, detach, fork, wait_until
 from .._host.paths import os_path, path_text
@@ -155,12 +154,6 @@ def _outcome_of(work):
         traceback.print_exc()
         failure = FleetError("The work on the backup failed unexpectedly: {0!r}".format(error), reason="internal")
     return {"error": failure.fields(), "facts": failure.facts}
-
-
-def is_full(error):
-    # type: (Exception) -> bool
-    """Return whether an error says that a disk or a quota is full."""
-    return getattr(error, "errno", None) in (errno.ENOSPC, errno.EDQUOT)
 
 
 def _result_of(outcome):

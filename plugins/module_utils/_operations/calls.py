@@ -18,7 +18,7 @@ from importlib import import_module
 
 from ansible.module_utils.common.arg_spec import ModuleArgumentSpecValidator
 
-from .._errors import FleetError, without_aliases, without_secrets
+from .._errors import FleetError, execute_operation, without_aliases, without_secrets
 from .._host import scratch
 from .._host.store import native
 
@@ -82,7 +82,7 @@ def _response(name, arguments, check_mode):
 def _result(operation, params, check_mode):
     # type: (Any, Dict[str, Any], bool) -> Dict[str, Any]
     try:
-        return dict(operation.execute(params, check_mode))
+        return dict(execute_operation(operation.execute, params, check_mode))
     except FleetError as error:
         return dict(error.facts, failed=True, **error.fields())
     except Exception:  # The results of the earlier calls must not be lost. This is how Ansible reports a crash.

@@ -10,6 +10,7 @@ placed.json          the digest of each file that the upgrade puts in place, to 
 installing/          the files and service state around the installation that is under way (service_state.py)
 served               the new version was ready at least once and may have acknowledged writes
 started              the new version may have run, and its additions to the data have not been moved aside
+never-ran            the upgrade was rolled back before the new version had started
 replaced/            other content that was overwritten: later edits and package manager leftovers
 
 A restore loses no file content: what the backup lacks goes to replaced/ first. Files are compared by content, owner
@@ -36,6 +37,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 BEFORE = "before.json"
 FILES = "files"
+NEVER_RAN = "never-ran"
 PLACED = "placed.json"
 SERVED = "served"
 STARTED = "started"
@@ -316,6 +318,16 @@ class Backup(object):
     def forget_start(self):
         # type: () -> None
         files.remove_file(self._path(STARTED))
+
+    def mark_never_ran(self):
+        # type: () -> None
+        """Record that only the old version has run. The file is empty, so that it fits on a full disk."""
+        if os.path.isdir(self.directory):
+            os.close(os.open(self._path(NEVER_RAN), os.O_WRONLY | os.O_CREAT, 0o600))
+
+    def has_never_run(self):
+        # type: () -> bool
+        return os.path.exists(self._path(NEVER_RAN))
 
     def mark_served(self):
         # type: () -> None

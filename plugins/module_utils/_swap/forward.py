@@ -86,6 +86,14 @@ class Forward(object):
         self.needs_restart = self._needs_restart()
         self.starting = None  # type: Optional[Starting]
         self._is_keep_copy_current = False
+        self._may_scripts_have_started = False
+
+    def may_have_run_new_version(self):
+        # type: () -> bool
+        """Return False only if nothing has started the new version since the backup."""
+        if self.journal.record["resumed"] or not self.needs_install:  # an earlier process has installed it
+            return True
+        return self.starting is not None or self._may_scripts_have_started or self.backup.has_served()
 
     def has_watched_first_start(self):
         # type: () -> bool
@@ -237,6 +245,7 @@ class Forward(object):
         # The new version must not run before its files are in place.
         was_started = self.context.install([self.request.package.path])
         if was_started:
+            self._may_scripts_have_started = True
             self.journal.note("the package's own scripts had started the service; it was stopped again")
 
     def _install_while_serving(self):
@@ -245,6 +254,7 @@ class Forward(object):
         with watch_downtime(self.node, old_process, self.journal.was_down_since, since=self.node.now()):
             self.context.install([self.request.package.path])
         if old_process is not None and not self.node.processes.alive(old_process):
+            self._may_scripts_have_started = True
             self.journal.went_down()
             self.journal.note("the package's own scripts, or a crash, ended the old process during the installation")
 

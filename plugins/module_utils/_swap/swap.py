@@ -22,7 +22,7 @@ __metaclass__ = type
 import os
 import traceback
 
-from .._errors import FleetError, abridged
+from .._errors import FleetError, abridged, full_disk_error, is_full
 from .._host import clean_stop
 from .._host.error_output import with_logged_error
 from .._host.paths import list_dir
@@ -65,7 +65,7 @@ class Swap(object):
     def _change_version(self):
         # type: () -> None
         if self.context.request.state == RESTORED:
-            self._roll_back(upgrade_error=None, has_watched_start=False)
+            self._roll_back(upgrade_error=None, forward=None)
         else:
             self._upgrade()
 
@@ -79,14 +79,15 @@ class Swap(object):
             if self.context.request.rollback == MANUAL_ROLLBACK:
                 self._fail(upgrade_error)
             else:
-                self._roll_back(upgrade_error, has_watched_start=forward.has_watched_first_start())
+                self._roll_back(upgrade_error, forward)
         else:
             self._end(SWAPPED)
 
-    def _roll_back(self, upgrade_error, has_watched_start):
-        # type: (Optional[FleetError], bool) -> None
-        """Return to the old version. upgrade_error says why the upgrade failed; a requested rollback has none."""
+    def _roll_back(self, upgrade_error, forward):
+        # type: (Optional[FleetError], Optional[Forward]) -> None
+        """Return to the old version. upgrade_error says why forward failed; a requested rollback has neither."""
         request = self.context.request
+        has_watched_start = forward is not None and forward.has_watched_first_start()
         rollback = None
         try:
             observed = self.observed if request.state == RESTORED else self.context.observe()
@@ -103,6 +104,8 @@ class Swap(object):
             else:
                 self._fail(failure)
         else:
+            if forward and not forward.may_have_run_new_version():
+                self.journal.attempt(self.context.backup.mark_never_ran)
             self._end(RESTORED, upgrade_error)
 
     def _roll_forward(self, rollback_error, rollback):
@@ -165,6 +168,8 @@ class Swap(object):
         record = self.journal.record
         if not record["reason"]:
             record["reason"] = getattr(error, "facts", {}).get("reason", "")
+        if is_full(error):
+            return full_disk_error(error, [self.context.backup.directory])
         if not isinstance(error, FleetError):
             record["log_tail"] += traceback.format_exc().splitlines()[-TRACEBACK_LINES:]
             return FleetError("{0}: {1}".format(type(error).__name__, error))

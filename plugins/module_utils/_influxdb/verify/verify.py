@@ -27,6 +27,7 @@ from ..._evidence import Remark, sentences_of, subjects_of
 from ..._host import change_record
 from ..._host.paths import os_path, path_text, status
 from ..._host.store import read_json
+from ..._swap.backup import Backup
 from ..._text import all_of, plural
 from ..._verdict import RESTORED
 from ..api.timestamps import BILLION, parse_time
@@ -491,7 +492,9 @@ class Verification(job.Job):
         """Add a skipped part for a restart without any snapshot, and for each snapshot that cannot be read."""
         skipped = []
         if not self.snapshots:
-            if self._was_restarted():
+            if self._has_only_old_version_run():
+                record["notes"].append("The new version never started, so the old version has only been restarted")
+            elif self._was_restarted():
                 part = "the data from before the restart, because {0} has no snapshot"
                 skipped.append(Remark(part.format(path_text(self.backup_dir)), ["snapshot"]))
             else:
@@ -502,6 +505,11 @@ class Verification(job.Job):
         if skipped:
             record["skipped"] += skipped
             record["partial_accepted"] = False
+
+    def _has_only_old_version_run(self):
+        # type: () -> bool
+        """Return whether the upgrade failed before its start, as it does if the disk is too full for the snapshot."""
+        return not self.is_rollback and Backup(os.path.join(self.backup_dir, "swap")).has_never_run()
 
     def _was_restarted(self):
         # type: () -> bool

@@ -35,7 +35,7 @@ RESTORES_SNAPSHOT = (
 )
 MOVES_INDEXES = "Moves index files that the old version cannot use to DATA_DIR.dbfleet-aside, and has them rebuilt"
 MAY_RESTORE_METADATA = (
-    "Restores the saved metadata if the old version cannot use the current one, which is then kept in the backup"
+    "Restores the saved metadata only if the new version never served or has converted it, and keeps the current one"
 )
 RESTORES_RAFT = (
     "Restores the saved metadata, and moves the shards that it lacks to DATA_DIR.dbfleet-aside",

@@ -6,6 +6,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import errno
 import json
 import subprocess
 import sys
@@ -15,6 +16,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import (
     FleetError,
     error_in,
+    execute_operation,
     problem_of,
     without_secrets,
 )
@@ -124,3 +126,19 @@ def test_the_fields_of_an_error_are_masked(key):
     result = without_secrets(FleetError("Bad s3cret", "no s3cret", "change s3cret").fields(key), {}, ["s3cret"])
     assert "s3cret" not in json.dumps(result)
     assert error_in(result, key=key).remedy == "change ********"
+
+
+@pytest.mark.parametrize(
+    ("error", "message"),
+    [
+        (IOError(errno.ENOSPC, "", "/proc/1/file"), "The disk at /proc is full"),
+        (OSError(errno.EDQUOT, ""), "The disk at /sys is full"),
+        (OSError(errno.EIO, "another error"), "another error"),
+    ],
+)
+def test_an_operation_names_the_disk_that_is_full(error, message):
+    def execute(_params, _check_mode):
+        raise error
+
+    with pytest.raises((FleetError, OSError), match=message):
+        execute_operation(execute, {"state_dir": "/sys/dbfleet", "service": "influxdb", "period": 1}, False)

@@ -968,6 +968,19 @@ class TestKeep(object):
         assert_old(host)
 
 
+@pytest.mark.parametrize(("effect", "has_never_run"), [("stopped", True), ("", False)])
+def test_a_rollback_records_that_the_new_version_never_ran(host, effect, has_never_run):
+    host.behaviour[NEW] = CRASHES
+    host.failing = Once({effect: FleetError("failed")})
+    assert swap(host)["outcome"] == "restored"
+    assert call_for(host, request_for(host)).context.backup.has_never_run() == has_never_run
+
+
+def test_a_full_disk_is_named(host):
+    host.failing = Once({"stopped": IOError(28, "No space left on device", "/proc/file")})
+    assert swap(host)["error"].startswith("The disk at /proc is full")
+
+
 class TestServiceState(object):
     """Side effects of package scripts are reverted before either version starts."""
 
