@@ -38,6 +38,8 @@ DATA_KEYS = ("metadata", "fingerprint", "security", "uses")
 """Keys below which everything is data: a database called "logs" holds no messages."""
 IDENTIFIER = re.compile(r"[\w.@:/$()+-]*\Z", re.UNICODE)
 """Text that is a name, a path or an address, and not a sentence."""
+NEARLY_FULL = 1 << 20
+"""Free bytes. A failed write may have given some back."""
 SHORT_SECRET = 8
 """Shorter secrets are masked as whole words only: "********istrator" would give the password away."""
 
@@ -116,12 +118,20 @@ def full_disk_error(error, paths):
 
     Values in paths that are no absolute paths are ignored.
     """
-    candidates = [error.filename] if error.filename else paths
+    target = getattr(error, "filename2", None) or error.filename  # the first name of a copy is its source
+    candidates = [target] if target else paths
     mount_points = {_mount_point(path) for path in candidates if isinstance(path, str) and os.path.isabs(path)}
+    mount_points = set(filter(_is_still_full, mount_points)) or mount_points
     disk = "The disk at " + " or ".join(sorted(mount_points)) if mount_points else "A disk of the node"
     return FleetError(
         "{0} is full ({1})".format(disk, os.strerror(error.errno)), remedy="free disk space, and run the command again"
     )
+
+
+def _is_still_full(mount_point):
+    # type: (str) -> bool
+    status = os.statvfs(mount_point)
+    return status.f_bavail * status.f_frsize < NEARLY_FULL
 
 
 def _mount_point(path):

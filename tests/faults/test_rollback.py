@@ -77,7 +77,7 @@ def test_an_upgrade_finishes_once_the_disk_that_filled_at_its_stop_has_space(fle
     one.sh("influx1", "touch /armed")
     failed = one.run()
     assert (failed.code, one.version("influx1")) == (2, "1.3.9"), failed.text
-    assert BACKUPS in failed.nodes["influx1"]["reason"]
+    assert BACKUPS in failed.nodes["influx1"]["reason"].partition(".")[0]
     assert "Errno" not in failed.nodes["influx1"]["reason"]
 
     one.sh("influx1", f"rm /armed {BACKUPS}/.ballast")

@@ -128,10 +128,17 @@ def test_the_fields_of_an_error_are_masked(key):
     assert error_in(result, key=key).remedy == "change ********"
 
 
+def failed_copy(source, target):
+    error = OSError(errno.ENOSPC, "", source)
+    error.filename2 = target
+    return error
+
+
 @pytest.mark.parametrize(
     ("error", "message"),
     [
         (IOError(errno.ENOSPC, "", "/proc/1/file"), "The disk at /proc is full"),
+        (failed_copy("/source", "/proc/target"), "The disk at /proc is full"),
         (OSError(errno.EDQUOT, ""), "The disk at /sys is full"),
         (OSError(errno.EIO, "another error"), "another error"),
     ],
@@ -141,4 +148,4 @@ def test_an_operation_names_the_disk_that_is_full(error, message):
         raise error
 
     with pytest.raises((FleetError, OSError), match=message):
-        execute_operation(execute, {"state_dir": "/sys/dbfleet", "service": "influxdb", "period": 1}, False)
+        execute_operation(execute, {"state_dir": "/sys/dbfleet", "config": "/", "service": "influxdb", "period": 1}, False)
