@@ -21,8 +21,7 @@ from ..._records import Facts, Finding, Result
 from ..._steps.scope import text
 
 _REMEDY = (
-    "fix these clients or {0}. If they have moved or now log in differently,"
-    " set fleet_clients_period=60 a minute later"
+    "fix these clients or {0}. If they have moved or now log in differently, set fleet_clients_period=60 a minute later"
 )
 
 

@@ -148,4 +148,6 @@ def test_an_operation_names_the_disk_that_is_full(error, message):
         raise error
 
     with pytest.raises((FleetError, OSError), match=message):
-        execute_operation(execute, {"state_dir": "/sys/dbfleet", "config": "/", "service": "influxdb", "period": 1}, False)
+        execute_operation(
+            execute, {"state_dir": "/sys/dbfleet", "config": "/", "service": "influxdb", "period": 1}, False
+        )
