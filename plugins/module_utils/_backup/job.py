@@ -20,7 +20,7 @@ import time
 import traceback
 
 from .._errors import FleetError, error_in
-from .._errors import is_full as is_full  # the backup's and the restore's modules import it from here
+from .._errors import is_full as is_full  # pylint: disable=useless-import-alias  # others import it from here
 from .._host import lock as node_lock
 from .._host.job import STDERR, STDIN, STDOUT, Lock, detach, fork, wait_until
 from .._host.paths import os_path, path_text

@@ -38,6 +38,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 NAME = "change.json"
 FORMAT = 1
+NEVER_RAN = "never-ran"
+"""In a swap's backup: the upgrade was rolled back before the new version had started."""
 PHASES = {"swapped": APPLIED, "restored": UNDONE}
 """By the outcome of a swap. Any other outcome leaves the change in the phase BEGUN."""
 MOVED_KEYS = ("old", "new", "time", "buckets")
@@ -108,6 +110,12 @@ def was_stopped(backup_dir):
     backups_dir, change_id = os.path.split(os.path.normpath(backup_dir))
     changes = read(os.path.dirname(backups_dir))["changes"]
     return any(change["stopped"] for change in changes if change["id"] == change_id)
+
+
+def has_new_version_never_run(backup_dir):
+    # type: (str) -> bool
+    """Return whether the change of a backup is known to have restarted only the old version."""
+    return os.path.exists(os.path.join(backup_dir, "swap", NEVER_RAN))
 
 
 def _apply_swap(changes, swap):

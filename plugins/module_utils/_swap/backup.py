@@ -26,6 +26,7 @@ import shutil
 
 from .._errors import FleetError
 from .._host import files, links
+from .._host.change_record import NEVER_RAN
 from .._host.store import make_dir, read_json, write_json
 from .._packages.package_manager import LEFT_BESIDE
 from .keep_copy import KeepCopy, plan_entries
@@ -37,7 +38,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 BEFORE = "before.json"
 FILES = "files"
-NEVER_RAN = "never-ran"
 PLACED = "placed.json"
 SERVED = "served"
 STARTED = "started"
@@ -324,10 +324,6 @@ class Backup(object):
         """Record that only the old version has run. The file is empty, so that it fits on a full disk."""
         if os.path.isdir(self.directory):
             os.close(os.open(self._path(NEVER_RAN), os.O_WRONLY | os.O_CREAT, 0o600))
-
-    def has_never_run(self):
-        # type: () -> bool
-        return os.path.exists(self._path(NEVER_RAN))
 
     def mark_served(self):
         # type: () -> None

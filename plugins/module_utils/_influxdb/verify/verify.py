@@ -27,7 +27,6 @@ from ..._evidence import Remark, sentences_of, subjects_of
 from ..._host import change_record
 from ..._host.paths import os_path, path_text, status
 from ..._host.store import read_json
-from ..._swap.backup import Backup
 from ..._text import all_of, plural
 from ..._verdict import RESTORED
 from ..api.timestamps import BILLION, parse_time
@@ -509,7 +508,7 @@ class Verification(job.Job):
     def _has_only_old_version_run(self):
         # type: () -> bool
         """Return whether the upgrade failed before its start, as it does if the disk is too full for the snapshot."""
-        return not self.is_rollback and Backup(os.path.join(self.backup_dir, "swap")).has_never_run()
+        return not self.is_rollback and change_record.has_new_version_never_run(self.backup_dir)
 
     def _was_restarted(self):
         # type: () -> bool

@@ -18,8 +18,8 @@ import pytest
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import change_record, procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as host_files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Log
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import Process
@@ -973,7 +973,7 @@ def test_a_rollback_records_that_the_new_version_never_ran(host, effect, has_nev
     host.behaviour[NEW] = CRASHES
     host.failing = Once({effect: FleetError("failed")})
     assert swap(host)["outcome"] == "restored"
-    assert call_for(host, request_for(host)).context.backup.has_never_run() == has_never_run
+    assert change_record.has_new_version_never_run(host.path("state/backup/influxdb-1.3.9-1.4.3")) == has_never_run
 
 
 def test_a_full_disk_is_named(host):
