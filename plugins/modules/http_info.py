@@ -76,7 +76,8 @@ def execute(params, _check_mode):
     url_without_login = re.sub(r"//[^/]*@", "//", params["url"])
     try:
         verify = session.verification(dict(params, ssl=True))
-        with session.new_session() as http, session.request_errors(url_without_login, "an HTTP server"):
+        is_probe = url_without_login == params["url"]
+        with session.new_session(is_probe) as http, session.request_errors(url_without_login, "an HTTP server"):
             response = http.get(params["url"], verify=verify, timeout=params["timeout"], stream=True)
             response.close()
     except FleetError as error:

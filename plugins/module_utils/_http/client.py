@@ -31,7 +31,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from .._errors import FleetError
 from .._runtime.current import runtime
-from . import connection
+from . import connection, routing
 
 try:
     from typing import Any, Dict, Iterator, Optional  # noqa: F401 (read by type comments)
@@ -65,6 +65,7 @@ class HttpClient(object):
         self._server = server
         self._headers = basic_auth(params["username"], params["password"])
         self._headers["User-Agent"] = connection.USER_AGENT
+        self._params = params
         self._http = _connection(params)
 
     def send(self, method, path, data=None, headers=None):
@@ -78,6 +79,8 @@ class HttpClient(object):
         # type: (str, str, Optional[bytes], Optional[Dict[str, str]]) -> Iterator[Any]
         """Yield the unread response. Read it to its end, or call close()."""
         try:
+            if routing.current() and not self._http.sock:
+                self._http.sock = _routed_socket(self._params)
             with runtime().network():
                 self._http.request(method, path, data, dict(self._headers, **(headers or {})))
             yield self._http.getresponse()
@@ -128,6 +131,17 @@ class StdlibSession(object):
     def close(self):
         # type: () -> None
         """Do nothing, because no connection stays open."""
+
+
+def _routed_socket(params):
+    # type: (Dict[str, Any]) -> Any
+    """Return a socket on the controller's route to the server, after the TLS handshake if there is one."""
+    host = to_native(params["host"]).strip("[]")
+    connected = routing.connect(host, int(params["port"]), params["timeout"], needs_privacy=not params["ssl"])
+    if not params["ssl"]:
+        return connected
+    context = connection.tls_context(params["validate_certs"], params["ca_path"])
+    return context.wrap_socket(connected, server_hostname=host)
 
 
 def _connection(params):

@@ -184,7 +184,8 @@ class Probe(object):
         # type: (float) -> Any
         """Connect to the first address that accepts. The name is resolved once."""
         if routing.current():
-            routed = routing.connect(self.host, self.port, limit)
+            # A probe has no login, and measures what clients see.
+            routed = routing.connect(self.host, self.port, limit, needs_privacy=False)
             return self._secured(routed) if self._tls else routed
         if not self._addresses:
             self._addresses = socket.getaddrinfo(self.host, self.port, 0, socket.SOCK_STREAM)

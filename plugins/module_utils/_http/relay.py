@@ -29,6 +29,9 @@ HEADER = struct.Struct("!I")
 """The length of each chunk of the server's bytes. What a logout script prints after the last one is no valid length."""
 STDIN, STDOUT = 0, 1
 LOOPBACK = "127.0.0.1"
+WILDCARD = "*"
+LOCAL_TIMEOUT = 0.2
+"""Seconds until the node's own firewall counts as dropping a connection. The kernel accepts one at once."""
 
 # The tables of /proc/net.
 LOCAL_ADDRESS_COLUMN = 1
@@ -41,8 +44,10 @@ def serve(host, port, is_own, timeout):
     # type: (str, int, bool, float) -> None
     """Connect, report the status, and copy until either side closes. is_own: host is a name of this node."""
     try:
-        address = own_address(host, port) if is_own else host
-        server = socket.create_connection((address, port), timeout)
+        if is_own:
+            server = _connect_to_own(host, port, timeout)
+        else:
+            server = socket.create_connection((host, port), timeout)
     except EnvironmentError as error:
         status = "{0} {1}\n".format(error.errno or errno.ETIMEDOUT, error.strerror or error)
         os.write(STDOUT, MARKER + status.encode("ascii", "replace"))
@@ -54,20 +59,47 @@ def serve(host, port, is_own, timeout):
     _copy_and_exit(server.fileno(), STDOUT, has_headers=True)
 
 
+def _connect_to_own(host, port, timeout):
+    # type: (str, int, float) -> socket.socket
+    """Return a connection to a port of this node."""
+    address = _listener(host, port)
+    if address != WILDCARD:
+        return socket.create_connection((address, port), timeout)
+    # CouchDB locks a user out by client address, and the node's own jobs share loopback.
+    session = os.environ.get("SSH_CONNECTION", "").split()
+    if session:
+        _client, _client_port, ssh_address, _ssh_port = session
+        try:
+            return socket.create_connection((ssh_address, port), LOCAL_TIMEOUT)
+        except EnvironmentError:
+            pass  # a firewall may admit only loopback
+    return socket.create_connection((LOOPBACK, port), timeout)
+
+
 def own_address(host, port):
     # type: (str, int) -> str
-    """Return the address at which this node serves a port. Of several, prefer one of host's, and then loopback.
+    """Return an address at which this node serves a port."""
+    address = _listener(host, port)
+    return LOOPBACK if address == WILDCARD else address
+
+
+def _listener(host, port):
+    # type: (str, int) -> str
+    """Return the address that listens on a port. Of several, prefer one of host's, then WILDCARD, and then loopback.
 
     host may be an SSH alias or a NAT address, which mean nothing here.
     """
     listening = listeners(port)
-    if not listening:
-        return LOOPBACK
+    if not listening:  # a container's port may be published by NAT alone
+        return WILDCARD
     if len(listening) == 1:
         return listening[0]
     host_addresses = _addresses_of(host, port)
     candidates = [address for address in listening if address in host_addresses] or listening
-    return LOOPBACK if LOOPBACK in candidates else candidates[0]
+    for preferred in (WILDCARD, LOOPBACK):
+        if preferred in candidates:
+            return preferred
+    return candidates[0]
 
 
 def _addresses_of(host, port):
@@ -82,7 +114,7 @@ def _addresses_of(host, port):
 
 def listeners(port):
     # type: (int) -> List[str]
-    """Return the sorted local addresses that listen on a port, with loopback for a wildcard."""
+    """Return the sorted local addresses that listen on a port, which can include WILDCARD."""
     addresses = set()
     for path, family in (("/proc/net/tcp", socket.AF_INET), ("/proc/net/tcp6", socket.AF_INET6)):
         if not os.access(path, os.R_OK):
@@ -104,7 +136,7 @@ def _decode_address(digits, family):
     words = [int(digits[start : start + WORD_DIGITS], 16) for start in range(0, len(digits), WORD_DIGITS)]
     is_wildcard = not any(words)
     if is_wildcard:
-        return LOOPBACK
+        return WILDCARD
     return socket.inet_ntop(family, struct.pack("={0}I".format(len(words)), *words))
 
 

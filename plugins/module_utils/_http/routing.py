@@ -2,13 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Opens the controller's connections to an API: directly where that works, otherwise through a relay in an SSH session.
+"""Opens the controller's connections to an API, directly or through a relay in an SSH session.
 
-The relay lies below TLS and HTTP, so host names, CA files and client libraries are the same on both routes. The first
-route that works for a host and port is kept for the run. A filtered port thus costs one timeout, and an API that stops
-accepting direct connections after an upgrade fails its health check instead of passing it over SSH.
+The relay lies below TLS and HTTP, so host names, CA files and client libraries are the same on both routes.
 
-A route works as soon as a TCP connection is accepted, whoever accepts it.
+A connection that would expose a login or data goes to an inventory host only through SSH. If that host's SSH fails, it
+goes through another member of the cluster, and never directly.
+
+Any other connection is direct where that works. The first route that works for a host and port is kept for the run. A
+filtered port thus costs one timeout, and an API that stops accepting direct connections after an upgrade fails its
+health check instead of passing it over SSH. A route works as soon as a TCP connection is accepted, whoever accepts it.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -24,13 +27,14 @@ import socket
 import subprocess
 import tempfile
 import threading
+import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from .relay import CHUNK, HEADER, MARKER
 
 try:
-    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, Iterator, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -40,6 +44,8 @@ DIRECT_TIMEOUT = 3.5
 """Seconds until a port counts as filtered. TCP has sent three SYNs by then."""
 LOGIN_TIMEOUT = 20
 """Seconds that ssh gets in addition to the request's timeout."""
+SSH_RETRY_DELAY = 30
+"""Seconds for which other nodes relay in place of one whose SSH has failed. Each failure can cost a whole timeout."""
 BOOTSTRAP = "import sys; exec(sys.stdin.read(int(sys.stdin.readline())))"
 """The Python command that a relay's argv has to run."""
 SHOWN_LINES = 3
@@ -49,6 +55,13 @@ CONNECTED = "0"
 
 _active = []  # type: List[Any]
 """The stack of routes that using() has applied."""
+_pools = {}  # type: Dict[Any, Any]
+"""The connection pools of shared_pool()."""
+_POOLS_LOCK = threading.Lock()
+
+
+class SessionError(socket.error):
+    """The relay did not start, so the state of the server is unknown."""
 
 
 class SavedRoutes(object):
@@ -70,6 +83,12 @@ class SavedRoutes(object):
         """Return the parameters of the relay to a host, or None if there is none."""
         return self._saved["relays"].get(host)
 
+    def private_relays(self, host):
+        # type: (str) -> Iterable[Dict[str, Any]]
+        """Return the relays that may carry plain text to a host, best first; none if a direct connection may."""
+        relays = self._saved["private"].get(host, self._saved["reported"])  # type: List[Dict[str, Any]]
+        return relays
+
 
 @contextlib.contextmanager
 def using(routes):
@@ -80,6 +99,21 @@ def using(routes):
         yield
     finally:
         _active.pop()
+        while _pools and not _active:
+            _key, pool = _pools.popitem()
+            pool.close_shared()
+
+
+def shared_pool(key, create):
+    # type: (Any, Callable[[], Any]) -> Any
+    """Return the one pool for a key that all clients of the task use. Its close_shared() is called at the task's end.
+
+    Modules create a client for each database, and each new relay costs an SSH session and a Python on the node.
+    """
+    with _POOLS_LOCK:
+        if key not in _pools:
+            _pools[key] = create()
+        return _pools[key]
 
 
 def current():
@@ -90,17 +124,66 @@ def current():
     return _active[-1] if _active else None
 
 
-def connect(host, port, timeout):
-    # type: (str, int, float) -> Any
-    """Return a connected socket. Raises EnvironmentError like socket.create_connection()."""
+def connect(host, port, timeout, needs_privacy):
+    # type: (str, int, float, bool) -> Any
+    """Return a connected socket. Raises EnvironmentError like socket.create_connection().
+
+    needs_privacy: the connection can carry a login or data, and has no TLS.
+    """
     routes = current()
     host = host.strip("[]").lower()
-    # An empty file records the route that has worked, for all processes of the run.
-    marker = os.path.join(routes.directory, hashlib.sha256(to_bytes(u"{0} {1}".format(host, port))).hexdigest())
-    direct_marker = marker + ".direct"
-    ssh_marker = marker + ".ssh"
     if routes.requires_relay(host):
         return _relayed(routes.relay(host), host, port, timeout)
+    if needs_privacy:
+        connected = _connect_privately(routes, host, port, timeout)
+        if connected:
+            return connected
+    return _connect_by_any_route(routes, host, port, timeout)
+
+
+def _connect_privately(routes, host, port, timeout):
+    # type: (Any, str, int, float) -> Any
+    """Return a socket through the first private relay that starts, or None if the host has no such relays."""
+    errors = []
+    for relay in _relays_to_try(routes, routes.private_relays(host)):
+        try:
+            return _relayed(relay, host, port, timeout)
+        except SessionError as error:
+            open(_marker(routes, relay["node"], "failed"), "w").close()
+            errors.append(error)
+    if errors:
+        raise SessionError(errno.EHOSTUNREACH, "{0}; without TLS, requests need SSH".format(errors[0].strerror))
+    return None
+
+
+def _relays_to_try(routes, relays):
+    # type: (Any, Iterable[Dict[str, Any]]) -> Iterator[Dict[str, Any]]
+    """Yield the relays whose SSH has not failed recently. If all have failed, yield only the first."""
+    failed = []
+    has_working = False
+    for relay in relays:
+        marker = _marker(routes, relay["node"], "failed")
+        if os.path.exists(marker) and time.time() - os.path.getmtime(marker) < SSH_RETRY_DELAY:
+            failed.append(relay)
+        else:
+            has_working = True
+            yield relay
+    if failed and not has_working:
+        yield failed[0]
+
+
+def _marker(routes, subject, state):
+    # type: (Any, str, str) -> str
+    """Return the path of a file that records a state for all processes of the run."""
+    return os.path.join(routes.directory, "{0}.{1}".format(hashlib.sha256(to_bytes(subject)).hexdigest(), state))
+
+
+def _connect_by_any_route(routes, host, port, timeout):
+    # type: (Any, str, int, float) -> Any
+    """Return a socket on the route that has worked before. The first time, prefer the direct one."""
+    endpoint = u"{0} {1}".format(host, port)
+    direct_marker = _marker(routes, endpoint, "direct")
+    ssh_marker = _marker(routes, endpoint, "ssh")
     if os.path.exists(direct_marker):
         return _direct(host, port, timeout)
     if not os.path.exists(ssh_marker):
@@ -238,14 +321,13 @@ def _relay_program(relay, host, port, timeout):
 def _relay_error(node, status, ssh_output):
     # type: (str, Optional[str], str) -> EnvironmentError
     """Return the error in a relay's status line. Without one, return the last messages of ssh as EHOSTUNREACH."""
+    template = "{0}, through SSH to {1}"
     if status:
         number, text = status.split(" ", 1)
-        code = int(number)
-    else:
-        lines = [line for line in ssh_output.splitlines() if line.strip() and not line.startswith("debug")]
-        text = "; ".join(lines[-SHOWN_LINES:]) or "no response"
-        code = errno.EHOSTUNREACH
-    return socket.error(code, "{0}, through SSH to {1}".format(text.rstrip("."), node))
+        return socket.error(int(number), template.format(text.rstrip("."), node))
+    lines = [line for line in ssh_output.splitlines() if line.strip() and not line.startswith("debug")]
+    text = "; ".join(lines[-SHOWN_LINES:]) or "no response"
+    return SessionError(errno.EHOSTUNREACH, template.format(text.rstrip("."), node))
 
 
 def _start_relay(channel, program):

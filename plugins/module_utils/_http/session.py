@@ -42,16 +42,19 @@ except ImportError:  # Python 2.7 on the node has no typing
 _WARNING_FILTERS_LOCK = threading.Lock()
 
 
-def new_session():
-    # type: () -> Any
-    """Return a session that follows the task's routes. Raises FleetError if requests is not installed."""
+def new_session(is_probe=False):
+    # type: (bool) -> Any
+    """Return a session that follows the task's routes. Raises FleetError if requests is not installed.
+
+    is_probe: the session sends no login and reads no data, so it takes the route of clients even without TLS.
+    """
     if IMPORT_ERROR:
         raise FleetError(missing_required_lib("requests"), exception=IMPORT_ERROR, reason="library")
     session = requests.Session()
     session.headers["User-Agent"] = USER_AGENT
     # The environment is ignored: its proxies would see the data, and .netrc would add credentials.
     session.trust_env = False
-    _adjust_adapters(session, is_routed=bool(routing.current()))
+    _adjust_adapters(session, is_routed=bool(routing.current()), is_probe=is_probe)
     return session
 
 
@@ -63,8 +66,8 @@ def download_session():
     return session
 
 
-def _adjust_adapters(session, is_routed):
-    # type: (Any, bool) -> None
+def _adjust_adapters(session, is_routed, is_probe=False):
+    # type: (Any, bool, bool) -> None
     """Set how a session opens connections, also in the adapter that the influxdb library mounts later."""
     adapters = session.adapters
 
@@ -72,8 +75,8 @@ def _adjust_adapters(session, is_routed):
         # type: (str, Any) -> None
         if is_routed:
             adapter.poolmanager.pool_classes_by_scheme = {
-                "http": _routed_pool(urllib3.HTTPConnectionPool),
-                "https": _routed_pool(urllib3.HTTPSConnectionPool),
+                "http": _routed_pool(urllib3.HTTPConnectionPool, needs_privacy=False) if is_probe else _private_pool,
+                "https": _routed_pool(urllib3.HTTPSConnectionPool, needs_privacy=False),
             }
         if hasattr(adapter, "cert_verify"):
             adapter.cert_verify = functools.partial(_prepare_pool, adapter.cert_verify)
@@ -117,19 +120,29 @@ def _tls_connection(connection_class, **options):
     return connection_class(**options)
 
 
-def _routed_pool(pool):
-    # type: (Any) -> Any
+def _routed_pool(pool, needs_privacy):
+    # type: (Any, bool) -> Any
     """Return a subclass of a connection pool whose connections get their sockets from _new_socket()."""
     # _new_conn is private, but urllib3's own SOCKS support overrides it too.
-    routed_connection = type(pool.ConnectionCls.__name__, (pool.ConnectionCls,), {"_new_conn": _new_socket})
+    attributes = {"_new_conn": _new_socket, "needs_privacy": needs_privacy}
+    routed_connection = type(pool.ConnectionCls.__name__, (pool.ConnectionCls,), attributes)
     return type(pool.__name__, (pool,), {"ConnectionCls": routed_connection})
+
+
+def _private_pool(host, port, **options):
+    # type: (str, int, Any) -> Any
+    """Return the task's pool for a server without TLS. Logins and cookies belong to requests, not to connections."""
+    routed_pool = _routed_pool(urllib3.HTTPConnectionPool, needs_privacy=True)
+    methods = {"close": lambda _pool: None, "close_shared": routed_pool.close}  # a session closes its pools
+    pool_class = type(routed_pool.__name__, (routed_pool,), methods)
+    return routing.shared_pool((host, port), lambda: pool_class(host, port, **options))
 
 
 def _new_socket(http):
     # type: (Any) -> Any
     """Return the socket for a connection of urllib3, or raise that library's exceptions."""
     try:
-        return routing.connect(http._dns_host, http.port, http.timeout)
+        return routing.connect(http._dns_host, http.port, http.timeout, http.needs_privacy)
     except socket.timeout as error:
         raise urllib3.exceptions.ConnectTimeoutError(http, str(error))
     except EnvironmentError as error:

@@ -4,10 +4,15 @@
 
 """Maps API addresses to inventory hosts, and builds the ssh commands that relay connections to them.
 
-A module on the controller asks two questions about an address. relay(): through which node can SSH reach it? That is
+A module on the controller asks three questions about an address. relay(): through which node can SSH reach it? That is
 the node that has the address, or else the task's node. requires_relay(): must a direct connection not even be tried?
 That is so for a node's loopback address, for a gateway that nodes share, and for a container that does not publish its
 API, unless the user names a forwarded port. A shared address that does not identify one node is an error, not a guess.
+
+private_relays(): which nodes may carry a connection without TLS? First the inventory host that has the address, and
+then a few of its neighbors, whose network already carries the cluster's traffic. An address that a server has reported
+is reached through the neighbors. There are none if the operator has named the route: a variable PREFIX_host, a
+forwarded port, a connection plugin other than SSH, or an address that is not in the inventory.
 
 Addresses are matched as text against the inventory, so a node's other names are unknown, and so is a host whose
 variables cannot be read. Of several hosts with one address, the closest to the task's node counts. See
@@ -20,13 +25,14 @@ import contextlib
 import contextvars
 import functools
 import ipaddress
+import itertools
 import json
 import os
 import shlex
 import socket
 import tempfile
 import threading
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any, TypedDict, TypeVar
 from urllib.parse import urlsplit
@@ -50,6 +56,14 @@ Index = dict[str, dict[str, list[str]]]
 
 SETTINGS = ("influxdb_api", "influxdb_enterprise", "cloudant_db", "cloudant_new")
 """Prefixes of the variables PREFIX_host and PREFIX_port, which override the address of a node's API."""
+MODULE_SETTINGS = {
+    "influxdb": ("influxdb_api", "influxdb_enterprise"),
+    "cloudant": ("cloudant_db", "cloudant_new"),
+    "couchdb": ("cloudant_db", "cloudant_new"),
+}
+"""The SETTINGS that apply to a module, by the first word of its name. A host can run several products."""
+MAX_NEIGHBORS = 2
+"""Each neighbor without SSH can cost a timeout."""
 BALANCER_URLS = ("cloudant_lb_url", "cloudant_lb_stats_url")
 DEFAULT_PORTS = ("0", "8086", "5984")
 """No port, and those of InfluxDB and CouchDB."""
@@ -83,6 +97,7 @@ class Node:
         self.uses_ssh = str(plugin).rpartition(".")[2] in SSH_PLUGINS
         self.ssh_host = str(self._first_set("ansible_ssh_host", "ansible_host") or name)
         self.ssh_port = int(self._first_set("ansible_ssh_port", "ansible_port") or SSH_PORT)
+        self.endpoint = f"{self.ssh_host} {self.ssh_port}"
         runtime: Container = self._get("fleet_runtime") or Container()
         self.inner_address = str(runtime.get("address") or "")
         """The address of a container that does not publish its API."""
@@ -98,6 +113,21 @@ class Node:
         """Return the value of a setting that has two variables."""
         return self._get(preferred) or self._get(fallback)
 
+    @property
+    def inventory_addresses(self) -> set[str]:
+        """The addresses that certainly mean this node. A variable in `addresses` may be set for a whole group."""
+        return {_normalized(self.name), _normalized(self.ssh_host)}
+
+    @property
+    def cluster(self) -> str:
+        return str(self._get("fleet_cluster") or "")
+
+    def names_route(self, host: str, prefixes: Sequence[str]) -> bool:
+        """Return whether the user's settings with these prefixes name the route to an address."""
+        if any(_normalized(self._get(f"{prefix}_host") or "") == host for prefix in prefixes):
+            return True
+        return host in self.inventory_addresses and self.has_forwarded_port(prefixes)
+
     @functools.cached_property
     def addresses(self) -> set[str]:
         """Every name under which a role may query this node."""
@@ -109,9 +139,9 @@ class Node:
             addresses += [host for host in hosts if not is_loopback(host)]
         return {_normalized(address) for address in addresses if address}
 
-    def has_forwarded_port(self) -> bool:
+    def has_forwarded_port(self, settings: Sequence[str] = SETTINGS) -> bool:
         """Return whether the user's settings name a port that is forwarded to the node, as by ssh -L or NAT."""
-        prefixes = [prefix for prefix in SETTINGS if prefix == "influxdb_api" or self._get(f"{prefix}_host")]
+        prefixes = [prefix for prefix in settings if prefix == "influxdb_api" or self._get(f"{prefix}_host")]
         for prefix in prefixes:
             port = self._get(f"{prefix}_port") or 0
             if str(port) not in DEFAULT_PORTS:
@@ -168,6 +198,8 @@ class Routes:
         os.makedirs(self.directory, exist_ok=True)
         self._task_vars = task_vars
         self._hosts = list(hosts_in(action._task.args))
+        module = str(action._task.action).rpartition(".")[2]
+        self._settings = MODULE_SETTINGS.get(module.partition("_")[0], ())
         self._node = functools.cache(functools.partial(Node, action))
         self._results: dict[tuple[Any, str], Any] = {}
         self._lock = threading.Lock()
@@ -181,11 +213,21 @@ class Routes:
         """Return the relay on the node that has this address, or else on the task's node."""
         return self._once(self._relay, host)
 
+    def private_relays(self, host: str) -> Iterator[Relay]:
+        """Yield the relays that may carry plain text to a host, best first; none if a direct connection may."""
+        if not self._once(self._is_private, host):
+            return
+        if own_relay := self._once(self._own_relay, host):
+            yield own_relay
+        yield from self._once(self._neighbor_relays, host)
+
     def save(self) -> str:
         """Write the routes to the hosts in the task's arguments for routing.SavedRoutes, and return the path."""
         required = [host for host in self._hosts if self.requires_relay(host)]
         relays = {host: self.relay(host) for host in self._hosts}
-        return self._write({"required": required, "relays": relays})
+        private = {host: list(self.private_relays(host)) for host in self._hosts}
+        reported = self._neighbor_relays("") if any(private.values()) else []
+        return self._write({"required": required, "relays": relays, "private": private, "reported": reported})
 
     def _once(self, function: Callable[[str], T], host: str) -> T:
         """Return function(host), which is computed only once."""
@@ -233,17 +275,62 @@ class Routes:
             return None
         if not owner and is_loopback(host):  # a server on the controller
             return None
-        source = Path(relay.__file__).read_text(encoding="ascii")
         address = ""
         if owner and not owner.has_forwarded_port():
             address = owner.inner_address
-        return {
-            "node": node.name,
-            "argv": node.relay_command(),
-            "source": source,
-            "is_own": bool(owner) and not address,
-            "address": address,
-        }
+        return _relay_on(node, is_own=bool(owner) and not address, address=address)
+
+    def _is_private(self, host: str) -> bool:
+        """Return whether plain text to an address must go through SSH."""
+        if is_loopback(host) or self._own.names_route(host, self._settings):
+            return False
+        if node := self._inventory_host(host):
+            return not node.names_route(host, self._settings)
+        is_reported = host not in self._hosts
+        return is_reported and any(self._is_private(named) for named in self._hosts)
+
+    def _own_relay(self, host: str) -> Relay | None:
+        """Return the relay on the inventory host that has an address, if there is one."""
+        node = self._inventory_host(host)
+        if not node:
+            return None
+        address = node.inner_address if self._settings else ""  # a load balancer is outside the container
+        return _relay_on(node, is_own=not address, address=address)
+
+    def _neighbor_relays(self, host: str) -> list[Relay]:
+        """Return the relays on other nodes that can be expected to reach an address."""
+        owner = self._inventory_host(host)
+        seen = {owner.endpoint} if owner else set()
+        relays: list[Relay] = []
+        for node in self._neighbors():
+            if not node.uses_ssh or node.endpoint in seen:
+                continue
+            seen.add(node.endpoint)
+            relays.append(_relay_on(node, is_own=False))
+            if len(relays) == MAX_NEIGHBORS:
+                break
+        return relays
+
+    def _neighbors(self) -> Iterator[Node]:
+        """Yield the nodes that the task queries, the task's node, and the members of its cluster."""
+        for host in self._hosts:
+            if node := self._inventory_host(host):
+                yield node
+        yield self._own
+        if self._own.cluster:
+            members = self._indexed(f"cluster {self._own.cluster}")
+            # Servers of another product may have the same fleet_cluster.
+            yield from map(self._node, sorted(members, key=self._closeness, reverse=True))
+
+    def _inventory_host(self, host: str) -> Node | None:
+        """Return the SSH host that has an address as its name or its ansible_host."""
+        if host in self._own.inventory_addresses:
+            return self._own if self._own.uses_ssh else None
+        names = self._indexed(f"host {host}")
+        return self._node(max(names, key=self._closeness)) if names else None
+
+    def _indexed(self, key: str) -> list[str]:
+        return list(itertools.chain.from_iterable(self._index.get(key, {}).values()))
 
     @property
     def _own(self) -> Node:
@@ -256,7 +343,7 @@ class Routes:
             return None
         if host in self._own.addresses:
             return self._own
-        names = [name for aliases in self._index.get(host, {}).values() for name in aliases]
+        names = self._indexed(host)
         return self._node(max(names, key=self._closeness)) if names else None
 
     def _closeness(self, name: str) -> tuple[bool, int]:
@@ -267,7 +354,7 @@ class Routes:
 
     @functools.cached_property
     def _index(self) -> Index:
-        """The inventory's names, by API address and then by SSH endpoint."""
+        """The inventory's names, by API address, "host ADDRESS" or "cluster NAME", and then by SSH endpoint."""
         names = self._task_vars["groups"]["all"]
         # Tasks share it through a file, because building it reads every host's variables.
         path = Path(self.directory, f"index-{len(names)}.json")
@@ -280,15 +367,15 @@ class Routes:
         for name in names:
             try:
                 node = self._node(name)
-                addresses = node.addresses
+                keys = [*node.addresses, f"cluster {node.cluster}"]
             except Exception:  # a vault or a template of another team can raise any
                 continue
             is_controller = name in C.LOCALHOST and node.ssh_host == name
             if is_controller or not node.uses_ssh:
                 continue
-            endpoint = f"{node.ssh_host} {node.ssh_port}"
-            for address in addresses:
-                index.setdefault(address, {}).setdefault(endpoint, []).append(name)
+            keys += [f"host {address}" for address in node.inventory_addresses]
+            for key in keys:
+                index.setdefault(key, {}).setdefault(node.endpoint, []).append(name)
         return index
 
     def _write(self, content: Mapping[str, object]) -> str:
@@ -296,6 +383,11 @@ class Routes:
         with tempfile.NamedTemporaryFile("w", encoding="utf-8", dir=self.directory, delete=False) as stream:
             json.dump(content, stream)
         return stream.name
+
+
+def _relay_on(node: Node, is_own: bool, address: str = "") -> Relay:
+    source = Path(relay.__file__).read_text(encoding="ascii")
+    return {"node": node.name, "argv": node.relay_command(), "source": source, "is_own": is_own, "address": address}
 
 
 def _normalized(address: object) -> str:

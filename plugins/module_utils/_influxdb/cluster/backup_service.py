@@ -147,8 +147,9 @@ def _message(kind, **fields):
 
 def connect(target):
     # type: (Dict[str, Any]) -> Any
-    """Return a socket, through SSH if the controller needs that."""
+    """Return a socket, which on the controller leads through SSH."""
     host = target["host"].strip("[]")
     if routing.current():
-        return routing.connect(host, target["port"], CONNECT_TIMEOUT)
+        # Whether the cluster port has TLS is not known in advance.
+        return routing.connect(host, target["port"], CONNECT_TIMEOUT, needs_privacy=True)
     return socket.create_connection((host, target["port"]), CONNECT_TIMEOUT)

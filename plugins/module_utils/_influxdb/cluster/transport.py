@@ -5,7 +5,6 @@
 """Selects the HTTP clients of the cluster modules.
 
 influxd-ctl makes them run on a meta node, which seldom has requests or influxdb. They use the standard library there.
-That knows no SSH routes, so the controller still needs the libraries where a direct connection would go astray.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -19,7 +18,7 @@ import contextlib
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
-from ..._http import connection, routing, session
+from ..._http import connection, session
 from ..._http.client import HttpClient, StdlibSession
 from ..api import client, query
 
@@ -32,7 +31,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 def open_session(params, server):
     # type: (Dict[str, Any], str) -> Any
     """Return a session of requests, or its substitute. server describes the server in error messages."""
-    if session.IMPORT_ERROR and _is_direct(params):
+    if session.IMPORT_ERROR:
         return StdlibSession(params, server)
     return session.new_session()
 
@@ -43,15 +42,9 @@ def query_client(params):
     try:
         return client.connect(params)
     except FleetError as error:
-        if error.facts["reason"] != "library" or not _is_direct(params):
+        if error.facts["reason"] != "library":
             raise
     return _StdlibClient(params)
-
-
-def _is_direct(params):
-    # type: (Dict[str, Any]) -> bool
-    routes = routing.current()
-    return not routes or not routes.requires_relay(params["host"].strip("[]").lower())
 
 
 class _StdlibClient(client.Client):

@@ -17,6 +17,7 @@ from unittest.mock import Mock
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import routing
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import ssh_routes
 
 SSH = """#!/bin/sh
@@ -82,13 +83,14 @@ GATEWAY = {"ansible_host": "192.0.2.1", "ansible_port": 2201}
 CONTAINER = {**OWN, "fleet_runtime": {"address": "172.17.0.2"}}
 
 
-def routes(monkeypatch, tmp_path, inventory):
+def routes(monkeypatch, tmp_path, inventory, module="influxdb_info", hosts=()):
     """Return the routes of a task for the host "own". Nothing is resolved or connected."""
     monkeypatch.setattr("ansible.constants.DEFAULT_LOCAL_TMP", str(tmp_path))
     monkeypatch.setattr(ssh_routes, "is_loopback", lambda host: host.startswith("127."))
     monkeypatch.setattr(ssh_routes.Node, "relay_command", lambda _node: [])
     action = Mock()
-    action._task.args = {}
+    action._task.action = f"dbfleet.upgrade.{module}"
+    action._task.args = {"nodes": [{"host": host} for host in hosts]}
     action._task.get_play().connection = "ssh"
     monkeypatch.setattr(ssh_routes, "templar_for", lambda _action, _variables: Mock(template=lambda value: value))
     manager = action._task.get_variable_manager()
@@ -125,3 +127,57 @@ def test_a_relay_is_required_where_the_address_leads_elsewhere(
     assert task_routes.requires_relay(address) is is_required
     chosen = task_routes.relay(address)
     assert (chosen and (chosen["node"], chosen["is_own"], chosen["address"])) == relay
+
+
+PEER = {"ansible_host": "192.0.2.2"}
+MEMBER = {"fleet_cluster": "one"}
+NAMED = {"own": {**OWN, "influxdb_api_host": "192.0.2.1"}}
+CLUSTER = {"own": OWN | MEMBER, "stranger": {}, "far": MEMBER, "peer": PEER | MEMBER, "farther": MEMBER}
+BALANCER = {"cloudant_lb_stats_url": "http://192.0.2.2:8404/stats"}
+
+
+@pytest.mark.parametrize(
+    ("inventory", "module", "address", "expected"),
+    [
+        ({"own": OWN, "peer": PEER}, "influxdb_info", "192.0.2.1", ["own itself"]),
+        ({"own": OWN}, "influxdb_info", "own", ["own itself"]),
+        ({"own": OWN, "peer": PEER}, "couchdb_info", "192.0.2.2", ["peer itself", "own"]),
+        (CLUSTER, "couchdb_info", "192.0.2.1", ["own itself", "peer", "far"]),
+        ({"own": OWN | MEMBER, "alias": OWN | MEMBER}, "couchdb_info", "192.0.2.1", ["own itself"]),
+        ({"own": OWN | BALANCER, "peer": PEER | BALANCER}, "haproxy_info", "192.0.2.2", ["peer itself", "own"]),
+        ({"own": {"ansible_connection": "local"}, "peer": PEER}, "influxdb_info", "192.0.2.2", ["peer itself"]),
+        ({"own": PEER, "peer": CONTAINER}, "couchdb_info", "192.0.2.1", ["peer 172.17.0.2", "own"]),
+        ({"own": PEER, "peer": CONTAINER}, "haproxy_info", "192.0.2.1", ["peer itself", "own"]),
+        # The operator has named the route, but only for one product.
+        (NAMED, "influxdb_info", "192.0.2.1", []),
+        (NAMED, "couchdb_info", "192.0.2.1", ["own itself"]),
+        ({"own": {**OWN, "influxdb_api_port": 18086}}, "influxdb_info", "192.0.2.1", []),
+        ({"own": {**OWN, "cloudant_db_port": 15984}}, "couchdb_info", "192.0.2.1", ["own itself"]),
+        ({"own": OWN, "peer": {**PEER, "cloudant_new_host": "192.0.2.2"}}, "couchdb_compare", "192.0.2.2", []),
+        ({"own": {**OWN, "ansible_connection": "podman"}}, "influxdb_info", "192.0.2.1", []),
+        ({"own": OWN}, "haproxy_info", "192.0.2.9", []),
+        ({"own": OWN}, "influxdb_info", "127.0.0.1", []),
+    ],
+)
+def test_plain_text_goes_through_ssh_unless_the_route_is_named(
+    monkeypatch, tmp_path, inventory, module, address, expected
+):
+    task_routes = routes(monkeypatch, tmp_path, inventory, module, [address])
+    assert private_relays(task_routes, address) == expected
+    assert private_relays(routing.SavedRoutes(task_routes.save()), address) == expected
+
+
+@pytest.mark.parametrize(("queried", "expected"), [("192.0.2.2", ["peer", "own"]), ("192.0.2.9", [])])
+def test_a_reported_address_takes_the_route_of_the_server_that_reported_it(monkeypatch, tmp_path, queried, expected):
+    task_routes = routes(monkeypatch, tmp_path, {"own": OWN, "peer": PEER}, "influxdb_cluster_info", [queried])
+    assert private_relays(task_routes, "data1.internal") == expected
+    assert private_relays(routing.SavedRoutes(task_routes.save()), "data1.internal") == expected
+
+
+def private_relays(task_routes, address):
+    """Return each relay's node, followed by what it connects to in place of the address."""
+    described = []
+    for relay in task_routes.private_relays(address):
+        destination = "itself" if relay["is_own"] else relay["address"]
+        described.append(f"{relay['node']} {destination}".strip())
+    return described
