@@ -10,10 +10,13 @@ They are named after their runs, so that a pattern such as **/report.json does n
 from __future__ import annotations
 
 import json
+import os
 import shutil
+from contextlib import suppress
 from pathlib import Path
 
 from ...module_utils._errors import FleetError
+from ...module_utils._host.files import replacing
 from . import files, normalize
 from .records import RunDetails
 from .run_info import RUN_ID
@@ -31,13 +34,24 @@ def keep(report_dir: Path) -> None:
     directory.mkdir(exist_ok=True)
     for source in (report_dir / files.JSON, report_dir / files.HTML):
         if source.exists():
-            shutil.copy2(source, directory / f"{run_id}{source.suffix}")
+            _copy_privately(source, directory / f"{run_id}{source.suffix}")
 
     # An id begins with its run's start.
     copies = sorted(path for path in directory.glob("*.json") if RUN_ID.fullmatch(path.stem))
     for outdated in copies[:-KEPT]:
         outdated.with_suffix(".html").unlink(missing_ok=True)
         outdated.unlink()
+
+    # Up to 0.7.0, the copies were readable by everybody.
+    for copy in directory.iterdir():
+        if RUN_ID.fullmatch(copy.stem) and not copy.is_symlink():
+            with suppress(PermissionError):  # another user's
+                copy.chmod(files.MODE)
+
+
+def _copy_privately(source: Path, dest: Path) -> None:
+    with source.open("rb") as original, replacing(str(dest), f".{os.getpid()}", files.MODE, durable=False) as copy:
+        shutil.copyfileobj(original, copy)
 
 
 def run_of(report_dir: Path) -> RunDetails:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads report files, and writes them atomically."""
+"""Reads report files, and writes them atomically. Only their owner can read them: they can hold a row of data."""
 
 from __future__ import annotations
 
@@ -24,6 +24,7 @@ JSON = "report.json"
 HTML = "report.html"
 MARKDOWN = "report.md"
 JUNIT = "junit.xml"
+MODE = 0o600
 
 
 def rendered(report: Report) -> dict[str, str]:
@@ -53,7 +54,7 @@ def write(directory: Path, files: Mapping[str, str]) -> None:
     try:
         directory.mkdir(parents=True, exist_ok=True)
         for name, text in files.items():
-            with replacing(str(directory / name), f".{os.getpid()}", 0o666) as stream:
+            with replacing(str(directory / name), f".{os.getpid()}", MODE) as stream:
                 stream.write(text.encode())
     except OSError as error:
         raise FleetError(

@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import earlier
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import earlier, files
 
 
 def test_the_latest_reports_stay_and_other_files_are_left_alone(tmp_path, monkeypatch):
@@ -29,3 +29,14 @@ def test_nothing_is_kept_without_the_id_of_a_run(tmp_path, text):
         (tmp_path / "report.json").write_text(text)
     earlier.keep(tmp_path)
     assert not (tmp_path / "earlier").exists()
+
+
+def test_results_are_private_also_where_they_replace_or_join_readable_ones(tmp_path):
+    (tmp_path / "earlier").mkdir()
+    for name in ("report.json", "report.html", "backup.json", "earlier/20300101T020000Z-1.html"):
+        (tmp_path / name).write_text(json.dumps({"run": {"id": "20300102T020000Z-2"}}))
+        (tmp_path / name).chmod(0o644)
+    earlier.keep(tmp_path)
+    files.write(tmp_path, dict.fromkeys(("report.json", "report.html", "backup.json", "status.json"), "{}"))
+    modes = [path.stat().st_mode & 0o777 for path in tmp_path.rglob("*.*")]
+    assert modes == [0o600] * 7
