@@ -22,7 +22,7 @@ from ..module_utils._container import reference
 from ..module_utils._errors import FleetError
 from ..plugin_utils._ansible.action import ControllerAction
 from ..plugin_utils._inputs.files import find_file
-from ..plugin_utils._inputs.values import package_source
+from ..plugin_utils._inputs.values import package_source, require_quoted_version, version_text
 from ..plugin_utils._records import Result
 from ..plugin_utils._report.sanitize import to_builtin
 from ..plugin_utils._sources import signature
@@ -68,7 +68,9 @@ class ActionModule(ControllerAction):
 
     def _run(self) -> Result:
         self.task.args["package"] = package_source(self.task.args.get("package"))
+        require_quoted_version("expect_version", self.task.args.get("expect_version"))
         arguments = to_builtin(self._validate(ARGUMENTS))
+        arguments["expect_version"] = version_text(arguments["expect_version"]) or None
         return _describe(arguments, self.task_vars.get("playbook_dir", ""))
 
 

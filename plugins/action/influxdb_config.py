@@ -24,6 +24,7 @@ from ..module_utils._host.command import PATH
 from ..module_utils._runtime.layout import Layout
 from ..module_utils._version_rules.influxdb import V1_CONFIG
 from ..plugin_utils._ansible.action import Action
+from ..plugin_utils._inputs.values import require_quoted_version, version_text
 from ..plugin_utils._products.influxdb import keys, units
 from ..plugin_utils._products.influxdb.config import Merge, merge
 from ..plugin_utils._products.influxdb.config_rollback import CarryBack, carry_back
@@ -34,6 +35,7 @@ from ..plugin_utils._versions import release
 
 LINK = "readlink -- {link} | grep -Fxq -- {target} || {{ ln -sfT -- {target} {link} && echo linked; }}"
 """Creates a link, and prints "linked" if that is a change. The module file would take most of a second."""
+VERSIONS = ("from_version", "to_version")
 ARGUMENTS: dict[str, Any] = {
     "path": {"type": "str", "default": "/etc/influxdb/influxdb.conf"},
     "program": {"type": "str", "default": "/usr/bin/influxd"},
@@ -110,7 +112,11 @@ class ActionModule(Action):
     def _run(self) -> Result:
         is_rollback = self.task.args.get("direction") == "rollback"
         needed = "backup_dir" if is_rollback else "packaged"
+        for name in VERSIONS:
+            require_quoted_version(name, self.task.args.get(name))
         options = self._validate({**ARGUMENTS, needed: {"type": "str", "required": True}})
+        for name in VERSIONS:
+            options[name] = version_text(options.get(name))
         if is_rollback:
             return self._carry_back(options)
         return self._merge(options)

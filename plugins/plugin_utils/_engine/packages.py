@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ...module_utils._errors import FleetError
-from .._inputs.values import FROM_PACKAGE
+from .._inputs.values import FROM_PACKAGE, require_quoted_version, version_text
 from .._node.sources import Source, package_sources
 from .._plan.paths import PATHS
 from .._platforms import runs_on
@@ -88,7 +88,8 @@ def architecture_errors(results: Sequence[RequestedPackage]) -> list[str]:
 
 def _expected_version(host: str, settings: HostSettings, source: Facts) -> str:
     """Return the version that a target package must have, or "" if the package decides it."""
-    target = str(settings["target_version"] or "")
+    require_quoted_version(f"fleet_target_version of {host}", settings["target_version"])
+    target = version_text(settings["target_version"])
     remedy = "pass -e fleet_target_version=VERSION, or leave it undefined to use the version of a package file or URL"
     if not target:
         raise FleetError(f"fleet_target_version is empty for {host}", remedy=remedy)

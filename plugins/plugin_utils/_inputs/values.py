@@ -27,6 +27,7 @@ FROM_PACKAGE = "from-package"
 """The requested target of a host that leaves fleet_target_version undefined."""
 
 _PACKAGE_OPTIONS = re.compile(r"\{|(file|url|image|repository|sha256|checksum|signature|signing_key)=")
+_TAG_PREFIX = re.compile(r"\A[vV](?=[0-9])")
 _SEVERAL_PACKAGES = "{amd64: PACKAGE, arm64: PACKAGE}, {deb: PACKAGE, rpm: PACKAGE}, or one of these inside the other"
 
 
@@ -129,4 +130,19 @@ def target_version(facts: Mapping[str, Any]) -> str:
     if target == FROM_PACKAGE:
         packages: NodePackages = facts["fleet_packages"]
         return str(packages["new"].get("version", ""))
-    return without_rebuild(str(target))
+    return version_text(target)
+
+
+def version_text(value: object) -> str:
+    """Return a version that the user has given, as packages and servers write it: 1.12.4 for the tag v1.12.4."""
+    text = "" if value is None else str(value).strip()
+    return without_rebuild(_TAG_PREFIX.sub("", text))
+
+
+def require_quoted_version(name: str, value: object) -> None:
+    """Raise FleetError if YAML has read the version in a variable or an option as a number."""
+    if isinstance(value, int | float) and not isinstance(value, bool):
+        raise FleetError(
+            f"{name} is the number {value}, not a version. YAML reads an unquoted 1.10 as 1.1",
+            remedy='quote it, and give the whole version, such as "1.10.8"',
+        )

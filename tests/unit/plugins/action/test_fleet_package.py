@@ -168,6 +168,7 @@ def test_a_download_is_kept(server: str, asked: list[str], tmp_path: Path, check
         ({"file": "/nonexistent/x.deb", "sha256": "0" * 64}, {}, "/nonexistent/x.deb cannot be read"),
         ({"file": __file__}, {}, "is not a package"),
         ({"file": str(REAL)}, {"expect_name": "telegraf"}, "The package's name is influxdb. Expected: telegraf"),
+        ({"file": str(REAL)}, {"expect_version": 1.10}, "expect_version is the number 1.1, not a version"),
         ({"file": str(REAL)}, {"expect_version": "1.4.2"}, "The package's version is 1.4.3. Expected: 1.4.2"),
         ({"repository": "influxdb; reboot"}, {}, "not a valid package name"),
         ({"repository": "influxdb"}, {"expect_name": "telegraf"}, "The package's name is influxdb. Expected: telegraf"),

@@ -9,6 +9,9 @@ import os
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.start import start
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import target_version
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
 
 SETTINGS = {"report_dir": "/r", "plan_only": False, "slice": "", "soak_time": "2m", "deadline": "1h"}
 SELECTION = {
@@ -73,6 +76,8 @@ def test_only_a_recovery_ignores_the_peers(direction, has_peers):
         ({"settings": {"rollback_run": "report.json"}}, "fleet_rollback_run is set, but this is no rollback", "/r"),
         ({"direction": "rollback", "settings": {"rollback_run": ""}}, "fleet_rollback_run is empty", "/r"),
         ({"hooks": {"always": "no-such-hook.yml"}}, "fleet_hook_always was not found", "/r"),
+        ({"target_version": 1.10}, "fleet_target_version of a is the number 1.1, not a version", "/r"),
+        ({"target_version": 2}, "fleet_target_version of a is the number 2, not a version", "/r"),
         ({"package": ""}, "fleet_package is not set for a", "/r"),
     ],
 )
@@ -80,6 +85,16 @@ def test_bad_input_is_returned_with_a_directory_for_the_report(arguments, error,
     result = started(**arguments)
     assert result["error"].startswith(error)
     assert result["settings"]["report_dir"] == report_dir
+
+
+@pytest.mark.parametrize(
+    ("given", "version"), [("v1.12.4", "1.12.4"), (" V1.12.4 ", "1.12.4"), ("v3.5.2.1", "3.5.2"), ("vier", "vier")]
+)
+def test_the_package_the_plan_and_the_steps_get_a_version_without_its_v(given, version):
+    assert started(target_version=given)["packages"][0]["version"] == version
+    assert target_version({"fleet_wish": {"target_version": given}}) == version
+    variables = {"inventory_hostname": "a", "hostvars": {}, "fleet_target_version": given}
+    assert Fleet(Host(variables, lambda value: value, None, False)).requested_version == version
 
 
 def test_a_hook_is_found_at_its_path(tmp_path):
