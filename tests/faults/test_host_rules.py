@@ -86,7 +86,7 @@ def test_apt_signatures_pins_and_revisions(fleet: Start, tmp_path: Path) -> None
     )
     assert "1.3.9-1" in refused(one, "package-pinned").message("package-pinned")
     one.sh("influx1", "sed -i s/1.3/1.4/ /etc/apt/preferences.d/influxdb")
-    done(one)
+    assert done(one, fleet_target_version="v1.4.3").nodes["influx1"]["rollback_package"]["source"] == "repository"
     done(one, "nothing")
     (tmp_path / "2").mkdir()
     put(one, "influx1", variants.derive(NEW, tmp_path / "2", "+deb12u1"))

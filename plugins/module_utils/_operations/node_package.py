@@ -17,6 +17,8 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SOURCES = ["file", "cache", "repository", "installed"]
+ORIGINAL_OR_REBUILT = ["cache", "repository", "installed"]
+"""These sources ask for the installed package, for which a repository's other revisions are no substitute."""
 ARGUMENTS = {
     "name": {"type": "str", "required": True},
     "version": {"type": "str", "required": True},
@@ -49,6 +51,8 @@ def execute(options, check_mode):
     )
     if options.get("backup_id") and not binary and not options["sha256"]:
         wanted = staging.for_rollback(wanted, options["dest"], options["backup_id"], packages)
+    elif options["sources"] == ORIGINAL_OR_REBUILT and not options["sha256"]:
+        wanted = staging.as_installed(wanted, packages)
 
     sources = {
         "file": staging.File(options["path"], packages),

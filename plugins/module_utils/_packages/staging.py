@@ -220,10 +220,7 @@ def for_rollback(wanted, dest, backup_id, packages):
     state_dir = _state_dir_of(dest)
     before = read_json(os.path.join(state_dir, "backup", backup_id, "swap", "before.json"))
     recorded_version = before.get("package", {}).get("version")
-    try:
-        installed_version = packages.installed(wanted.name)["version"]
-    except FleetError:
-        installed_version = None
+    installed_version = _installed_version(wanted.name, packages)
 
     swap = run_state.swap(state_dir, _product_names.product_of(backup_id)) or {}
     is_rolled_back = swap.get("id") == backup_id and swap["outcome"] == "restored"
@@ -231,6 +228,27 @@ def for_rollback(wanted, dest, backup_id, packages):
         candidates = [installed_version, recorded_version]
     else:
         candidates = [recorded_version, installed_version]
+    return _narrowed(wanted, candidates)
+
+
+def as_installed(wanted, packages):
+    # type: (Wanted, Any) -> Wanted
+    """Narrow a version to the installed revision, if that belongs to it."""
+    return _narrowed(wanted, [_installed_version(wanted.name, packages)])
+
+
+def _installed_version(name, packages):
+    # type: (str, Any) -> Optional[str]
+    try:
+        version = packages.installed(name)["version"]  # type: str
+    except FleetError:
+        return None
+    return version
+
+
+def _narrowed(wanted, candidates):
+    # type: (Wanted, List[Optional[str]]) -> Wanted
+    """Return wanted with the first of these package versions that belongs to its version; else unchanged."""
     for version in candidates:
         if version and _is_wanted_version(version, wanted):
             return wanted._replace(version=version, is_exact=True)

@@ -92,6 +92,14 @@ def _old_sources(fleet: Fleet) -> list[str]:
     # A package that was replaced under its running server cannot be rebuilt.
     if fleet.state.get("name") == "replaced" and not fleet.binary:
         return ["cache", "repository"]
+    return _installed_sources(fleet)
+
+
+def _installed_sources(fleet: Fleet) -> list[str]:
+    """Return where node_package looks for a package that is installed. The vendor's file is better than a rebuilt one."""
+    # A node that gets its target from the controller may have no network, and would wait for its repositories.
+    if fleet.packages.get("new", {}).get("source") == "repository" and not fleet.binary:
+        return ["cache", "repository", "installed"]
     return ["cache", "installed"]
 
 
@@ -212,7 +220,7 @@ def _stage_displaced(fleet: Fleet, package: DisplacedPackage) -> SwapPackage:
         name=package["name"],
         version=package["version"],
         dest=fleet.stage_dir,
-        sources=["cache", "installed"],
+        sources=_installed_sources(fleet),
     )
     return swap_package(staged)
 

@@ -16,6 +16,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import run_state
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import node_package
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import repository, staging
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.policy import pins
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.listing import Listing
@@ -91,3 +92,15 @@ def test_apt_pins(monkeypatch, candidate, priority, expected):
     package = {"name": "db", "version": "1.4.3-1", "arch": "amd64"}
     monkeypatch.setattr(glob, "glob", lambda pattern: [pattern] if pattern.endswith("*") else [])
     assert pins(package, lambda argv: Result(0, policy, "")) == expected
+
+
+@pytest.mark.parametrize("available,source", [(["1.3.9-2", "1.3.9-1"], "repository"), (["1.3.9-2"], "rebuilt")])
+def test_only_the_installed_revision_replaces_a_rebuild(tmpdir, monkeypatch, available, source):
+    packages = Packages("1.3.9-1", available)
+    packages.cache = "/cache"
+    packages.cached = lambda _name: []
+    monkeypatch.setattr(staging, "wanted_here", lambda *_arguments, **_options: (packages, WANTED))
+    monkeypatch.setattr(staging.Installed, "locate", lambda *_arguments: {"source": "rebuilt", "version": "1.3.9-1"})
+    options = dict(dict.fromkeys(node_package.ARGUMENTS), dest=str(tmpdir), sources=node_package.ORIGINAL_OR_REBUILT)
+    found = node_package.execute(options, check_mode=True)
+    assert (found["source"], found["version"]) == (source, "1.3.9-1")

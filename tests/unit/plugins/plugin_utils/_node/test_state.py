@@ -123,6 +123,13 @@ def test_the_sources_of_the_rollback_package(installed, given, sources):
     assert modules.arguments("node_package")[0]["sources"] == sources
 
 
+def test_the_repository_of_the_target_comes_before_a_rebuild():
+    packages = {"old": {}, "new": {"source": "repository"}}
+    fleet, modules = detected(upgraded(NEW, NEW), "upgrade", fleet_rollback_package={}, fleet_packages=packages)
+    find_rollback_package(fleet, "influxdb", NEW)
+    assert modules.arguments("node_package")[0]["sources"] == ["cache", "repository", "installed"]
+
+
 @pytest.mark.parametrize(
     ("node", "survives", "failures", "text"),
     [
