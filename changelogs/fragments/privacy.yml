@@ -10,3 +10,5 @@ minor_changes:
 bugfixes:
   - A version can begin with ``v``, as in ``fleet_target_version=v1.12.4``. A version that YAML has read as a number is refused
     with the advice to quote it.
+  - If the inventory lists ``localhost``, the playbooks ``status``, ``recover``, ``rollback`` and ``restore`` ask for a selection of
+    nodes, where they used to fail on the controller's login.

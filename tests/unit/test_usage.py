@@ -16,6 +16,7 @@ import pytest
 import yaml
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import interrupt, keeper
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.invocation import CommandLine
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import usage
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
@@ -41,6 +42,7 @@ def run(tmp_path):
         (tmp_path / "hosts").write_text("[influxdb]\nnode ansible_ssh_executable=false\n")
         command = [Path(sys.executable).with_name("ansible-playbook"), "-i", "hosts", playbook, *options]
         environment = {**os.environ, "ANSIBLE_COLLECTIONS_PATH": str(ROOT.parents[2]), "ANSIBLE_NOCOLOR": "1"}
+        command = ["sh", "-c", 'echo $$ > pid; exec "$@"', "sh", *command]
         done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=False)
         return done.returncode, " ".join((done.stdout + done.stderr).split())
 
@@ -190,3 +192,60 @@ def test_no_condition_rescue_or_no_log_hides_the_usage_error(run):
     for call, output in zip(calls, text.split("TASK [CALL]")[1:], strict=True):
         *_earlier, last, rescued = output.split("TASK [")
         assert "cannot run alone" in last and rescued.startswith("FAILED"), (call, output)
+
+
+LISTS_LOCALHOST = {
+    "all": {
+        "vars": {"ansible_user": "{{ node_login }}"},
+        "hosts": {"localhost": {"ansible_connection": "local"}, "node": {"node_login": "ops"}},
+    }
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("playbook", ["status", "recover", "rollback"])
+def test_a_run_on_all_hosts_refuses_a_listed_controller(run, tmp_path, playbook):
+    (tmp_path / "shared.json").write_text(json.dumps(LISTS_LOCALHOST))
+    code, text = run(f"dbfleet.upgrade.{playbook}", "-i", "shared.json")
+    assert code and "selects localhost" in text and "--limit" in text, text
+    assert "undefined" not in text
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("callback", ["default", "dbfleet.upgrade.fleet"])
+def test_ctrl_c_prints_the_next_step_once(run, tmp_path, monkeypatch, callback):
+    monkeypatch.setenv("ANSIBLE_STDOUT_CALLBACK", callback)
+    ssh = tmp_path / "ssh"
+    ssh.write_text(
+        f'#!/bin/sh\ncase "$*" in *"/bin/sh -c"*) kill -INT "$(cat {tmp_path}/pid)"; sleep 1;; esac\nexit 255\n'
+    )
+    ssh.chmod(0o700)
+    code, text = run("dbfleet.upgrade.status", "-e", f"ansible_ssh_executable={ssh}")
+    assert code and text.count("The run was interrupted. What to do: run the same command again.") == 1, text
+
+
+def test_recover_is_advised_only_for_a_change_that_holds_locks(tmp_path, monkeypatch):
+    monkeypatch.setattr("ansible.constants.DEFAULT_LOCAL_TMP", str(tmp_path))
+    assert "recover" not in interrupt.next_step(keeper.has_locks(), can_recover=True)
+    keeper._register(tmp_path / f"{keeper.PREFIX}task", "node", "renew")
+    assert "recover" in interrupt.next_step(keeper.has_locks(), can_recover=True)
+    assert "recover" not in interrupt.next_step(keeper.has_locks(), can_recover=False)
+
+
+@pytest.mark.parametrize(
+    "variables",
+    [
+        {"fleet_hosts": "all"},
+        {"ansible_limit": "influxdb"},
+        {"fleet_rollback_run": "report.json"},
+        {"fleet_direction": "backup"},
+        {"groups": {"all": ["node"]}},
+        {"groups": {"all": ["localhost"]}},
+        {"groups": {"all": ["localhost", "node"], "influxdb": ["localhost"]}},
+    ],
+)
+def test_a_selection_or_a_controller_with_a_database_is_accepted(variables):
+    refused = {"fleet_direction": "rollback", "groups": {"all": ["localhost", "node"]}}
+    with pytest.raises(FleetError, match="selects localhost"):
+        usage.check_selection(CommandLine(OURS), refused)
+    usage.check_selection(CommandLine(OURS), {**refused, **variables})

@@ -65,6 +65,11 @@ def forget(host: str, command: str) -> str:
     return error
 
 
+def has_locks() -> bool:
+    """Return whether the run holds the lock of any host."""
+    return any(temporary_directory().glob(f"{PREFIX}*/*"))
+
+
 def hurry(host: str, command: str) -> None:
     """Have a command that is kept repeated every PULSE seconds, until relax() or forget()."""
     _hurried().mkdir(exist_ok=True)

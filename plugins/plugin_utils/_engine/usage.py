@@ -12,11 +12,14 @@ from pathlib import Path
 from ...module_utils._errors import FleetError
 from .._ansible.invocation import CommandLine
 from .._node.fleet import Fleet
+from .._node.inventory import PRODUCT_GROUPS
 from .._plan.resolve import playbook_of
 from .._products.registry import BY_ROLE
+from .._records import Facts
 
 _PREFIX = "dbfleet.upgrade."
 _PLAYBOOKS = Path(__file__).resolve().parents[3] / "playbooks"
+_ON_ALL_NODES = ("status", "recover", "rollback", "restore")
 _UNTAGGED = {"all", "untagged"}
 
 
@@ -39,6 +42,27 @@ def check_command(command: CommandLine, has_hosts: Callable[[], bool]) -> None:
         raise FleetError(
             "No host is selected for this playbook",
             remedy="check the inventory (-i) and its group names, fleet_hosts and --limit",
+        )
+
+
+def check_selection(command: CommandLine, variables: Facts) -> None:
+    """Raise FleetError if a playbook for all hosts would take the controller for a node.
+
+    Ansible would fail on the controller's login before any of our tasks, because a login is often valid only for nodes.
+    """
+    if not any(_is_our_playbook(playbook) for playbook in command.playbooks):
+        return
+    if variables.get("fleet_direction") not in _ON_ALL_NODES:
+        return
+    if "fleet_hosts" in variables or "fleet_rollback_run" in variables or variables.get("ansible_limit"):
+        return
+    groups = variables["groups"]
+    is_listed_among_others = "localhost" in groups["all"] and len(groups["all"]) > 1
+    has_database = any("localhost" in groups.get(group, ()) for group in PRODUCT_GROUPS)
+    if is_listed_among_others and not has_database:
+        raise FleetError(
+            "Without a selection, this playbook selects localhost too, because the inventory lists it",
+            remedy="select the database nodes with --limit PATTERN or -e fleet_hosts=PATTERN",
         )
 
 
