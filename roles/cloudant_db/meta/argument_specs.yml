@@ -40,7 +40,9 @@ argument_specs:
         type: int
         default: 5
       cloudant_db_host:
-        description: Name or address of the node itself, as seen from O(cloudant_db_delegate). Never a load balancer's.
+        description:
+          - Name or address of the node itself, as seen from O(cloudant_db_delegate). Never a load balancer's.
+          - If set, the controller connects directly, even without TLS.
         type: str
         default: C(ansible_host)
       cloudant_db_port:

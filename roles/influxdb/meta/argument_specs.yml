@@ -40,11 +40,13 @@ argument_specs:
         default: true
       influxdb_api_delegate:
         description:
-          - Host that queries the HTTP API. C(localhost) is the controller, which falls back to the node's SSH connection.
+          - Host that queries the HTTP API. C(localhost) is the controller, which sends requests without TLS through the node's SSH connection.
         type: str
         default: localhost
       influxdb_api_host:
-        description: Address or name of the server's HTTP API. Must match the certificate where HTTPS is on.
+        description:
+          - Address or name of the server's HTTP API. Must match the certificate where HTTPS is on.
+          - If set, the controller connects directly, even without TLS.
         type: str
         default: C(ansible_host), or the configured address if the node is the delegate
       influxdb_api_port:

@@ -19,7 +19,9 @@ argument_specs:
         type: str
         default: The path that the service uses, else the packaged one
       influxdb_enterprise_host:
-        description: Name or address of the node itself, as seen from O(influxdb_enterprise_delegate). Never a load balancer's.
+        description:
+          - Name or address of the node itself, as seen from O(influxdb_enterprise_delegate). Never a load balancer's.
+          - If set, the controller connects directly, even without TLS.
         type: str
         default: C(ansible_host)
       influxdb_enterprise_meta_port:
