@@ -197,9 +197,8 @@ class Routes:
         self.directory = os.path.join(temporary_directory(), "dbfleet-routes")
         os.makedirs(self.directory, exist_ok=True)
         self._task_vars = task_vars
-        self._hosts = list(hosts_in(action._task.args))
-        module = str(action._task.action).rpartition(".")[2]
-        self._settings = MODULE_SETTINGS.get(module.partition("_")[0], ())
+        self._task = action._task
+        self._hosts = list(hosts_in(self._task.args))
         self._node = functools.cache(functools.partial(Node, action))
         self._results: dict[tuple[Any, str], Any] = {}
         self._lock = threading.Lock()
@@ -331,6 +330,12 @@ class Routes:
 
     def _indexed(self, key: str) -> list[str]:
         return list(itertools.chain.from_iterable(self._index.get(key, {}).values()))
+
+    @property
+    def _settings(self) -> Sequence[str]:
+        """The SETTINGS that apply to the task's module."""
+        module = str(self._task.action).rpartition(".")[2]
+        return MODULE_SETTINGS.get(module.partition("_")[0], ())
 
     @property
     def _own(self) -> Node:
