@@ -24,6 +24,12 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import
 
 ROOT = Path(usage.__file__).parents[3]
 OURS = ["dbfleet.upgrade.influxdb"]
+LAUNCHER = """
+import os, pathlib, signal, sys
+pathlib.Path("pid").write_text(str(os.getpid()))
+signal.signal(signal.SIGINT, signal.SIG_DFL)  # the tests may run as a background job, which ignores it
+os.execv(sys.argv[1], sys.argv[1:])
+"""
 STANDALONE = {"cleanup", "influxdb_rebalance", "fleet rewrite"}
 
 
@@ -42,7 +48,7 @@ def run(tmp_path):
         (tmp_path / "hosts").write_text("[influxdb]\nnode ansible_ssh_executable=false\n")
         command = [Path(sys.executable).with_name("ansible-playbook"), "-i", "hosts", playbook, *options]
         environment = {**os.environ, "ANSIBLE_COLLECTIONS_PATH": str(ROOT.parents[2]), "ANSIBLE_NOCOLOR": "1"}
-        command = ["sh", "-c", 'echo $$ > pid; exec "$@"', "sh", *command]
+        command = [sys.executable, "-c", LAUNCHER, *command]
         done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=False)
         return done.returncode, " ".join((done.stdout + done.stderr).split())
 

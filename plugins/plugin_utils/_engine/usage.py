@@ -54,7 +54,7 @@ def check_selection(command: CommandLine, variables: Facts) -> None:
         return
     if variables.get("fleet_direction") not in _ON_ALL_NODES:
         return
-    if "fleet_hosts" in variables or "fleet_rollback_run" in variables or variables.get("ansible_limit"):
+    if "fleet_hosts" in variables or variables.get("fleet_rollback_run") or variables.get("ansible_limit"):
         return
     groups = variables["groups"]
     is_listed_among_others = "localhost" in groups["all"] and len(groups["all"]) > 1
