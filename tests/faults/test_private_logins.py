@@ -55,4 +55,5 @@ def test_couchdb_with_peers_outside_the_run(fleet):
     logins = {node: Logins(three, node, COUCHDB_LOG, COUCHDB_LOGIN) for node in three.hosts}
     run = three.run("--limit", "db1")
     assert (run.code, run.statuses()) == (0, {"db1": "done"}), run.text[-4000:]
-    assert {node: logins[node].from_elsewhere() for node in logins} == dict.fromkeys(logins, set())
+    for node in three.hosts:
+        assert logins[node].from_elsewhere() == set(), node

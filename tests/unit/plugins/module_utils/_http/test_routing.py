@@ -198,26 +198,3 @@ def test_a_wildcard_is_reached_at_the_address_of_ssh_or_else_on_loopback(monkeyp
         with contextlib.closing(relay._connect_to_own("db1", port, 60)) as connected:
             assert connected.getpeername()[0] == expected
     assert relay.own_address("db1", port) == "127.0.0.1"
-
-
-def test_the_clients_of_a_task_share_a_relay_which_ends_with_the_task(tmp_path, port):
-    routes = Routes(str(tmp_path))
-    routes.private = [routes.relay("")]
-    requests = []
-
-    def serve_one_connection(server):
-        with contextlib.closing(server.accept()[0]) as connected:
-            for request in iter(lambda: connected.recv(65536), b""):
-                requests.append(request)
-                connected.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
-
-    with contextlib.closing(listen("127.0.0.1", port)) as server:
-        thread = threading.Thread(target=serve_one_connection, args=(server,))
-        thread.start()
-        with routing.using(routes):
-            for login in (("admin", "pw"), None):
-                with session.new_session() as http:
-                    http.get("http://127.0.0.1:{0}/".format(port), auth=login, timeout=20)
-        thread.join(60)
-    assert not thread.is_alive()
-    assert [b"Authorization" in request for request in requests] == [True, False]

@@ -17,8 +17,9 @@ from unittest.mock import Mock
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import routing
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import routing, session
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import ssh_routes
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._http import test_routing
 
 SSH = """#!/bin/sh
 for word; do case $word in User=*) echo "$word" | tr -d '"' >> "$0.log";; esac; done
@@ -181,3 +182,27 @@ def private_relays(task_routes, address):
         destination = "itself" if relay["is_own"] else relay["address"]
         described.append(f"{relay['node']} {destination}".strip())
     return described
+
+
+def test_the_clients_of_a_task_share_a_relay_which_ends_with_the_task(tmp_path):
+    task_routes = test_routing.Routes(str(tmp_path))
+    task_routes.private = [dict(task_routes.relay(""), is_own=False)]
+    requests = []
+
+    def serve_one_connection(server):
+        with server.accept()[0] as connected:
+            for request in iter(lambda: connected.recv(65536), b""):
+                requests.append(request)
+                connected.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
+
+    with test_routing.listen("127.0.0.1", 0) as server:
+        port = server.getsockname()[1]
+        thread = threading.Thread(target=serve_one_connection, args=(server,))
+        thread.start()
+        with routing.using(task_routes):
+            for login in (("admin", "pw"), None):
+                with session.new_session() as http:
+                    http.get(f"http://127.0.0.1:{port}/", auth=login, timeout=20)
+        thread.join(60)
+    assert not thread.is_alive()
+    assert [b"Authorization" in request for request in requests] == [True, False]
