@@ -86,6 +86,11 @@ options:
     description: Begin a new restore even if RV(restored) is true, or an unfinished one has tried to start the server.
     type: bool
     default: false
+  accept:
+    description: With the C(decision) of RV(earlier), that restore no longer counts. Other ids are ignored.
+    type: list
+    elements: str
+    default: []
   keep_expired:
     description:
       - Lengthen the retention of InfluxDB's policies and buckets that would delete restored data, before the server starts.
@@ -203,14 +208,16 @@ unfinished:
   returned: unless O(state=absent)
   type: dict
 restored:
-  description: Whether the server that a restore of this backup has started still serves its data. Then no state changes anything.
+  description: Whether the server still serves the data that a restore of this backup has put in place. Then no state changes anything.
     For an undo, whether it has been done.
   returned: unless O(state=absent)
   type: bool
-restarted:
-  description: Whether this backup was restored within a day, and another process serves its data by now.
-  returned: with O(state=inspected), for a backup that is not RV(restored)
-  type: bool
+earlier:
+  description:
+    - The C(name) and C(time) of the last finished restore, and whether it C(is_same). Empty if its data is gone.
+    - Its C(condition) is V(served), V(down), V(incomplete) or V(unknown). C(decision) is the entry for O(accept).
+  returned: unless O(state=absent)
+  type: dict
 aside:
   description: The directories with the former data and configuration.
   returned: unless O(state=absent)
@@ -330,6 +337,7 @@ ARGUMENTS = {
     "package": {"type": "dict", "options": PACKAGE},
     "product": {"type": "str", "choices": [INFLUXDB, COUCHDB]},
     "again": {"type": "bool", "default": False},
+    "accept": {"type": "list", "elements": "str", "default": []},
     "keep_expired": {"type": "bool", "default": False},
     "drill": {"type": "bool", "default": False},
     "rebuild": {"type": "bool", "default": False},

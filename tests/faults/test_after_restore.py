@@ -17,7 +17,7 @@ from influxdb2_fleet import NODE, SETUP, Fleet2, needs_real_servers
 from runs import phrase
 from test_cloudant_db import Cluster, package
 from test_couchdb_lockout import needs
-from test_restore import ACCEPTED, DIRECTORY, RESTORE, back_up, column
+from test_restore import ACCEPTED, DIRECTORY, RESTORE, back_up, column, restore_again
 
 from dbfleet_lab.clients import influxdb2_api
 from dbfleet_lab.clients.influxdb_api import Influx
@@ -210,7 +210,10 @@ def play(server):
     assert server.counts() == [0, 0]
 
     one.sh(NODE, server.control.format("stop"))
-    assert one.run(**ACCEPTED, fleet_restore_keep="restored").code == 0
+    restore = one.run(**ACCEPTED, fleet_restore_keep="restored")
+    if restore.code:  # unless retention has left no shard
+        restore = restore_again(one, fleet_restore_keep="restored")
+    assert restore.code == 0, restore.text
     server.await_checks()
     assert server.counts() == [100, 100]
     assert not [run for run in (blocked, kept, expired) if run.exposed(secret)]

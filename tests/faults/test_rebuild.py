@@ -110,7 +110,8 @@ def test_a_wiped_member_is_rebuilt_under_load(fleet: Start) -> None:
     effects = one.effects(LOST)
     assert column(one.run(**ACCEPTED), "status") == ["nothing"]
     assert one.effects(LOST) == effects
-    require_rebuilt(one, cookie)
+    require_rebuilt(one, cookie)  # which restarts it
+    assert column(one.run(**ACCEPTED), "status") == ["nothing"]
 
 
 def test_a_rebuild_resumes_after_a_kill_at_each_step(fleet: Start) -> None:

@@ -25,6 +25,7 @@ DIRECTORY = "/var/backups"
 RESTORE: dict[str, Any] = {"playbook": "restore", "fleet_hosts": "all"}
 ACCEPTED: dict[str, Any] = {**RESTORE, "fleet_accept": "restore-replaces"}
 INCOMPLETE = "cluster-incomplete"
+AWAIT_INFLUXDB = "curl -sf --retry 30 --retry-delay 1 --retry-connrefused localhost:8086/ping"
 Start = Callable[..., Any]
 
 
@@ -50,6 +51,13 @@ def back_up(one: Fleet) -> str:
 def start_couchdb(fleet: Start, *options: str) -> couchdb.Cluster:
     variables = {"fleet_rollback_package": couchdb.package(couchdb.OLD), "fleet_backup_dir": DIRECTORY}
     return fleet("--product", "couchdb", "--nodes", "3", *options, kind=couchdb.Cluster, **variables)
+
+
+def restore_again(one: Fleet, **variables: Any) -> Run:
+    """Restore a stopped server whose last restore has finished, with the decision that the refusal offers."""
+    refused = one.run(**ACCEPTED, **variables)
+    assert set(causes(refused)) == {"restore-repeated"}
+    return one.run(**RESTORE, **variables, fleet_accept=refused.offered("fleet_accept"))
 
 
 def run_with_host(one: Fleet, name: str, variables: Json) -> Run:
@@ -162,6 +170,38 @@ def test_the_downgrade_of_enterprise_ends_with_the_vendors_restore(fleet: Start)
     for node in enterprise.DATA:
         assert Influx(one.address(node)).query("SELECT * FROM kept.autogen.early") == points
     assert set(column(one.run(**RESTORE), "status")) == {"nothing"}
+
+
+def test_a_finished_restore_stays_finished_until_its_data_is_gone(fleet: Start) -> None:
+    one = fleet("--nodes", "1", "--data", "none", fleet_backup_dir=DIRECTORY)
+    server = Influx(one.address("influx1"))
+
+    def write(second: int) -> None:
+        server.write("db", "autogen", [f"m value=1i {1700000000 + second}000000000"])
+
+    def count() -> int:
+        return len(server.query("SELECT * FROM db.autogen.m")[0]["values"])
+
+    def status(**variables: Any) -> list[str]:
+        server.close()  # it may restart
+        return column(one.run(**{**ACCEPTED, **variables}), "status")
+
+    one.sh("influx1", f"mkdir -p {DIRECTORY}")
+    server.query("CREATE DATABASE db")
+    write(1)
+    back_up(one)
+    assert status() == ["done"]
+    write(2)
+    one.sh("influx1", f"systemctl restart influxdb; {AWAIT_INFLUXDB}")
+    assert (status(), count()) == (["nothing"], 2)
+
+    decision = one.latest.offered("fleet_accept")
+    assert (status(fleet_accept=decision), count()) == (["done"], 1)
+    write(3)
+    assert (status(fleet_accept=decision), count()) == (["nothing"], 2)
+
+    one.sh("influx1", f"systemctl stop influxdb; rm -r /var/lib/influxdb/*; systemctl start influxdb; {AWAIT_INFLUXDB}")
+    assert (status(), count()) == (["done"], 1)
 
 
 def test_task_timeout_does_not_cut_a_slow_start_short(fleet: Start, monkeypatch: pytest.MonkeyPatch) -> None:

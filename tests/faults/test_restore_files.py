@@ -19,7 +19,7 @@ from runs import phrase
 from test_cloudant_db import Cluster
 from test_couchdb_lockout import needs
 from test_manual_rollbacks import blocks
-from test_restore import ACCEPTED, column
+from test_restore import ACCEPTED, column, restore_again
 
 from dbfleet_lab.datasets.couch_fixture import ADMIN
 from dbfleet_lab.datasets.influxdb2_fixture import ORG, TOKEN
@@ -247,7 +247,7 @@ def test_an_expired_certificate_is_named_and_its_remedy_works(fleet):
 
     site.go_on()
     site.sh("systemctl stop influxdb")
-    run = site.one.run(**ACCEPTED)
+    run = restore_again(site.one)
     assert [f"{LIVE}/cert.pem"] not in [finding["subjects"] for finding in column(run, "findings")[0]]
     site.require_restored("issue2")
 

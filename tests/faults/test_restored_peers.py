@@ -182,12 +182,12 @@ def test_both_choices_with_jobs_on_either_side_and_pouchdb(fleet: Start, version
         sites.require_in_step("first")
         wait_for_pouchdb(in_app)
 
-        back_up(one)
+        second = back_up(one)
         for couch, database in ((server, OWN), (sites.peer, FAR), (server, APP)):
             delete(couch, database, "doomed")
         sites.settle()
         wait_for_pouchdb({name for name in in_app if "doomed" not in name})
-        run = one.run(**ACCEPTED, fleet_restore_keep="restored")
+        run = one.run(**ACCEPTED, fleet_backup_name=second, fleet_restore_keep="restored")
         sites.follow(run)
         send("restart")
         sites.require_in_step("second")

@@ -37,12 +37,12 @@ from .products import PRODUCTS
 from .rebuild import Rebuild
 from .record import Record
 from .restore import Restore
-from .serving import is_restored, was_restored_recently
+from .serving import finished_restore, is_restored
 from .states import PREPARED, REBUILD_STATES, STARTED
 from .undo import Undo, is_undone
 
 try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
 
     from .host import Host  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
@@ -64,6 +64,7 @@ class Call(object):
         self.state_dir = os_path(options["state_dir"])
         self._make_host = make_host
         self._is_drill = bool(options.get("drill"))
+        self._accept = options.get("accept") or []
         self._swap_lock = Store(self.state_dir, HOLDER).lock
 
     def inspect(self):
@@ -75,11 +76,9 @@ class Call(object):
             return {"changed": _can_abandon(record), "finished": True}
         backup = self._choose(record)
         host = self._make_host(backup["manifest"], self.state_dir)
-        result = _describe(backup, record, host, self._is_drill)
+        result = _describe(backup, record, host, self._is_drill, self._accept)
         if state == "inspected":
             result["undo_obstacle"] = _undo_obstacle(backup["manifest"], record, host, result)
-            if not result["restored"] and UNDO not in backup["manifest"]:
-                result["restarted"] = was_restored_recently(backup, record, host, self._is_drill)
             return result
         if self._is_done(backup, record, host):
             return result
@@ -134,7 +133,9 @@ class Call(object):
     def _is_done(self, backup, record, host):
         # type: (Dict[str, Any], Record, Host) -> bool
         is_repeated = self.options["again"] and UNDO not in backup["manifest"]
-        return not is_repeated and _is_restored(backup, record, host, self._is_drill)
+        if is_repeated:
+            return False
+        return _is_restored(backup, record, finished_restore(backup, record, host, self._is_drill, self._accept))
 
     def follow(self):
         # type: () -> Dict[str, Any]
@@ -171,7 +172,7 @@ class Call(object):
             raise FleetError(problem, remedy="use the playbook dbfleet.upgrade.restore", reason="format")
         host = self._make_host(backup["manifest"], self.state_dir)
         if self._is_done(backup, record, host):
-            return _describe(backup, record, host, self._is_drill)
+            return _describe(backup, record, host, self._is_drill, self._accept)
 
         is_rebuilding = REBUILD in backup["manifest"] and record.is_unfinished()
         if self.options["state"] in REBUILD_STATES and not is_rebuilding:
@@ -198,7 +199,7 @@ class Call(object):
             host.node.packages.lock.release()
             self._swap_lock.release()
         changed = before != (record.fields, record.is_unfinished())
-        described = _describe(backup, record, host, record.fields.get("is_drill", False))
+        described = _describe(backup, record, host, record.fields.get("is_drill", False), accept=[])
         return dict(described, changed=changed, seconds=round(time.time() - began, 2))
 
     def _work_on(self, backup, record, host, meter):
@@ -240,11 +241,11 @@ def _can_abandon(record):
     return bool(record.fields) and not record.has(STARTED)
 
 
-def _is_restored(backup, record, host, is_drill):
-    # type: (Dict[str, Any], Record, Host, bool) -> bool
+def _is_restored(backup, record, finished):
+    # type: (Dict[str, Any], Record, Dict[str, Any]) -> bool
     if UNDO in backup["manifest"]:
         return is_undone(backup["manifest"], record)
-    return is_restored(backup, record, host, is_drill)
+    return is_restored(finished)
 
 
 def _undo_obstacle(manifest, record, host, described):
@@ -270,8 +271,8 @@ def _has_data(manifest, host):
     return any(os.path.isfile(path) or set(list_dir(path)) - {LOST_AND_FOUND} for path in paths)
 
 
-def _describe(backup, record, host, is_drill):
-    # type: (Dict[str, Any], Record, Host, bool) -> Dict[str, Any]
+def _describe(backup, record, host, is_drill, accept):
+    # type: (Dict[str, Any], Record, Host, bool, List[str]) -> Dict[str, Any]
     manifest = backup["manifest"]
     paths = [os_path(path) for path in sorted(manifest["data"].values()) + manifest["configuration"]]
     existing = [path_text(path) for path in paths + host.product.superseded_data() if os.path.lexists(path)]
@@ -285,6 +286,7 @@ def _describe(backup, record, host, is_drill):
     own = {}  # type: Dict[str, Any]
     if record.is_about(backup):
         own = record.fields
+    earlier = finished_restore(backup, record, host, is_drill, accept)
     return dict(
         backup,
         changed=False,
@@ -292,7 +294,8 @@ def _describe(backup, record, host, is_drill):
         current=dict(host.current(), paths=existing, has_rollback=has_rollback),
         machine=manifest.get(relocation.MACHINE, {}),
         unfinished=unfinished,
-        restored=_is_restored(backup, record, host, is_drill),
+        restored=_is_restored(backup, record, earlier),
+        earlier=earlier,
         undo=Points(record.state_dir, product_of(manifest["product"])).offers(),
         aside=own.get("aside", []),
         notes=own.get("notes", []),

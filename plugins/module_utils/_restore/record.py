@@ -16,6 +16,7 @@
     kept_certificates, kept_links     the certificates and links that stay as they are
     destinations                      where former files go, also those of the restores that it follows
     landmarks                         the top entries of the data at the start
+    identity                          what tells the restored data from a new server's (identity.py)
     former_state, restored_state      the retention and the logins before and after (outlook/outlook.py)
     keeps_expired                     a call has asked to keep expired data, which holds for a resumed restore too
     is_drill                          likewise, a call has asked to hold what the server would send

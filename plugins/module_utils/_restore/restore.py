@@ -26,7 +26,7 @@ from .._host.error_output import with_logged_error
 from .._host.paths import os_path, path_text
 from .._host.store import make_dir
 from .._swap.places import free_suffix, require_mounted, with_further
-from . import history, listing, old_settings, relocation, states
+from . import history, identity, listing, old_settings, relocation, states
 from .configuration import Configuration
 from .moved_files import keep_point
 from .outlook.outlook import Outlook
@@ -349,6 +349,7 @@ class Restore(object):
     def _finish(self):
         # type: () -> None
         record = self.record
+        record.save(identity=identity.read(self.manifest))
         try:
             keep_point(record)
         except EnvironmentError:  # the disk is full, and until the next restore the record says the same

@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Tells whether a server still serves what a restore has put in place. Read-only."""
+"""Tells what has become of the data that the last restore or rebuild has put in place. Read-only.
+
+A finished restore stays finished, whatever clients have written since, and through restarts and upgrades. It ends when
+its data is gone: the server is a new one, or has no shard left (identity.py). Anything between needs the operator's
+decision. That names the restore by its time, so a job that has the decision does not repeat the restore in turn.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -11,9 +16,12 @@ __metaclass__ = type
 import os
 import time
 
+from .._backup.without_data import REBUILD
+from .._evidence import REPEATED_AFTER
 from .._host.paths import list_dir, os_path
+from .._host.undo_points import UNDO
 from .._swap.places import LOST_AND_FOUND
-from . import states
+from . import identity, states
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
@@ -23,41 +31,72 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-RECENT_SECONDS = 86400
+SERVED = "served"
+DOWN = "down"
+INCOMPLETE = "incomplete"
+UNKNOWN = "unknown"
+GONE = "gone"
 
 
-def is_restored(backup, record, host, is_drill=False):
-    # type: (Dict[str, Any], Record, Host, bool) -> bool
-    """Return whether the process that a restore of this backup has started still serves, with its version and data."""
-    if not _serves_restored_data(backup, record, host, is_drill):
-        return False
-    started_process = record["process"][1:]
-    return bool(host.process() == started_process)
-
-
-def was_restored_recently(backup, record, host, is_drill=False):
-    # type: (Dict[str, Any], Record, Host, bool) -> bool
-    """Return whether any process serves what a restore of this backup has put in place within a day."""
-    if not _serves_restored_data(backup, record, host, is_drill):
-        return False
-    return bool(time.time() - record["stopped_at"] < RECENT_SECONDS)
-
-
-def _serves_restored_data(backup, record, host, is_drill):
-    # type: (Dict[str, Any], Record, Host, bool) -> bool
-    if not record.is_about(backup) or not states.is_finished(record):
-        return False
+def finished_restore(backup, record, host, is_drill, accept):
+    # type: (Dict[str, Any], Record, Host, bool, List[str]) -> Dict[str, Any]
+    """Describe the finished restore that one of this backup would repeat or replace. Return {} if it may begin."""
+    if not states.is_finished(record) or UNDO in record["manifest"] or UNDO in backup["manifest"]:
+        return {}
+    is_rebuild = REBUILD in backup["manifest"]
+    if is_rebuild != (REBUILD in record["manifest"]):
+        return {}
     if record.fields.get("is_drill", False) != is_drill:  # a drill copy is not the real server, nor the reverse
-        return False
-    manifest = backup["manifest"]
-    paths = list(manifest["data"].values()) + manifest["configuration"]
-    if not all(os.path.exists(os_path(path)) for path in paths if path not in manifest["absent"]):
-        return False
-    if was_emptied(record):
-        return False
-    current = host.current()
-    started_version = record["process"][0]
-    return bool(current["serves"] and current["version"] == started_version)
+        return {}
+    decision = time.strftime(REPEATED_AFTER, time.gmtime(record["stopped_at"]))
+    if decision in accept:
+        return {}
+    condition = _condition(record, host)
+    if condition == GONE:
+        return {}
+    return {
+        "name": record["name"],
+        "time": record["stopped_at"],
+        "is_same": is_rebuild or record.is_about(backup),  # a rebuild takes no data from its backup
+        "condition": condition,
+        "decision": decision,
+    }
+
+
+def is_restored(finished):
+    # type: (Dict[str, Any]) -> bool
+    """Return whether a result of finished_restore() leaves nothing to do."""
+    return bool(finished and finished["is_same"] and finished["condition"] == SERVED)
+
+
+def _condition(record, host):
+    # type: (Record, Host) -> str
+    serves = host.current()["serves"]
+    intact = SERVED if serves else DOWN
+    if host.product.superseded_data():  # InfluxDB 2 has converted the data since
+        return intact
+    has_restarted = host.process() != record["process"][1:]
+    before = record.fields.get("identity")
+    now = identity.read(record["manifest"])
+    if not before or not now:  # 0.7.0 recorded none
+        if _has_lost_directories(record):
+            return GONE
+        return UNKNOWN if has_restarted and serves else intact
+    if not now["server"] and serves and has_restarted:  # it would have created the file, so its data is elsewhere
+        return UNKNOWN
+    filled = [shard for shard, mark in before["shards"].items() if mark]
+    if now["server"] != before["server"] or (filled and not any(now["shards"].values())):
+        return GONE
+    if any(now["shards"][shard] != before["shards"][shard] for shard in filled if shard in now["shards"]):
+        return INCOMPLETE
+    return intact
+
+
+def _has_lost_directories(record):
+    # type: (Record) -> bool
+    manifest = record["manifest"]
+    paths = [path for path in manifest["data"].values() if path not in manifest["absent"]]
+    return was_emptied(record) or not all(os.path.exists(os_path(path)) for path in paths)
 
 
 def running_server(host):

@@ -57,7 +57,7 @@ Where a repeated run continues:
     begun to installed      it stops the service again, and goes on after the last state
     replaced, starting      it starts the server
     started                 it finishes
-    finished                it does nothing while the same process serves (serving.py), and else begins a new restore.
+    finished                it begins a new restore only if the data is gone again, or by a decision (serving.py).
                             An undo is never repeated
     failure and marker      it ends the return, and then begins a new restore
 

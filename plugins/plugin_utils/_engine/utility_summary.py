@@ -10,6 +10,7 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 
 from ...module_utils._errors import split_remedy
+from ...module_utils._evidence import REPEATED
 from ...module_utils._text import plural
 from .._plan.finding_list import SEVERITY_TITLES, distinct_findings, finding_lines
 from .._plan.model import Finding
@@ -55,7 +56,7 @@ def summary(
     """Return the whole text. accept: the entries of fleet_accept. report: the file, if any. closing: the run's steps."""
     findings = _findings(nodes)
     lines = _finding_sections(findings, is_folded=fold.is_large(nodes))
-    lines += ["", verdict_text, *_explanations(nodes), *_decisions(findings, accept), ""]
+    lines += ["", verdict_text, *_explanations(nodes), *_decisions(nodes, accept), ""]
     lines.append(f"Report: {report}" if report else "No report was written (dry run).")
     if steps := [*_steps(nodes), *closing]:
         lines += ["", f"{next_steps.TITLE}:"]
@@ -134,11 +135,13 @@ def _without_findings(node: Result) -> str:
     return text
 
 
-def _decisions(findings: Sequence[Finding], accept: Collection[str]) -> list[str]:
+def _decisions(nodes: Sequence[Result], accept: Collection[str]) -> list[str]:
     blocked: dict[str, list[str]] = {}
-    for finding in findings:
-        if _section_of(finding) == "blocker":
-            blocked.setdefault(finding.id, []).append(finding.node)
+    for node in nodes:
+        for found in node["findings"]:
+            if found["severity"] == "blocker" and not found["accepted"]:
+                entry = found["subjects"][0] if found["id"] == REPEATED else found["id"]
+                blocked.setdefault(entry, []).append(node["name"])
     if not blocked:
         return []
     return ["", *offers(blocked, set(accept))]

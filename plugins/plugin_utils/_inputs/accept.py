@@ -4,7 +4,7 @@
 
 """Reads fleet_accept. An entry is ID, for every host that has the variable, or ID@HOST.
 
-In place of an ID, node-relapsed:TIME accepts only the crashes until then.
+In place of an ID, node-relapsed:TIME accepts only the crashes until then, and restore-repeated:TIME gives up one restore.
 """
 
 from __future__ import annotations
@@ -16,10 +16,10 @@ from contextlib import suppress
 from datetime import datetime, timezone
 from typing import Any
 
-from ...module_utils._evidence import RELAPSED, RELAPSED_UNTIL
+from ...module_utils._evidence import RELAPSED, RELAPSED_UNTIL, REPEATED
 from ...module_utils._verdict import accepted_ids
 
-_ENTRY = re.compile(rf"((?P<dated>{RELAPSED}:[^@]*)|[\w-]+)(@(?P<host>.+))?")
+_ENTRY = re.compile(rf"((?P<dated>{RELAPSED}:[^@]*)|{REPEATED}:\d{{8}}T\d{{6}}Z|[\w-]+)(@(?P<host>.+))?")
 _CLOCK_TOLERANCE = 300
 """Seconds by which the controller that has offered an entry may be ahead of this one."""
 
@@ -64,6 +64,8 @@ def entry_error(entries: list[str], inventory: Container[str] | None) -> str:
         match = _ENTRY.fullmatch(entry)
         if not match:
             return f"fleet_accept has the entry {entry!r}. Expected: ID or ID@HOST, such as data-damaged@db1."
+        if entry.partition("@")[0] == REPEATED:
+            return f"fleet_accept has the entry {entry!r}. Expected: {REPEATED}:TIME, as the restore has printed it."
         if match["dated"] and not 0 < crashes_accepted_until([match["dated"]]) < time.time() + _CLOCK_TOLERANCE:
             return f"fleet_accept has the entry {entry!r}. Expected: a past time in UTC, as in {RELAPSED}:20260131T020000Z@db1."
         if match["host"] and inventory is not None and match["host"] not in inventory:

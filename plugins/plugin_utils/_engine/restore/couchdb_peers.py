@@ -116,17 +116,26 @@ def follow_up(node: Restore) -> list[str]:
     if not _acts(node):
         return []
     restored_at = (node.result or node.found)["stopped_at"]
+    # Applying the choice again would bring back what clients have deleted since. The printed command for that accepts nothing.
+    is_retry = not node.result and "restore-replaces" in node.accept
+    if node.keep and is_retry and not _is_due(node, restored_at):
+        return [text.CHANGES_READERS]
     if node.keep:
         return [*_resync(node, restored_at), text.CHANGES_READERS]
-    try:
-        is_due = _request(node, "resync", replications.SURVEY_SECONDS, is_dry=True, restored_at=restored_at)["changed"]
-    except FleetError:
-        records = _records(node)
-        is_due = not records or replications.may_have_any(replications.merged(records))
-    if is_due:
+    if _is_due(node, restored_at):
         node.notes += [text.NOT_IN_STEP]
         return [text.CHOOSE_NOW, text.CHANGES_READERS]
     return [text.CHANGES_READERS]
+
+
+def _is_due(node: Restore, restored_at: float) -> bool:
+    """Return whether any replication may still be out of step."""
+    try:
+        predicted = _request(node, "resync", replications.SURVEY_SECONDS, is_dry=True, restored_at=restored_at)
+    except FleetError:
+        records = _records(node)
+        return not records or replications.may_have_any(replications.merged(records))
+    return bool(predicted["changed"])
 
 
 def _resync(node: Restore, restored_at: float) -> list[str]:

@@ -170,10 +170,8 @@ def _next_steps(node: Restore) -> list[str]:
     return steps
 
 
-def already_rebuilt(node: Restore) -> str:
-    return (
-        f"Already rebuilt from its peers.{wording.moved_aside(node.found)} To rebuild it again, stop the service first"
-    )
+def already_rebuilt(node: Restore, how_to_repeat: str) -> str:
+    return f"Already rebuilt from its peers.{wording.moved_aside(node.found)} To rebuild it again, {how_to_repeat}"
 
 
 def after_failure(node: Restore) -> list[str]:

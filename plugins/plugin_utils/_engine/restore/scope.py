@@ -123,7 +123,7 @@ class Restore(Fleet):
             checked = self.host.dry_run.call("node_restore", state="prepared", **self._options(self.found["name"]))
             self.found = {**self.found, "files": checked.get("files", {})}
             if self.is_rebuild:  # the inspection was that for a restore
-                self.found = {**self.found, "restored": checked["restored"]}
+                self.found = {**self.found, "restored": checked["restored"], "earlier": checked["earlier"]}
 
     def reach(self, state: str, again: bool = False) -> Result:
         """Bring the node to a state of node_restore."""
@@ -167,6 +167,7 @@ class Restore(Fleet):
             "package": self._package_option(),
             "product": self.requested_product or None,
             "keep_expired": self.keep == "restored" and not self.is_undo,
+            "accept": self.accept,
             "drill": self.wants_drill,
             "rebuild": self.is_rebuild or None,
             "credentials": self._rebuild_credentials(),

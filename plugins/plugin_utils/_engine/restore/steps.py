@@ -37,6 +37,7 @@ from . import (
     machine,
     rebuild,
     rebuild_checks,
+    repetition,
     undo,
     wording,
 )
@@ -75,11 +76,8 @@ def choose(node: Restore) -> None:
         name = choice.default_backup(node.found_by_member)
         if name != node.found["name"]:
             node.inspect(name)
-    if _is_late_choice(node):
-        node.found = {**node.found, "restored": True, "undo_obstacle": ""}
-    else:
-        machine.require_supported(node)
-        given_package.check(node)
+    machine.require_supported(node)
+    given_package.check(node)
     couchdb_peers.read_sequences(node)
     node.steps += ["checked"]
 
@@ -90,14 +88,6 @@ def _choose_rebuild(node: Restore) -> None:
     node.is_rebuild = True
     given_package.check(node)
     node.steps += ["checked"]
-
-
-def _is_late_choice(node: Restore) -> bool:
-    """Return whether the run only applies fleet_restore_keep to a restored server that has restarted since.
-
-    A lost password takes a restart, and another restore would lose the new one again.
-    """
-    return bool(node.keep and node.found.get("restarted") and wording.REPLACES not in node.accept)
 
 
 def _require_members(node: Restore, step: str) -> None:
@@ -134,6 +124,7 @@ def approve(node: Restore) -> None:
 def _approve_rebuild(node: Restore) -> None:
     if not _is_restored(node):
         node.findings += rebuild_checks.findings(node)
+        node.findings += repetition.blockers(node)
     _require_acceptance(node)
     if node.has_stale_lock or not _is_restored(node):
         utility.lock(node)
@@ -147,6 +138,7 @@ def _losses(node: Restore) -> list[Finding]:
     about_backup = choice.blockers(node.host.name, cluster, is_named=bool(node.full_backup_name))
     return [
         wording.loss(node.host.name, cluster, node.is_online, node.wants_drill),
+        *repetition.blockers(node),
         *about_backup,
         *machine.expected(node),
         *undo.obstacles(node),
@@ -214,7 +206,7 @@ def prepare(node: Restore) -> None:
 
 def _prepare_rebuild(node: Restore) -> None:
     if _is_restored(node):
-        _set_outcome(node, "nothing", rebuild.already_rebuilt(node))
+        _set_outcome(node, "nothing", rebuild.already_rebuilt(node, _how_to_repeat(node)))
     elif utility.is_dry_run(node):
         verb = "be resumed" if node.found["unfinished"] else "begin"
         _set_outcome(node, "planned", f"The rebuild from its peers would {verb}")
@@ -233,7 +225,13 @@ def _confirm(node: Restore) -> None:
     if node.is_undo:
         _set_outcome(node, status, undo.already_undone(node.found))
     else:
-        _set_outcome(node, status, wording.already_restored(node.found, node.is_online))
+        _set_outcome(node, status, wording.already_restored(node.found, _how_to_repeat(node)))
+
+
+def _how_to_repeat(node: Restore) -> str:
+    if node.is_online:
+        return "drop its databases first"
+    return repetition.how_to_repeat(node.found_by_member)
 
 
 def stop(node: Restore) -> None:

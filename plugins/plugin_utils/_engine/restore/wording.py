@@ -61,10 +61,9 @@ def success(found: Facts, result: Facts) -> str:
     return text + moved_aside(result)
 
 
-def already_restored(found: Facts, is_online: bool) -> str:
+def already_restored(found: Facts, how_to_repeat: str) -> str:
     """Describe a node that an earlier run has restored. If that was interrupted, nobody has seen its paths."""
-    first = "drop its databases" if is_online else "stop the service"
-    return f"Already restored from {found['name']}.{moved_aside(found)} To restore it again, {first} first"
+    return f"Already restored from {found['name']}.{moved_aside(found)} To restore it again, {how_to_repeat}"
 
 
 def moved_aside(result: Facts) -> str:

@@ -12,7 +12,6 @@ import collections
 import errno
 import os
 import pwd
-import time
 
 import pytest
 
@@ -319,7 +318,7 @@ def test_a_single_node_returns_after_a_failure(tmpdir, layout, step, reason):
     assert server.root.join("data/b").islink() == ("linked" in layout)
 
 
-def test_it_is_repeated_only_after_a_stop(tmpdir):
+def test_the_module_repeats_it_for_a_stopped_server(tmpdir):
     server = Server(tmpdir)
     tmpdir.join("key.pem").write("renewed")
     assert server.restore()["changed"]
@@ -434,8 +433,8 @@ def test_a_member_that_came_up_late_starts_over_with_the_others(tmpdir):
     assert b"late" in contents(tmpdir).values()
 
 
-@pytest.mark.parametrize("damage", ["emptied", "hung"])
-def test_a_damaged_server_is_not_restored_already(tmpdir, damage):
+@pytest.mark.parametrize("damage, condition", [("emptied", None), ("hung", "down")])
+def test_a_damaged_server_is_not_restored_already(tmpdir, damage, condition):
     server = Server(tmpdir)
     assert server.restore()["restored"]
     if damage == "hung":
@@ -443,17 +442,15 @@ def test_a_damaged_server_is_not_restored_already(tmpdir, damage):
     else:
         server.root.join("data/a/1").rename(server.root / "data/a/.delete")
     found = server.call("inspected").inspect()
-    assert (found["restored"], found["restarted"]) == (False, False)
+    assert (found["restored"], found["earlier"].get("condition")) == (False, condition)
 
 
-def test_a_restart_is_told_from_a_later_loss_for_a_day(tmpdir, monkeypatch):
+def test_a_record_without_an_identity_leaves_a_restarted_server_to_the_operator(tmpdir):
     server = Server(tmpdir)
-    stopped_at = server.restore()["stopped_at"]
+    server.restore()
     server.starts += 1
-    for age, is_restarted in ((3600, True), (90000, False)):
-        monkeypatch.setattr(time, "time", lambda age=age: stopped_at + age)
-        found = server.call("inspected").inspect()
-        assert (found["restored"], found["restarted"]) == (False, is_restarted)
+    found = server.call("inspected").inspect()
+    assert (found["restored"], found["earlier"]["condition"]) == (False, "unknown")
 
 
 def test_a_server_at_another_address_returns_too(tmpdir):

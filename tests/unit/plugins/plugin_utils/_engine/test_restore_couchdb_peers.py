@@ -25,7 +25,7 @@ RESYNCED.update(job_problems=[], uuid_error="", is_repeat=False)
 DENIED = {"failed": True, "msg": "401", "reason": "credentials"}
 
 
-def restore(recorded, *responses, running=False, role="cloudant_db", keep="", sequences=None):
+def restore(recorded, *responses, running=False, role="cloudant_db", keep="", sequences=None, accept=()):
     server = {"role": role, "members": ["a"], "node": "couchdb@a", "container": {}}
     if recorded:
         server["replications"] = recorded
@@ -34,7 +34,7 @@ def restore(recorded, *responses, running=False, role="cloudant_db", keep="", se
     replies = [response if response is DENIED else {"restore": response} for response in responses]
     results = {"couchdb_replication": replies, "cloudant_copies_info": sequences or {"sequences": {}}}
     variables = {FOUND: found, "fleet_restore_keep": keep, "cloudant_db_admin_password": "secret"}
-    node, _modules = scripted(Restore, results, direction="restore", **variables)
+    node, _modules = scripted(Restore, results, direction="restore", fleet_accept=list(accept), **variables)
     couchdb_peers.read_sequences(node)
     return node
 
@@ -120,6 +120,13 @@ def test_the_second_run_does_not_ask_for_a_third():
     node = restore(FOREIGN, {**RESYNCED, "is_repeat": True}, keep="restored")
     assert text.REPEAT not in " ".join(couchdb_peers.follow_up(node))
     assert text.NOT_IN_STEP not in node.notes
+
+
+@pytest.mark.parametrize("is_due", [False, True])
+def test_a_retried_job_applies_the_choice_only_if_the_first_has_not(is_due):
+    node = restore(FOREIGN, {"changed": is_due}, RESYNCED, keep="restored", accept=["restore-replaces"])
+    steps = couchdb_peers.follow_up(node)
+    assert (node.entered, steps != [text.CHANGES_READERS]) == (is_due, is_due)
 
 
 def test_all_that_was_not_done_is_named():

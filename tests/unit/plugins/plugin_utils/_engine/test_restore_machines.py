@@ -33,8 +33,8 @@ class Moved(Cluster):
         monkeypatch.setattr(erlang_names, "resolve", lambda host: [NAT_ADDRESS] if host == "b" else [])
         monkeypatch.setattr(erlang_names, "_addresses_of", lambda _node, host: self.dns.get(host, []))
 
-    def inspect(self, host, name):
-        found = super().inspect(host, name)
+    def inspect(self, host, name, accept=()):
+        found = super().inspect(host, name, accept)
         found["manifest"].update(host=self.sources[host], hostname="old-" + host)
         found["manifest"]["server"]["members"] = list(self.sources.values())
         found["manifest"]["server"].update(node="couchdb@" + self.erlang_hosts[host], container=self.container)

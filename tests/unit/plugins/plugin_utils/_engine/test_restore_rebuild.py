@@ -195,7 +195,7 @@ def test_it_is_resumed_without_a_decision_and_not_repeated(member):
     member.found["unfinished"] = {"name": "r2", "state": "replaced", "rebuild": True}
     assert member.run(fleet_accept=[]) == "done"
     assert member.events[:2] == ["prepared", "started"]
-    member.found.update(unfinished={}, restored=True)
+    member.found.update(unfinished={}, restored=True, earlier={"decision": "restore-repeated:19700101T000009Z"})
     member.events.clear()
     assert member.run() == "nothing"
     assert member.events == []
@@ -249,3 +249,13 @@ def test_a_member_under_a_new_name_takes_the_old_ones_place(member, monkeypatch)
     member.found["manifest"]["server"]["members"] = ["dead", "b", "c"]
     member.run()
     assert member.facts[NEXT_STEPS] == ["Remove dead from the inventory, and take a backup of the whole cluster."]
+
+
+def test_a_rebuilt_member_that_is_down_is_rebuilt_again_only_by_a_decision(member):
+    decision = "restore-repeated:19700101T000009Z"
+    member.found["earlier"] = {"name": "r1", "time": 9, "is_same": True, "condition": "down", "decision": decision}
+    assert (member.run(), member.events) == ("restore-repeated", [])
+    member.found["earlier"]["condition"] = "served"
+    member.found["restored"] = True
+    assert (member.run(), member.events) == ("nothing", [])
+    assert decision in member.reason

@@ -10,6 +10,7 @@ import itertools
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import serving
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import steps
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore.scope import CAUSE, NEXT_STEPS, Restore
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.steps import restored_members
@@ -24,6 +25,8 @@ STATES = ["", "prepared", "stopped", "replaced", "started"]
 BEFORE = (steps.list_backups, steps.choose, steps.approve, steps.prepare)
 CHANGE = (steps.stop, steps.replace, steps.start, steps.verify)
 INCOMPLETE = "cluster-incomplete"
+REPEATED = "restore-repeated"
+DECISION = "restore-repeated:19700102T010000Z"
 NO_REPLICATIONS = {"jobs": [], "job_count": 0, "own_ids": [], "peer_ids": [], "databases": {}, "unchecked": 0}
 
 
@@ -39,12 +42,13 @@ class Cluster:
         self.response = {"name": "a", "membership": {"cluster_nodes": HOSTS, "all_nodes": HOSTS}}
         self.running = {}
         self.damaged = {}
-        self.restarted = set()
+        self.conditions = {}
+        self.restored_at = 90000
         self.changes = []
         self.failure = None
         self.kill = None
 
-    def inspect(self, host, name):
+    def inspect(self, host, name, accept=()):
         state = self.states[host]
         unfinished = {}
         if state in ("stopped", "replaced"):
@@ -57,6 +61,11 @@ class Cluster:
         server["has_search"] = host == "c"
         current = {"running": running, "version": "3.3.1", "served_version": "", "paths": ["/data"]}
         manifest = {"version": "3.2.2", "began": 86400 + HOSTS.index(host), "configuration": [], "server": server}
+        earlier = {}
+        condition = self.conditions.get(host, "served")
+        if state == "started" and condition != "gone" and DECISION not in accept:
+            earlier = {"name": self.restoring[host], "time": self.restored_at, "decision": DECISION}
+            earlier.update(is_same=self.restoring[host] == name, condition=condition)
         return {
             "name": name,
             "backups": self.backups[host],
@@ -66,8 +75,8 @@ class Cluster:
             "unfinished": unfinished,
             "stopped_at": 9.0,
             "aside": ["/data.dbfleet-newer-1"] if state == "started" else [],
-            "restored": state == "started" and self.restoring[host] == name and host not in self.restarted,
-            "restarted": host in self.restarted,
+            "restored": serving.is_restored(earlier),
+            "earlier": earlier,
         }
 
     def node_restore(self, options):
@@ -78,7 +87,7 @@ class Cluster:
         if (host, state) == self.failure and (state == "inspected" or "again" in options):
             return {"failed": True, "msg": "It broke", "reason": "altered"}
         if "again" not in options:  # an inspection or a dry run
-            return self.inspect(host, options.get("name"))
+            return self.inspect(host, options.get("name"), options.get("accept", ()))
         self.changes.append((host, state))
         self.restoring[host] = options["name"]
         if state == "absent":
@@ -126,10 +135,10 @@ class Cluster:
     def reason(self, name="a"):
         return self.facts[name]["fleet_outcome"]["reason"]
 
-    def kill_after(self, host, state):
+    def kill_after(self, host, state, **settings):
         self.kill = (host, state)
         with pytest.raises(KilledError):
-            self.run()
+            self.run(**settings)
         self.kill = None
 
 
@@ -179,16 +188,45 @@ def test_a_named_backup_is_restored_only_once(cluster):
     assert "/data.dbfleet-newer-1" in cluster.reason()
 
 
-def test_a_late_choice_outlasts_a_restart_and_replaces_nothing(cluster, monkeypatch):
+def test_a_late_choice_replaces_nothing(cluster, monkeypatch):
     monkeypatch.setattr(steps.couchdb_peers, "read_sequences", lambda _node: None)
     monkeypatch.setattr(steps.couchdb_peers, "follow_up", lambda _node: ["applied"])
     cluster.run()
-    cluster.restarted = {"b"}
     cluster.changes = []
-    assert cluster.run(fleet_accept=[]) == ["restore-replaces"] * 3
     assert cluster.run(fleet_accept=[], fleet_restore_keep="newer") == ["nothing"] * 3
     assert (cluster.changes, cluster.facts["a"][NEXT_STEPS]) == ([], ["applied"])
-    assert cluster.run(fleet_restore_keep="newer") == ["done"] * 3
+
+
+def test_the_same_command_has_nothing_to_do_and_prints_the_decision(cluster):
+    cluster.run()
+    cluster.changes = []
+    assert (cluster.run(), cluster.changes) == (["nothing"] * 3, [])
+    assert f"-e fleet_accept=restore-replaces,{DECISION}" in cluster.reason()
+    assert cluster.run(fleet_accept=["restore-replaces", DECISION]) == ["done"] * 3
+
+
+@pytest.mark.parametrize("condition", ["gone", "down", "incomplete", "unknown"])
+def test_the_loss_of_one_member_does_not_restore_the_others_again(cluster, condition):
+    cluster.run()
+    cluster.changes = []
+    cluster.conditions["b"] = condition
+    assert cluster.run() == [REPEATED, INCOMPLETE if condition == "gone" else REPEATED, REPEATED]
+    assert cluster.changes == []
+    assert cluster.run(fleet_accept=["restore-replaces", DECISION]) == ["done"] * 3
+
+
+def test_a_cluster_whose_data_is_gone_again_needs_no_further_decision(cluster):
+    cluster.run()
+    cluster.conditions = dict.fromkeys(HOSTS, "gone")
+    assert cluster.run() == ["done"] * 3
+
+
+def test_a_backup_that_was_taken_since_the_restore_must_be_named(cluster):
+    cluster.restored_at = 9
+    cluster.run()
+    cluster.backups = {name: ["r1", "r2", "r3"] for name in HOSTS}
+    assert cluster.run() == [REPEATED] * 3
+    assert cluster.run(fleet_backup_name="r3") == ["done"] * 3
 
 
 def test_members_without_a_common_backup_are_refused(cluster):
@@ -285,7 +323,7 @@ def test_restored_members_start_over_with_one_that_is_not(cluster):
     cluster.run()
     cluster.states["b"] = ""
     assert cluster.run(fleet_accept=[]) == ["restore-replaces"] * 3
-    cluster.kill_after("c", "stopped")
+    cluster.kill_after("c", "stopped", fleet_accept=["restore-replaces", DECISION])
     assert set(cluster.states.values()) == {"stopped"}
 
 

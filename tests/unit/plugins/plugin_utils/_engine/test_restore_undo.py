@@ -32,8 +32,8 @@ class Cluster(role.Cluster):
         point = {"time": 7200, "backups": ["r2"], "served": True, "is_shared": False, "furthest": "undo"}
         self.points = {name: dict(point) for name in HOSTS}
 
-    def inspect(self, host, name):
-        found = super().inspect(host, name)
+    def inspect(self, host, name, accept=()):
+        found = super().inspect(host, name, accept)
         if found["name"].startswith("undo"):
             found["manifest"]["undo"] = self.points[host]
         return {**found, "undo": self.offers[host], "undo_obstacle": self.obstacles[host]}

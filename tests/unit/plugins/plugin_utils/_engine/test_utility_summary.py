@@ -66,6 +66,11 @@ def test_a_clusters_blocker_is_printed_once_with_its_option():
     ]
 
 
+def test_the_offer_for_a_repeated_restore_names_that_restore():
+    repeated = {**blocker("It has finished", ""), "id": "restore-repeated", "subjects": ["restore-repeated:TIME"]}
+    assert "  -e fleet_accept=restore-repeated:TIME@a" in lines(entry("a", "refused", findings=[repeated]))
+
+
 def test_an_accepted_blocker_is_shown_without_an_offer():
     text = "\n".join(lines(entry("a", "done", findings=[blocker("Writes are lost", "accept it", accepted=True)])))
     assert "Accepted blockers\n  restore-replaces (a): Writes are lost\n" in text
