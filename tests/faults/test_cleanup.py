@@ -7,7 +7,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from conftest import Fleet
-from runs import phrase
+from runs import FindingId, phrase
 
 CHANGE = "influxdb-1.3.9-1.4.3"
 
@@ -23,6 +23,13 @@ def test_cleanup_waits_for_verification_and_ends_the_rollback(fleet: Callable[..
     assert CHANGE in blocker and phrase("is not verified") in blocker
     assert blocker in refused.error_of("cleanup.remove")
     assert one.run().code == 0
+
+    one.sh("influx1", "systemctl kill --signal STOP influxdb")
+    assert FindingId("node-relapsed") in one.run(playbook="cleanup").error_of("cleanup.remove")
+    one.sh("influx1", "systemctl kill --signal CONT influxdb; systemctl stop influxdb")
+    assert FindingId("node-relapsed") in one.run(playbook="cleanup").error_of("cleanup.remove")
+    one.sh("influx1", "systemctl start influxdb")
+    one.sh("influx1", "curl -sf --retry 30 --retry-delay 1 --retry-connrefused localhost:8086/ping")
 
     before = one.effects("influx1")
     listing = one.run("--check", "--limit", "influx1", playbook="cleanup")

@@ -22,11 +22,11 @@ from .._runtime import view
 from .._runtime.container import Container
 from .._runtime.engine import pid_of
 
-ContainerState = collections.namedtuple("ContainerState", ["version", "is_down"])
+ContainerState = collections.namedtuple("ContainerState", ["version", "is_down", "has_crashed"])
 """version: the one that the definition of a running container names, or "" if that is unknown."""
 
-NO_CONTAINER = ContainerState(version="", is_down=False)
-DOWN = ContainerState(version="", is_down=True)
+NO_CONTAINER = ContainerState(version="", is_down=False, has_crashed=False)
+DOWN = ContainerState(version="", is_down=True, has_crashed=False)
 
 
 def state(state_dir, product):
@@ -37,16 +37,17 @@ def state(state_dir, product):
         return NO_CONTAINER
     container = Container(binding)
     try:
-        pid = pid_of(container.inspect())
+        described = container.inspect()
     except FleetError:
         return DOWN
-    if not pid:
+    if not described or not pid_of(described):
         return DOWN
     try:
         version = defined_version(definition_of(container))
     except FleetError:
         version = ""
-    return ContainerState(version, is_down=False)
+    # The engine counts only the restarts that nobody has asked for.
+    return ContainerState(version, is_down=False, has_crashed=bool(described.get("RestartCount")))
 
 
 def remove_view(state_dir, product):

@@ -4,11 +4,11 @@
 
 """Finds the changes from outside after which a backup may be needed, or be the only copy of some data. Read-only.
 
-For each product with a backup that still offers a rollback, it reports a container that is down, a version that was
+For each product with a backup that still offers a rollback, it reports a server that is down or has crashed, a version that was
 downgraded or data that has diverged (see _node_state.py), and a data directory that has lost all its shards since the
 last snapshot. An InfluxDB server that has joined a cluster is not checked.
 
-No API is queried, so the running version is unknown. A data directory that has lost only some of its shards passes.
+The running version is not checked. A data directory that has lost only some of its shards passes.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -19,16 +19,17 @@ import collections
 import os
 
 from .. import _product_names
+from .._evidence import RELAPSED
 from .._host import run_state
 from .._host.paths import os_path
 from .._host.store import read_json
 from .._influxdb.formats import shard
 from .._influxdb.formats.integrity import is_internal
 from .._influxdb.snapshot import snapshot
-from .._node_state import FINDINGS, Evidence, state_of
+from .._node_state import APPLIED, FINDINGS, Evidence, state_of
 from .._packages import installed
 from .._release import number
-from . import container
+from . import container, relapse
 
 try:
     from typing import Any, Callable, Dict, Iterable, Iterator, List  # noqa: F401 (read by type comments)
@@ -41,6 +42,7 @@ Finding = collections.namedtuple("Finding", ["id", "problem", "remedy"])
 CONTAINER_DOWN = Finding(
     "service-not-running", "The container is not running, and may need its saved image", "start it, or roll back"
 )
+RELAPSE_REMEDY = "look at its log. If the new version is the cause, run dbfleet.upgrade.rollback"
 DRIFTED_STATES = ("downgraded", "diverged")
 """The state "removed" is not among them: an archive install has no package, and so looks removed."""
 
@@ -79,6 +81,19 @@ def find(state_dir, run, products=tuple(_product_names.ALL)):
         snapshots = snapshot.finished(latest_backup)
         if snapshots and _is_only_copy(snapshots[-1].manifest):
             yield _data_gone(snapshots[-1])
+
+        last_change = changes[-1]
+        if last_change["phase"] == APPLIED and last_change["id"] in ids_with_backup:
+            problem = _relapse(state_dir, product, latest_backup, container_state, run)
+            if problem:
+                yield Finding(RELAPSED, problem, RELAPSE_REMEDY)
+
+
+def _relapse(state_dir, product, backup, container_state, run):
+    # type: (str, str, str, container.ContainerState, Callable[[List[str]], Any]) -> str
+    if not run_state.container(state_dir, product):
+        return relapse.problem(state_dir, product, backup, run)
+    return "The container has crashed since its upgrade" if container_state.has_crashed else ""
 
 
 def _installed_version(backup, run):

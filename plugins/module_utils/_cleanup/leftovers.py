@@ -9,9 +9,10 @@ stage/ and of the trial's directory, the directories DIR.dbfleet-* with a known 
 that a conversion's record names. So are the full backups in the state directory, and the work files of a killed one.
 Nothing else is listed, and no symbolic link inside an item is followed.
 
-Data that a rollback moved aside may exist nowhere else, so it has a kind of its own, NEWER_DATA. Originals whose
-conversion is in doubt are listed with a reason to keep them. This file does not know whether an item is in use, or
-whether the node still needs its backups: removal.py decides that.
+Data that a rollback moved aside may exist nowhere else, so it has a kind of its own, NEWER_DATA. So have the snapshots
+and the originals of a change whose loss was accepted. Originals whose conversion is in doubt are listed with a reason
+to keep them. This file does not know whether an item is in use, or whether the node still needs its backups:
+removal.py decides that.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -32,6 +33,7 @@ from .._host.store import read_json
 from .._influxdb.conversion import conversion
 from .._influxdb.join.directories import SAVED
 from .._influxdb.snapshot.placement import SNAPSHOTS_SUFFIX
+from .._influxdb.snapshot.snapshot import UPGRADE_VERDICT
 from .._influxdb.storage.shard_conversion import KEPT, Conversion
 from .._influxdb.trial.workspace import Workspace
 from .._swap.places import RESTORE_SUFFIX
@@ -56,6 +58,8 @@ RETIRED_MARK = "~"
 MOVED_BY_ROLLBACK = re.compile(r"\.dbfleet-(?:newer|aside)-\d+(?:-\d+)?$")
 ASIDE_SUFFIX = ".dbfleet-aside"
 """Of the directory into which paths.move_aside() moves single entries of a data directory."""
+LOSS_RECORDS = ("accepted.json", UPGRADE_VERDICT)
+"""In a backup: the comparisons that may have found a loss."""
 
 _BACKUP_NAME = re.compile(r"(?:(?:influxdb|couchdb|cloudant|haproxy)\w*-\d[^-~]*|revive)-\d[^-~]*(?:~.+)?$")
 """PATH-FROM-TO or revive-VERSION, and either with ~RUN."""
@@ -96,7 +100,38 @@ def find(state_dir, directories):
     items += _full_backups(state_dir)
     for directory in directories:
         items.extend(_items_beside(directory))
+    for backup in filter(_has_accepted_loss, backups(state_dir)):
+        _mark_last_copies(items, backup)
+        items += [Item(NEWER_DATA, path) for path in _loss_records(backup)]
     return [item for item in items if item.parts]
+
+
+def _has_accepted_loss(backup):
+    # type: (str) -> bool
+    return any(read_json(os.path.join(backup, name)).get("differences") for name in LOSS_RECORDS)
+
+
+def _loss_records(backup):
+    # type: (str) -> List[str]
+    """Return the files that tell a later cleanup which items are last copies."""
+    if not _has_accepted_loss(backup):
+        return []
+    return [path for path in children(backup) if os.path.basename(path) in LOSS_RECORDS + (conversion.RECORD,)]
+
+
+def _mark_last_copies(items, backup):
+    # type: (List[Item], str) -> None
+    """Give the kind NEWER_DATA to the items that hold a change's data as it was before."""
+    snapshots = os.path.join(backup, "snapshots")
+    paths = {snapshots}
+    # All changes share these directories, so they stay as a whole.
+    paths.update(item.path for item in items if item.path.endswith((SNAPSHOTS_SUFFIX, KEPT)))
+    record = read_json(os.path.join(backup, conversion.RECORD))
+    if record.get("phase") == conversion.CONVERTED:
+        paths.update(item.path for item in _items_of_conversion(record))
+    for item in items:
+        if item.path in paths:
+            item.kind = NEWER_DATA
 
 
 def _full_backups(state_dir):
@@ -228,6 +263,7 @@ def _items_in_backup(backup):
     if re.match(r"influxdb_legacy-[^~]+$", os.path.basename(backup)):
         # Migration state: it permits the removal of the 0.7 shards and the next upgrade.
         excluded.append(os.path.join(backup, "proved.json"))
+    excluded += _loss_records(backup)
     parts = []  # type: List[str]
     for directory in [backup] + holders:
         parts += [path for path in children(directory) if path not in excluded]

@@ -77,6 +77,7 @@ class ServiceState(object):
         stayed = [entry["dest"] for entry in self.backup.before().get("service", []) if entry["stays"]]
         data_directories = self._data_directories()
         return {
+            "server": {"service": service.name, "url": self.node.probe.url},  # for the health check of a cleanup
             "enabled": service.enabled(),
             "service": [
                 {"path": path, "stays": path in stayed or self._stays(path, package)} for path in service_files

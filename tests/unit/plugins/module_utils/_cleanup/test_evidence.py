@@ -45,6 +45,7 @@ def outcome(value):
     ("inspected", "version", "findings"),
     [
         (RUNNING, "1.12.4", []),
+        (dict(RUNNING, RestartCount=1), "1.12.4", ["node-relapsed"]),
         (RUNNING, "1.8.10", ["change-undone"]),
         (RUNNING, FleetError("no definition"), []),
         (None, "1.8.10", ["service-not-running"]),
