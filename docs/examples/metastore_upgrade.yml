@@ -7,17 +7,23 @@
   become: true
   gather_facts: false
   tasks:
+    - name: Check whether the metastore is still that of 0.11
+      ansible.builtin.stat:
+        path: /var/lib/influxdb/meta/raft.db
+        get_checksum: false
+      register: raft
+
     - name: Back up the metastore while the old version serves
       dbfleet.upgrade.influxdb_metastore_backup:
         dest: /var/backups/influxdb-metastore
-      register: metastore
+      when: raft.stat.exists
 
     - name: Check that the package is complete, before the server stops
       ansible.builtin.command:
         argv: [dpkg-deb, --contents, "{{ package }}"]
       check_mode: false
       changed_when: false
-      when: not metastore.migrated
+      when: raft.stat.exists
 
     - name: Check that the configuration exists
       ansible.builtin.stat:
@@ -33,7 +39,7 @@
       changed_when: false
 
     - name: Stop the old version, unless a new shard or user has outdated the backup
-      when: not metastore.migrated
+      when: raft.stat.exists
       block:
         - name: Stop the old version
           ansible.builtin.service:
@@ -57,7 +63,7 @@
       ansible.builtin.command:
         argv: [dpkg, --force-confold, --install, "{{ package }}"]
       changed_when: true
-      when: not metastore.migrated
+      when: raft.stat.exists
 
     - name: Replace raft.db with meta.db
       dbfleet.upgrade.influxdb_metastore_restore:

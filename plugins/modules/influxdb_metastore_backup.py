@@ -38,12 +38,12 @@ options:
     required: true
   any_version:
     description:
-      - Whether to back up the metastore of 0.12 to 1.x too.
-      - By default, the module does nothing there, so that a playbook for the upgrade of 0.11 can run again. It then warns unless
-        O(dest) has the backup of that upgrade.
-      - Also allows a backup from the memory of a running server whose metastore file was deleted. Check mode then always reports a change.
+      - Whether to back up the metastore of 0.12 to 1.x too, and that in the memory of a running server whose file was deleted.
+        For the latter, check mode always reports a change.
+      - With V(false), the module fails on such a server. So the backup of 0.10 or 0.11 stays the last one in O(dest).
+      - The default was V(false) before 0.8.0.
     type: bool
-    default: false
+    default: true
     version_added: 0.6.0
   expect:
     description: The server's current RV(dbfleet.upgrade.influxdb_info#module:metadata), to compare the backup with.
@@ -78,19 +78,17 @@ EXAMPLES = r"""
   become: true
   dbfleet.upgrade.influxdb_metastore_backup:
     dest: /var/backups/influxdb-metastore
+    any_version: false
 
 - name: Back up the users, grants, retention policies, continuous queries and subscriptions of 1.x
   become: true
   dbfleet.upgrade.influxdb_metastore_backup:
     dest: /var/backups/influxdb-1-metastore
-    any_version: true
 """
 
 RETURN = r"""
 migrated:
-  description:
-    - Whether C(meta.db) has already replaced C(raft.db).
-    - Without O(any_version), the other results then describe an earlier backup in O(dest), if any.
+  description: Whether C(meta.db) has already replaced C(raft.db).
   returned: success
   type: bool
   version_added: 0.2.0
@@ -147,7 +145,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 ARGUMENTS = dict(
     DIRECTORY_OPTIONS,
     dest={"type": "path", "required": True},
-    any_version={"type": "bool", "default": False},
+    any_version={"type": "bool", "default": True},
     expect={"type": "dict"},
     shards={"type": "list", "elements": "dict"},
     program={"type": "path", "default": "/usr/bin/influxd"},

@@ -129,7 +129,8 @@ def test_a_migration(request, tmp_path, old, new):
     node.server.start()
     assert node.values() == [7]
 
-    assert [result["changed"] for result in node.backup.run(check=True)] == [False, True]
+    assert "any_version" in node.backup.run(MIGRATE, fails=True)[0]["msg"]
+    assert node.backup.run(REPLACE, check=True)[0]["changed"]
     node.server.write("db", f"cpu value=8 {NEXT_YEAR}")
     node.server.stop()
     migration, replacement = node.restore.run(fails=True)

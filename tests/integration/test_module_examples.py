@@ -26,7 +26,7 @@ def tasks_of(example, directory, **arguments):
         {**task, name: {**(task[name] or {}), **arguments[name.rpartition(".")[2]]}}
         for task in play["tasks"]
         for name in task
-        if name.rpartition(".")[2] in arguments
+        if name.rpartition(".")[2] in arguments and task.get("register") != "new_config"
     ]
     path = directory / f"{'-'.join(arguments)}.yml"
     path.write_text(yaml.safe_dump([play]))
@@ -42,7 +42,8 @@ def test_metastore_backup_and_restore(binary, tmp_path):
     server.config = {"meta": {"bind-address": rpc}}
     directories = {name: str(getattr(server, name)) for name in ("meta_dir", "data_dir", "wal_dir")}
     options = {"dest": dest, "host": rpc, "program": str(old_binary), **directories}
-    backup = tasks_of("metastore_upgrade", tmp_path, influxdb_metastore_backup=options)
+    raft = {"path": str(server.meta_dir / "raft.db")}
+    backup = tasks_of("metastore_upgrade", tmp_path, stat=raft, influxdb_metastore_backup=options)
     options = {"backup": dest, "meta_dir": directories["meta_dir"], "program": str(binary)}
     restore = tasks_of("metastore_upgrade", tmp_path, influxdb_metastore_restore=options)
     with server:

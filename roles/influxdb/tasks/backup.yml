@@ -5,6 +5,7 @@
 - name: Back up and verify the metastore
   dbfleet.upgrade.influxdb_metastore_backup:
     dest: "{{ influxdb_backup_plan.directory }}/metastore"
+    any_version: false  # the migration and the rollback need the old version's backup
     program: "{{ influxdb_backup_plan.binary }}"
     host: "{{ influxdb_node.settings.rpc.address }}"
     meta_dir: "{{ influxdb_node.settings.meta_dir }}"

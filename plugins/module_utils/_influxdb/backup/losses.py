@@ -140,7 +140,7 @@ def _without_metadata(files, problem):
     if "bolt" in files.live:
         remedy += "copy the deleted file from /proc/PID/fd back to its path, and restart the server"
     else:
-        remedy += "save that with influxdb_metastore_backup and any_version: true"
+        remedy += "save that with influxdb_metastore_backup"
     return damage.loss(message, remedy + ". Otherwise " + damage.RESTORE)
 
 

@@ -59,18 +59,13 @@ NODE_JSON = "node.json"
 """Beside raft.db. A migration removes it."""
 ATTEMPT = re.compile(r"^attempt-(\d+)$")
 LOST = ", or restore a backup with influxdb_metastore_restore. No other file holds the users, durations and queries"
-STILL_RUNNING = (
-    ". If the file was deleted, do not stop the server: set any_version: true to back up what it has in memory"
-)
+STILL_RUNNING = ". If the file was deleted, do not stop the server: run influxdb_metastore_backup without any_version"
 FROM_MEMORY = (
     "{0} has no metastore, so the backup is of the server's memory. Unless meta_dir is wrong, the server would restart empty:"
     " stop it, and run influxdb_metastore_restore before it starts"
 )
 NOT_SERVING = (
     "check host and program. 0.10 or 0.11 must be running; if a later version is installed, reinstall the old one first"
-)
-NOTHING_WRITTEN = (
-    "No backup was taken, because this node has the metastore of 0.12 or later. To back it up, set any_version: true"
 )
 NOT_ANSWERING = "check host and program, and that the server answers"
 NOT_LISTENING = "start the server, or set host to the top-level bind-address of its configuration"
@@ -115,10 +110,12 @@ def _back_up_file(destination, check_mode):
     params = destination.params
     migrated = destination.is_migrated
     if migrated and not params["any_version"]:
-        result = dict(destination.recorded(), changed=False, migrated=True)
-        if not result["raft_sha256"]:
-            result["warnings"] = [NOTHING_WRITTEN]
-        return result
+        problem = "{0} has the metastore of 0.12 or later, and any_version is false".format(
+            path_text(destination.meta_dir)
+        )
+        raise FleetError(
+            problem, "raft.db, the metastore of 0.10 or 0.11", "to back up this server, leave out any_version"
+        )
     current = destination.current()
     if current:
         return dict(current, changed=False, migrated=migrated)
@@ -203,10 +200,8 @@ class Backup(object):
 
     def recorded(self):
         # type: () -> Dict[str, Any]
-        """Describe the existing backup, if any, without comparing it with the server."""
+        """Describe the existing backup, without comparing it with the server."""
         record = self._record
-        if not record:
-            return EMPTY_RESULT
         path = self._backup_path(record)
         return self._result(record, parse(content_of(path), path_text(path)))
 

@@ -20,6 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.meta_file import metastore_in
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import backup as metastore_backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.source import find_source
+from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_metastore_backup
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import metastore_files as files
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.metastore.test_metastore_restore import (
     process,
@@ -281,16 +282,24 @@ def test_a_directory_that_is_missing_holds_no_backup(tmp_path):
         metastore_backup.single_backup(str(tmp_path / "nosuch"))
 
 
-def test_a_backup_needs_nothing_from_the_server_and_a_migrated_node_needs_no_backup(params):
+def test_a_migrated_node_is_backed_up_or_refused_and_its_old_backup_stays(request, params):
     first = run(params, Program(), expect=None, shards=None)
-    del first["diff"]
     os.remove(raft(params))
     meta_db = os.path.join(params["meta_dir"], "meta.db")
     with open(meta_db, "wb") as stream:
         stream.write(metastore_in(files.meta_00()))
-    assert run(params, never) == dict(first, changed=False, migrated=True)
-    nothing = run(params, never, dest=params["dest"] + "-new")
-    assert nothing["path"] is None and "any_version: true" in nothing["warnings"][0]
+    for dest in (params["dest"], params["dest"] + "-new"):
+        assert "leave out any_version" in str(refused(params, never, dest=dest))
+    assert find_source(params["dest"]).path == first["path"]
+
+    listener = socket.socket()
+    request.addfinalizer(listener.close)
+    listener.bind(("127.0.0.1", 0))
+    listener.listen(1)
+    default = influxdb_metastore_backup.ARGUMENTS["any_version"]["default"]
+    second = run(params, Program(), any_version=default, host="{0}:{1}".format(*listener.getsockname()))
+    assert second["changed"] and second["path"] != first["path"]
+    assert os.path.exists(first["path"])
     with open(meta_db, "wb") as stream:
         stream.write(files.metastore())
     assert "influxdb_metastore_restore" in str(refused(params, never))
