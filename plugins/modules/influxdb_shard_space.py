@@ -19,9 +19,8 @@ description:
   - Create the spaces before you migrate the 0.7 data. Each point goes to the first matching space. If none matches, the server creates a
     catch-all space C(default), which shadows all others.
   - Values that the server would misread are rejected before any request. Changes are read back.
-  - Refuses a change that would hide stored points, see O(force).
-  - Warns if a space can never match, if none matches every series, if the shard durations of a database differ, or if a changed
-    retention policy expires existing shards.
+  - Refuses a change that would hide or delete stored points, see O(force).
+  - Warns if a space can never match, if none matches every series, or if the shard durations of a database differ.
   - The spaces of all databases are read in one request.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
@@ -83,6 +82,7 @@ options:
   force:
     description:
       - Remove a space even if it holds shards. Their data is destroyed.
+      - Shorten O(retention_policy) even if existing shards then expire. The server deletes them within minutes.
       - Create a space or change O(regex) even if existing series leave a space that holds shards. Queries no longer return their stored
         points.
     type: bool

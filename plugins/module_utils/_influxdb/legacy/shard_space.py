@@ -8,8 +8,8 @@ A series goes to the first space whose regular expression matches its name, and 
 matches, the server creates a catch-all space "default", which then shadows all others.
 
 Queries read a series from its first space only, and removing a space destroys its data. So without force, a change is
-refused if it takes a series from a space that has shards, or removes a space that has some. The server
-says which series an expression matches. It does not know those that are still in the shards of 0.7: see placement.py.
+refused if it takes a series from a space that has shards, removes a space that has some, or lets some expire.
+The server says which series an expression matches. It does not know those that are still in the shards of 0.7: see placement.py.
 A change counts once the server shows it.
 
 Findings are judged by the expressions (shard_regex.py), not by the series that exist. Some pairs cannot be compared.
@@ -215,7 +215,7 @@ class ShardSpace(object):
             for database in differing:
                 self._refuse_hiding(database, current, predicted, shards)
         problems = findings(predicted, [to_native(database) for database in self._databases], None)
-        warnings = _finding_warnings(problems, check_mode) + self._expiry_warnings(updated, shards)
+        warnings = _finding_warnings(problems, check_mode) + self._check_expiry(before, updated, shards, force)
 
         if not check_mode:
             for database in differing:
@@ -306,22 +306,29 @@ class ShardSpace(object):
         shards = self._client.shards()
         return [shard for shard in shards if shard["spaceName"] == self._name and shard["database"] in databases]
 
-    def _expiry_warnings(self, spaces, shards):
-        # type: (List[Space], List[Dict[str, Any]]) -> List[str]
-        """Warn of the existing shards that the server deletes under the new retention policies."""
+    # Refusals
+
+    def _check_expiry(self, before, spaces, shards, force):
+        # type: (SpacesByDatabase, List[Space], List[Dict[str, Any]], bool) -> List[str]
+        """Refuse a retention policy that deletes shards which the present one keeps. With force, return a warning."""
         now = time.time()
         expired = []
         for space in spaces:
             for shard in of_database(shards, space["database"]):
-                if shard["spaceName"] == self._name and expires_within(space, now - shard["endTime"]):
+                age = now - shard["endTime"]
+                is_kept = not expires_within(before[space["database"]], age)
+                if shard["spaceName"] == self._name and is_kept and expires_within(space, age):
                     expired.append(shard)
         if not expired:
             return []
         databases = sorted({shard["database"] for shard in expired})
         template = "With this retention_policy, the server deletes {0} of the shard space {1} within minutes"
-        return [template.format(plural(len(expired), "shard"), self._label(*databases))]
-
-    # Refusals
+        problem = template.format(plural(len(expired), "shard"), self._label(*databases))
+        if not force:
+            raise FleetError(
+                problem, remedy="set force if that data is to be destroyed", reason="data", shards=len(expired)
+            )
+        return [problem]
 
     def _require_changeable(self):
         # type: () -> None

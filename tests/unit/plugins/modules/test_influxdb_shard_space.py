@@ -284,12 +284,14 @@ def test_a_change_that_keeps_every_point_needs_no_force(with_data, values):
     assert change(with_data, **values)["changed"]
 
 
-@pytest.mark.parametrize(("retention", "count"), [("1y", 1), ("200y", 0)])
-def test_a_retention_policy_that_expires_shards_is_warned_of(with_data, retention, count):
+def test_a_retention_policy_that_expires_shards_needs_force(with_data):
     for check_mode in (True, False):
-        result = change(with_data, check_mode, retention_policy=retention)
-        assert result["changed"]
-        assert sum("deletes 1 shard" in text for text in result["warnings"]) == count
+        error = failure(with_data, check_mode=check_mode, retention_policy="1y")
+        assert (error.facts["reason"], error.facts["shards"]) == ("data", 1)
+    assert with_data.node.changes() == []
+    assert "deletes 1 shard" in " ".join(change(with_data, retention_policy="1y", force=True)["warnings"])
+    # The shard has expired already, although the server still lists it.
+    assert change(with_data, retention_policy="2y")["changed"]
 
 
 def test_check_mode_predicts_a_change_before_0_8_is_installed(running):
