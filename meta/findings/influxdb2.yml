@@ -51,8 +51,9 @@ password-twice:
   action: Always change both, with `influx user password` and `influx v1 auth set-password`.
 passwords-short:
   severity: blocker
-  meaning: From 2.7.6, a login with fewer than 8 characters fails. The stored hashes do not show which users have such a password.
-  action: Check the named users' clients, and lengthen short passwords first.
+  meaning: From 2.7.6, a login with fewer than 8 characters fails. The finding names the users whose password the run could not check.
+    It knows only `influxdb_admin_password`, and only a server that requires a login confirms that.
+  action: Count the characters of the password in each named user's client, and lengthen the short ones first.
 passwords-unchecked:
   severity: blocker
   meaning: Authentication is off in 1.x, so the passwords that clients send were never tested. 2.x tests them.

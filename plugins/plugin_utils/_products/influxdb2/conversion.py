@@ -270,9 +270,11 @@ def password_findings(change_info: Facts, target: str, admin_user: str, gets_use
     if users and LOGIN_CHECKS_LENGTH.applies_to(release(target)):
         yield _blocker(
             "passwords-short",
-            f"{target} refuses a password of fewer than 8 characters, and the stored hash does not show the length for these users:"
-            f" {name_list(users, NAMES_SHOWN)}",
-            "check their clients, and lengthen short passwords first with SET PASSWORD",
+            f"Could not check whether these users' passwords have the 8 characters that {target} requires, because only"
+            f" their hashes are stored: {name_list(users, NAMES_SHOWN)}",
+            "count the characters of the password in each user's client. To confirm that it is the stored one, enter it at"
+            " influx -username NAME -password '' -execute 'SHOW DATABASES'. Lengthen a short one with SET PASSWORD"
+            " and in the client",
             subjects=users,
         )
 

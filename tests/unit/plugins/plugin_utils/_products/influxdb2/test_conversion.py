@@ -105,7 +105,7 @@ def test_the_directory_of_2_x_must_be_free_and_large_enough(changes, expected):
         (observed(jobs=["subscription kapacitor"]), "subscriptions", "kapacitor"),
         (with_settings({"[http] max-body-size": "1"}), "settings-dropped", "max-body-size"),
         ({"without_policy": ["süd"]}, "settings-dropped", "süd"),
-        ({"grants": {"admin": {"db": "READ"}, "jürgen": {"db": "READ"}}}, "passwords-short", "users: jürgen"),
+        ({"grants": {"admin": {"db": "READ"}, "jürgen": {"db": "READ"}}}, "passwords-short", "stored: jürgen"),
     ],
 )
 def test_what_2_x_cannot_do_is_a_blocker_to_accept_by_name(changes, id_, named):
@@ -114,6 +114,13 @@ def test_what_2_x_cannot_do_is_a_blocker_to_accept_by_name(changes, id_, named):
     assert named in found["message"]
     assert f"add {id_} to fleet_accept" in found["remedy"]
     assert "hush" not in str(found)
+
+
+def test_short_passwords_are_a_question_about_named_users_with_a_way_to_answer_it():
+    grants = {"admin": {"db": "READ"}, "idle": {}, "grafana": {"db": "READ"}}
+    [found] = [one for one in findings_of({"grants": grants}) if one["id"] == "passwords-short"]
+    assert found["subjects"] == ["grafana"]
+    assert found["message"].startswith("Could not check") and "influx -username NAME" in found["remedy"]
 
 
 def test_users_that_change_are_a_warning_and_short_passwords_work_before_2_7_6():
