@@ -315,6 +315,19 @@ def test_a_later_release_is_a_second_run(small: Callable[..., Legacy]) -> None:
     assert still(before, one)
 
 
+def test_a_member_that_fails_within_0_8_does_not_roll_back_one_that_serves(small: Callable[..., Legacy]) -> None:
+    two = small(2)
+    assert two.run().code == 0
+    package = str(packages() / f"influxdb_{LATER}_amd64.deb")
+    two.sh("influx2", UNABLE.replace(NEW, LATER))
+    run = two.run(fleet_target_version=LATER, fleet_package=package)
+    assert run.statuses() == {"influx1": "failed", "influx2": "failed"}, run.text
+    assert two.influx("influx1").version() == LATER
+    two.sh("influx2", "rm /etc/systemd/system/influxdb.service.d/no.conf && systemctl daemon-reload")
+    run = two.run(fleet_target_version=LATER, fleet_package=package)
+    assert (run.code, two.versions()) == (0, [LATER] * 2), run.text
+
+
 def test_a_failed_hook_keeps_the_writes_that_the_new_version_acknowledged(small: Callable[..., Legacy]) -> None:
     one = small()
     hook = one.folder / "hook.yml"

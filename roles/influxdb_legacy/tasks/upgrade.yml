@@ -37,17 +37,19 @@
   ansible.builtin.include_tasks: stop.yml
   when: influxdb_legacy_procedure.stops
 
-- name: Swap the package
-  dbfleet.upgrade.fleet_step: {step: influxdb_legacy.swap}
+- name: Change the version
+  block:
+    - name: Swap the package
+      dbfleet.upgrade.fleet_step: {step: influxdb_legacy.swap}
+  always:
+    - name: Disable automatic rollback within 0.8, if any member serves clients
+      dbfleet.upgrade.fleet_step: {step: influxdb_legacy.disable_rollback_if_served}
+      when: not influxdb_legacy_procedure.migrates
 
 - name: Require all members to run the new version
   dbfleet.upgrade.fleet_step: {step: fleet.wait_for_cluster}
   vars:
     fleet_step: changed
-
-- name: Disable automatic rollback within 0.8, which already serves clients
-  dbfleet.upgrade.fleet_step: {step: influxdb_legacy.disable_rollback}
-  when: not influxdb_legacy_procedure.migrates
 
 # The new version listens on a temporary port until the shard spaces exist.
 - name: Create the shard spaces and admit clients

@@ -8,8 +8,8 @@ A series goes to the first space whose regular expression matches its name, and 
 matches, the server creates a catch-all space "default", which then shadows all others.
 
 Queries read a series from its first space only, and removing a space destroys its data. So without force, a change is
-refused if it takes a series from a space that has shards, removes a space that has some, or lets some expire.
-The server says which series an expression matches. It does not know those that are still in the shards of 0.7: see placement.py.
+refused if it takes a series from a space that has shards, removes a space that has some, or lets some expire. The server
+says which series an expression matches. It does not know those that are still in the shards of 0.7: see placement.py.
 A change counts once the server shows it.
 
 Findings are judged by the expressions (shard_regex.py), not by the series that exist. Some pairs cannot be compared.

@@ -10,6 +10,7 @@ members have added there only if they did so in an earlier task.
 A migration from 0.7 keeps clients out with a temporary configuration. 0.7 restarts with it to apply its WAL, which 0.8
 never would. 0.8 starts with it, because no write may arrive before the shard spaces exist. Once clients are admitted,
 there is no automatic rollback, which would discard their writes. The old shards are migrated after that.
+Within 0.8, each member admits clients as it starts, so the first one ends the automatic rollback of all.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from .....module_utils._errors import FleetError
 from .....module_utils._text import plural
 from ...._node import outage, packages
 from ...._node.changes import open_entry
-from ...._node.gates import require_swapped, require_together
+from ...._node.gates import behind, require_swapped, require_together
 from ..node import backup_paths, ready, swap_due
 from ..scope import InfluxLegacy
 from ..spaces import Space, in_order_of_creation, planned_spaces, space_differences
@@ -33,6 +34,9 @@ def begin(db: InfluxLegacy) -> None:
     server.read_addresses(db)
     note_earlier_outage(db)
     fleet.swap = {"outcome": "begun", "downtime": 0.0, "steps": [], "notes": [], "error": ""}
+
+    if _has_served_earlier(db):
+        _keep_writes(db)
 
     is_swap_due = swap_due(db.node, fleet.plan_node)
     is_running = db.node["service"]["active"]
@@ -57,6 +61,14 @@ def begin(db: InfluxLegacy) -> None:
     # The others swap beside a member that runs the new version. One that is down may be part of an unfinished rollback.
     if not is_swap_due and is_running:
         fleet.steps += ["stopped"]
+
+
+def _has_served_earlier(db: InfluxLegacy) -> bool:
+    """Return whether the new version has admitted clients in an earlier run."""
+    planned = db.fleet.plan_node
+    if db.migrates:
+        return not swap_due(db.node, planned) and not db.is_closed
+    return not all(swap_due(node, planned) for node in db.member_nodes)
 
 
 def note_earlier_outage(db: InfluxLegacy) -> None:
@@ -164,10 +176,20 @@ def verify_spaces(db: InfluxLegacy) -> None:
 
 
 def disable_rollback(db: InfluxLegacy) -> None:
+    """End the automatic rollback of a migration, before it admits clients."""
+    require_together(db.fleet, "shard spaces")
+    _keep_writes(db)
+
+
+def disable_rollback_if_served(db: InfluxLegacy) -> None:
+    """End the automatic rollback within 0.8 if any member's swap has succeeded. This also runs after a failed one."""
+    if len(behind(db.members, db.host.hostvars, "changed")) < len(db.members):
+        _keep_writes(db)
+
+
+def _keep_writes(db: InfluxLegacy) -> None:
     """Disable the automatic rollback, which would discard the writes that the new version acknowledges."""
-    sentences = [f"The node stays on {db.fleet.plan_node['to']} and accepts writes."]
-    if db.migrates:
-        require_together(db.fleet, "shard spaces")
+    sentences = [f"There is no automatic rollback, because {db.fleet.plan_node['to']} may have acknowledged writes."]
     if db.migrates and not db.cleanup:
         sentences.append("The 0.7 data is still in the old shards, so nothing is lost.")
     sentences.append(

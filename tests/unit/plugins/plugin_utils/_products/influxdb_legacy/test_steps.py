@@ -296,14 +296,26 @@ def test_no_failure_rolls_back_once_clients_are_admitted(fails):
     verify.record_verified(db)
     with pytest.raises(FleetError, match="Refused") if fails else nullcontext():
         verify.clean_up(db)
-    assert "stays on 0.8.3" in db.fleet.safe_state
+    assert "0.8.3 may have acknowledged writes" in db.fleet.safe_state
     assert "old shards" not in db.fleet.safe_state, "this run removes them"
 
 
-def test_an_upgrade_within_0_8_disables_the_rollback_without_shard_spaces():
-    db, _modules = member(change={"id": "influxdb_legacy_later-0.8.3-0.8.8", "source": "0.8.3", "target": "0.8.8"})
-    upgrade.disable_rollback(db)
-    assert "stays on 0.8.8" in db.fleet.safe_state
+@pytest.mark.parametrize(("own", "peer"), [(["changed"], []), ([], ["changed"]), ([], [])])
+def test_within_0_8_the_first_member_that_serves_ends_the_rollback_of_all(own, peer):
+    db, _modules = member(change=LATER, members="ab", peer={"fleet_steps": peer}, fleet_steps=own)
+    db.host.hostvars["a"]["fleet_steps"] = own
+    upgrade.disable_rollback_if_served(db)
+    assert bool(db.fleet.safe_state) == bool(own or peer)
+
+
+@pytest.mark.parametrize(("change", "has_served"), [(LATER, True), (NOTE, False)])
+def test_a_resumed_run_does_not_roll_back_a_member_that_has_served(change, has_served):
+    node = known(hosts="ab")
+    swap = {"id": change["id"], "outcome": "swapped", "finished": True}
+    swapped = {**node, "installed": change["target"], "state": {**node["state"], "swap": swap}}
+    db, _modules = member(change=change, members="ab", peer={"influxdb_legacy_node": swapped})
+    upgrade.begin(db)
+    assert bool(db.fleet.safe_state) == has_served
 
 
 def test_detection_leaves_the_readiness_probe_for_the_engine(monkeypatch):
