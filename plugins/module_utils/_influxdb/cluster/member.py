@@ -133,19 +133,18 @@ def _require_unlisted(members, kind, address, own_address):
 
 def _already_absent(members, params):
     # type: (Members, Params) -> Dict[str, Any]
-    """Return the unchanged result, with a warning if the address seems to mean a member."""
+    """Return the unchanged result. Raises FleetError if the address seems to mean a member, which would stay."""
     address = params["address"]
-    unchanged = {"changed": False, "member": None}
     for member in members.listed:
         if member["address"].lower() == address.lower():
-            warning = "{0} is a {1} node. Set kind to {1} to remove it".format(address, member["kind"])
-            return dict(unchanged, warnings=[warning])
+            problem = "{0} is a {1} node".format(address, member["kind"])
+            raise FleetError(problem, remedy="to remove it, set kind to " + member["kind"], reason="address")
         host, _port = split_address(member["address"])
         near_misses = [text.lower() for text in (host, member["http_address"], member["tcp_address"])]
         if member["kind"] == params["kind"] and address.lower() in near_misses:
-            warning = "{0} is listed as {1}. Set address to that to remove it".format(address, member["address"])
-            return dict(unchanged, warnings=[warning])
-    return unchanged
+            problem = "{0} is listed as {1}".format(address, member["address"])
+            raise FleetError(problem, remedy="to remove it, set address to that", reason="address")
+    return {"changed": False, "member": None}
 
 
 def _require_joined(leader, nodes, address):

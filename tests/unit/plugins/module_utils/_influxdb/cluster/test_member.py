@@ -217,9 +217,10 @@ def test_a_listed_data_node_that_does_not_know_the_cluster_is_not_present():
     assert not change(Leader([META, DATA], [SHARED]), nodes=Nodes(down=["data1:8088"]))[0]["changed"]
 
 
-def test_the_address_of_the_other_kind_of_member_is_warned_of():
+def test_the_address_of_the_other_kind_of_member_is_refused():
     leader = Leader([META, DATA])
-    assert "Set kind to meta" in change(leader, state="absent", address="meta1:8091")[0]["warnings"][0]
+    with pytest.raises(FleetError, match="set kind to meta"):
+        change(leader, state="absent", address="meta1:8091")
     assert "warnings" not in change(leader, state="absent", address="gone:8088")[0] and leader.asked == []
 
 
@@ -350,7 +351,8 @@ def test_a_stranger_with_a_members_name_is_refused(state, meta_addresses):
 
 @pytest.mark.parametrize("address", ["data1", "data1:8086"])
 def test_a_removal_with_the_wrong_port_names_the_member(address):
-    assert "listed as data1:8088" in change(Leader([META, DATA]), address=address, state="absent")[0]["warnings"][0]
+    with pytest.raises(FleetError, match="listed as data1:8088"):
+        change(Leader([META, DATA]), address=address, state="absent")
 
 
 @pytest.mark.parametrize("check_mode", [False, True])
