@@ -20,6 +20,7 @@ __metaclass__ = type
 import os
 
 from .._host import files, links, procfs
+from .._host.urls import masked_url
 from . import runtime
 from .backup import Backup
 
@@ -77,7 +78,7 @@ class ServiceState(object):
         stayed = [entry["dest"] for entry in self.backup.before().get("service", []) if entry["stays"]]
         data_directories = self._data_directories()
         return {
-            "server": {"service": service.name, "url": self.node.probe.url},  # for the health check of a cleanup
+            "server": {"service": service.name, "url": masked_url(self.node.probe.url)},  # for a cleanup's check
             "enabled": service.enabled(),
             "service": [
                 {"path": path, "stays": path in stayed or self._stays(path, package)} for path in service_files
