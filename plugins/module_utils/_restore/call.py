@@ -79,6 +79,7 @@ class Call(object):
         result = _describe(backup, record, host, self._is_drill, self._accept)
         if state == "inspected":
             result["undo_obstacle"] = _undo_obstacle(backup["manifest"], record, host, result)
+            result["restarted"] = False
             return result
         if self._is_done(backup, record, host):
             return result
