@@ -198,8 +198,8 @@ hold-unsupported:
 full-backup:
   severity: [error, blocker, warning]
   meaning: >-
-    No full backup can be written. It is a blocker if the run relies on one that is more than a day old, or older than a damaged one.
-    It is a warning if that one is fresh, if the upgrade has begun, or if `fleet_backup_dir` is not set and there is none.
+    No full backup can be written. It is a blocker before a one-way upgrade, and if the run relies on a backup that is more than a day old,
+    or older than a damaged one. It is a warning if that backup is fresh, or if the upgrade has begun.
   action: Follow the message. Accepting the finding also turns off the default backup before a one-way upgrade.
 hook-failed:
   severity: error
