@@ -83,8 +83,11 @@ cluster-busy:
 cluster-incomplete:
   severity: error
   meaning: The path changes all nodes of a cluster at once, and another member is refused.
-    Or a rollback would take a member back a further upgrade while another member cannot be inspected.
   action: Fix the findings of that member.
+cluster-mixed:
+  severity: info
+  meaning: Members of the cluster outside this run have an older version, or could not be inspected.
+  action: Upgrade them too, before any cleanup.
 config-unprotected:
   severity: warning
   meaning: After an earlier rollback, a package update would overwrite edited configuration files.
@@ -416,6 +419,14 @@ rollback-removed:
   severity: error
   meaning: The `cleanup` playbook removed the backup that the rollback needs.
   action: Return to a full backup with the `restore` playbook, or restore your own.
+rollback-version:
+  severity: error
+  meaning: Undoing the node's last upgrade does not lead to `fleet_rollback_version`.
+  action: Roll back one upgrade at a time, correct the version, or exclude the node.
+rollouts-differ:
+  severity: error
+  meaning: The selected nodes would undo different rollouts, or a later rollout may have changed a node that the rollback cannot inspect.
+  action: Run the printed command for the rollout that you mean.
 server-interrupted:
   severity: [blocker, warning]
   meaning: >-
