@@ -52,8 +52,8 @@ clients-ended:
   meaning: Clients sent no login before authentication was turned on, so the server already refuses them.
   action: Check that each has a login now.
 clients-rejected:
-  severity: [blocker, warning]
-  meaning: An upgraded server keeps rejecting clients that the plan did not name. This is a blocker while other nodes are still to get that version.
+  severity: blocker
+  meaning: Since its upgrade or rollback, a server [keeps rejecting clients](../clients.md#after-the-change) that the plan did not name.
   action: Fix the clients, roll the node back, or accept the finding. If the clients have moved, shorten `fleet_clients_period`.
 clients-seen:
   severity: info

@@ -355,5 +355,5 @@ trial-subscriptions:
   action: Use a destination of another protocol, or choose another version. 1.12.4 cuts each point that it sends over UDP to ten bytes.
 trial-surplus:
   severity: [warning, blocker]
-  meaning: After a restart, the server would serve values that it does not serve now, such as deleted ones.
-  action: "[Repeat the delete](../rehearse.md#if-the-trial-finds-a-difference), or accept the finding."
+  meaning: After a restart, the server would serve values that it does not serve now, such as deleted ones or those of a shard that it never opened.
+  action: "[Repeat the delete](../rehearse.md#if-the-trial-finds-a-difference), restart the server for an unopened shard, or accept the finding."

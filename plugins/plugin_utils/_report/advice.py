@@ -347,7 +347,7 @@ def _failed(node: NodeReport, context: _Context) -> list[str]:
 
 def _relapsed(node: NodeReport, context: _Context) -> list[str]:
     if rejections := _remedies([finding for finding in node["findings"] if finding["id"] == REJECTED]):
-        steps = ["It runs the new version, and has been left as it is.", *rejections, AGAIN]
+        steps = ["Its version has changed, and it has been left as it is.", *rejections, AGAIN]
     else:
         steps = [
             f"It was healthy after its change, and has been left as it is. {_CHECK_FIRST}",

@@ -294,12 +294,15 @@ def missing(change: Facts, comparison: Verification) -> list[Finding]:
     if gaps(comparison):
         message = f"The {name} is only partly verified. Not compared: {first_few(gaps(comparison))}"
         severity: Severity = "warning" if comparison.get("partial_accepted") else "blocker"
+        remedy = f"fix the cause, or add {ACCEPT_PARTIAL} to fleet_accept"
+        if "snapshot" in _gap_subjects(comparison):
+            remedy = f"that snapshot cannot be taken any more: check the data, and add {ACCEPT_PARTIAL} to fleet_accept"
         return [
             finding(
                 ACCEPT_PARTIAL,
                 severity,
                 message,
-                f"fix the cause, or add {ACCEPT_PARTIAL} to fleet_accept",
+                remedy,
                 subjects=[change["id"], *_gap_subjects(comparison)],
                 kind="earlier-change",
             )
