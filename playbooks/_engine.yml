@@ -4,7 +4,7 @@
 # A controller step runs on the play's first host, and stores its facts on localhost.
 # localhost comes last, because a login that is given with -e, such as a password by host, may render only for the nodes.
 - name: Collect upgrade settings
-  hosts: "{{ fleet_hosts | default(fleet_group | default('all')) }}"
+  hosts: "{{ query('dbfleet.upgrade.fleet_play_hosts', fleet_hosts | default(fleet_group | default('all')), allow_empty=true) }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   gather_facts: false

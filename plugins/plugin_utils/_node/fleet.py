@@ -18,10 +18,10 @@ from functools import cached_property
 
 from ...module_utils._errors import FleetError
 from ...module_utils._product_names import product_of
-from ...module_utils._release import without_rebuild
 from ...module_utils._runtime.layout import Layout
 from .._inputs.accept import ids_for, read_entries
 from .._inputs.backup import backup_directory, backup_host, backup_name, restore_keep
+from .._inputs.values import version_text
 from .._records import Facts, Finding, Result
 from .._records.change import (
     Backup,
@@ -123,7 +123,7 @@ class Fleet(Scope):
     prefix = "fleet_"
 
     path = Setting(text)
-    requested_version = Setting(lambda value: without_rebuild(text(value)), "fleet_target_version")
+    requested_version = Setting(version_text, "fleet_target_version")
     rollback_package = Setting(raw)
     status_strict = Setting(flag)
     cluster = Setting(text)

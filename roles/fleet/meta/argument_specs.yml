@@ -20,7 +20,7 @@ argument_specs:
         type: str
       fleet_target_version:
         description:
-          - The version to upgrade to, such as C(1.8.10). Defaults to the package's version; required with C(repository).
+          - The version to upgrade to, such as C(1.8.10) or C(v1.8.10). Defaults to the package's version; required with C(repository).
           - A rebuild of CouchDB, such as C(3.5.2.1), counts as C(3.5.2). The package or the repository decides the build.
         type: str
       fleet_package:
@@ -45,7 +45,7 @@ argument_specs:
       fleet_rollback_package:
         description:
           - The package of the running version, in the same forms as O(fleet_package). By default it comes from the node's package
-            cache or is rebuilt from the installed files.
+            cache, from the repository if O(fleet_package) names one, or is rebuilt from the installed files.
           - After a rollback with a rebuilt package, the next system update treats your edited configuration files as a conflict. dpkg then prompts you,
             and rpm writes an C(.rpmnew) file or moves your file to C(.rpmsave). To avoid that, give the vendor's package here.
         type: raw
