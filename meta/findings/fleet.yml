@@ -405,6 +405,10 @@ restart-unchecked:
   severity: blocker
   meaning: The playbook `status` could not check what the next start needs.
   action: Correct the cause that the message names, and run it again.
+restore-repeated:
+  severity: blocker
+  meaning: A restore or rebuild has finished on this node, and the run would replace its data, with the writes since.
+  action: Follow the remedy. To replace the data, accept the printed `restore-repeated:TIME`, which works only once.
 restore-replaces:
   severity: [blocker, warning]
   meaning: The playbook `restore` replaces the version, the configuration and the data. Everything written since the backup began leaves the server.

@@ -213,7 +213,9 @@ def _mark_items_to_keep(items, state_dir, used, remove_newer_data):
         if not item.kept:
             item.kept = in_use.reason(item.path, used)
         if not item.kept and item.kind == leftovers.NEWER_DATA and not remove_newer_data:
-            item.kept = "a rollback or a restore moved this data aside, and it may exist nowhere else"
+            item.kept = (
+                "it may be the last copy of data that a rollback or a restore moved aside, or that a change lost"
+            )
 
 
 def _refuse_if_backups_are_needed(state_dir, accept, products, result):
