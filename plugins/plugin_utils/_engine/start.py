@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from ...module_utils._errors import FleetError
-from .._inputs.values import as_list
+from .._inputs.values import as_list, require_quoted_version, version_text
 from .._node.inventory import in_slice
 from .._plan.amounts import read_amount, read_wave_sizes
 from .._plan.model import DEFAULT_WAVE_LIMIT
@@ -120,7 +120,8 @@ def _version_to_return_to(value: object, direction: str) -> str:
     """Return the version in fleet_rollback_version, or "" if it does not apply."""
     if value is None or direction != "rollback":
         return ""
-    version = str(value).strip().removeprefix("v")
+    require_quoted_version("fleet_rollback_version", value)
+    version = version_text(value)
     if not version:
         raise FleetError("fleet_rollback_version is empty", "a version such as 1.8.10")
     if not parse(version):

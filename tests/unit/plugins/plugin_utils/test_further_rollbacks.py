@@ -140,7 +140,8 @@ def test_versions_are_ordered_by_their_numbers(version, other, expected):
     [
         ({"rollback_version": "v1.3.9"}, ""),
         ({"rollback_version": " "}, "fleet_rollback_version is empty"),
-        ({"rollback_version": 1.1}, "fleet_rollback_version is 1.1"),
+        ({"rollback_version": 1.1}, "fleet_rollback_version is the number 1.1"),
+        ({"rollback_version": "1.1"}, "fleet_rollback_version is '1.1'"),
         ({"rollback_run": []}, "fleet_rollback_run is empty"),
         ({"rollback_run": " , "}, "fleet_rollback_run is empty"),
         ({"rollback_run": [""]}, "fleet_rollback_run is empty"),
