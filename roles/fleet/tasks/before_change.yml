@@ -12,7 +12,7 @@
   loop_control:
     label: "{{ item.name }}"
   when: fleet_outcome | length == 0 and __fleet_upgrades
-  ignore_errors: true
+  ignore_errors: true  # noqa: ignore-errors (an excluded member may refuse the login, and the peer check has judged that)
   ignore_unreachable: true
 
 - name: Run the hooks before the change
