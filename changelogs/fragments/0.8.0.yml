@@ -1,9 +1,89 @@
 ---
-release_summary: >-
-  The collection is tested on Python 3.15, on the controller and on the nodes.
 breaking_changes:
-  - Packages compressed with zstd are read with the standard library. On a controller with Python before 3.14, install
-    ``requirements.txt`` again, which has ``backports.zstd`` in place of ``zstandard``.
+  - Packages compressed with zstd are read with the standard library. On a controller with Python before 3.14, install ``requirements.txt``
+    again, which has ``backports.zstd`` in place of ``zstandard``.
+  - couchdb_maintenance, cloudant_maintenance - fail if the node is the last member that serves, the last in a load balancer,
+    or has the last serving replica of a shard range. Set ``force`` to cause that outage. A server without peers is not affected.
+  - haproxy_server - fails to drain or disable the last of several servers that gets requests, unless ``force`` is set.
+  - couchdb - an upgrade across 2.3 or 3.0 stops with the blocker ``full-backup`` if its default backup cannot be written,
+    as without enough disk space, or if the run selects only some members of a cluster that has no backup. Add ``full-backup``
+    to ``fleet_accept`` to go without one.
+  - cleanup - removes ``00-dbfleet-rollback.ini``, once no member of the CouchDB cluster runs 3.3 or earlier, or can roll
+    back to it. From its next start, CouchDB then uses its own password hashes and checksums, which 3.3 cannot read.
+  - A server that keeps rejecting a client which it served before fails its node with ``clients-rejected``, also after the
+    last wave and in a rollback. A repeated upgrade is refused while that lasts. This only held further waves.
+  - If the old InfluxDB does not start in a rollback, it is started once more, and then the rollback fails or returns to the
+    new version. The rollback restored the metadata from before the upgrade, which hid newer databases and brought back dropped
+    users.
+  - cloudant_to_new_cluster - a run no longer copies later changes of a finished database by itself. Documents that were written
+    to the old cluster after the finish stop it with the blocker ``late-writes``. If the copy would also delete documents
+    that the applications may use, the blocker ``destructive-copy`` stops it too.
+  - cloudant_to_new_cluster - ``database-deleted`` is a blocker at the finish, while the new cluster still has the database.
+  - couchdb_replication, couchdb_metadata, couchdb_security - fail for a database whose migration from that source has finished,
+    unless the new option ``force`` is set.
+  - couchdb_replication - fails if a completed job has left out rejected documents, unless ``force`` is set. It only warned.
+  - influxdb_to_enterprise - the finish of a copy stops with ``databases-left`` if the server has databases that are not selected.
+    ``database-dropped`` is a blocker at the finish, and in a join.
+  - influxdb_to_enterprise - if clients write to the server again after the finish, a run stops with ``late-writes``. It reported
+    that the data was already migrated, as did a run that selected a database that the finish had left behind.
+  - Without TLS, the controller sends API requests to inventory hosts through SSH, so that passwords and data do not cross
+    the network in plain text. A route that you name, as with ``influxdb_api_host``, is still direct.
+  - Reports and all other files of results have mode 0600, because they can hold a row of data.
+  - A rollback undoes only the latest upgrade. A second run, or one after an automatic rollback, changes nothing and succeeds.
+    To go back further, set ``fleet_rollback_version``.
+  - A rollback whose nodes would undo different rollouts is refused with ``rollouts-differ``, and prints the command for each.
+  - A report in ``fleet_rollback_run`` also stands for the earlier runs that its run retried or continued. To undo one run,
+    give its id.
+  - A rollback is refused if ``fleet_rollback_run`` is null, as it is for an empty value. The variable no longer has a default.
+  - restore - a finished restore or rebuild is repeated only if its data is gone again, or with the ``restore-repeated:TIME``
+    that the run prints for ``fleet_accept``. Stopping the service is no longer enough. A backup that was taken since the
+    restore must be named.
+  - cleanup - refuses a server that is stopped, has crashed since its upgrade or does not respond, unless ``node-relapsed``
+    is accepted.
+  - cleanup - keeps the snapshots and original files of an InfluxDB change whose ``data-missing`` was accepted, as ``newer-data``.
+  - influxdb_metastore_backup - ``any_version`` defaults to true. With false, the module fails on 0.12 and later, where it
+    did nothing.
+  - influxdb_shard_space - a ``retention_policy`` that lets existing shards expire needs ``force``.
+  - influxdb_cluster_member - ``state=absent`` fails if ``address`` or ``kind`` narrowly misses a member. It only warned.
 bugfixes:
-  - On a node with Python 3.14 or later, modules with parallel requests no longer start a second interpreter that warns of leaked semaphores.
+  - On a node with Python 3.14 or later, modules with parallel requests no longer start a second interpreter that warns of
+    leaked semaphores.
   - A server's certificate file, or dpkg's list of a package's files, can contain text that is not UTF-8.
+  - restore - the rebuild of a CouchDB member no longer breaks the internal replication of a partitioned database on CouchDB
+    3.3.3 or later. The porting guide says how to find and repair a member that 0.7.0 has rebuilt.
+  - haproxy_server - through the socket, a server that is ``DOWN`` or ``NOLB`` and has the requested state no longer counts
+    as changed.
+  - A steady writer of InfluxDB 2 that only pauses no longer holds a rollout.
+  - A resumed upgrade whose start fails keeps the metadata that the new version may have written during the interruption.
+  - If the disk fills up before the new InfluxDB has started, the next run finishes the upgrade. It stopped with ``verification-partial``.
+  - The error for a full disk names its mount point.
+  - cloudant_to_new_cluster - a run after the finish replicated what had been done to retire the old cluster. If its databases
+    had been emptied, it deleted all their documents in the new cluster, and reported success.
+  - cloudant_to_new_cluster - a purge in the new cluster after the finish no longer stops a repeated run with ``target-changed``.
+  - A version can begin with ``v``, as in ``fleet_target_version=v1.12.4``. A version that YAML has read as a number is refused
+    with the advice to quote it.
+  - If the inventory lists ``localhost``, the playbooks ``status``, ``recover``, ``rollback`` and ``restore`` ask for a selection
+    of nodes, where they used to fail on the controller's login.
+  - After an upgrade of a part of a cluster, the next steps name the members that keep an older version (``cluster-mixed``),
+    and suggest no cleanup.
+  - restore - the same command no longer restores the backup again after a restart of the server, which lost the writes since.
+  - restore - the same command with ``fleet_restore_keep=restored`` no longer brings back the documents that clients have
+    deleted since.
+  - influxdb_legacy - a cluster is not rolled back automatically once the new version has served clients on any member.
+minor_changes:
+  - A steady writer that InfluxDB 1.x rejects is found without a request log, from the server's counters.
+  - The finding ``trial-surplus`` names the shards that the running server never opened, and suggests no ``DELETE`` for them.
+  - couchdb_compare - the option ``source_since`` counts the writes and deletions that a replication would bring, without
+    a full comparison.
+  - couchdb_replication - the option ``finished`` marks target databases as finished. ``couchdb_info`` returns that marker
+    in ``details``.
+  - If ``fleet_package`` names a repository that also has the installed revision, that package is the rollback package, in
+    place of a rebuilt and unsigned one.
+  - After Ctrl-C, the playbooks print the next step.
+  - The new variable ``fleet_rollback_version`` names the version to which a rollback returns.
+  - An upgrade writes the file ``awaited-PRODUCT`` in the state directory of nodes with an earlier upgrade, also if it postpones
+    them, or if they are cluster members outside ``--limit``. A rollback then knows of a rollout whose nodes it cannot reach.
+  - The finding ``passwords-short`` says that it could not check the named users, and how to check one.
+release_summary: A repeated rollback, restore or migration changes nothing, and more runs stop instead of warning of a harm.
+  Without TLS, passwords travel through SSH. The collection is tested on Python 3.15. If you have rebuilt a CouchDB member
+  with 0.7.0, check it as the porting guide describes.
