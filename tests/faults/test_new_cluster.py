@@ -107,7 +107,7 @@ def test_the_last_job_runs_again_after_the_old_cluster_was_emptied(move: Move) -
 
     move.old.put("empty", "late", body={})
     refused = move.run(**FINISH)
-    assert (refused.code, refused.statuses()) == (2, {OLD: "refused"}), refused.text
+    assert refused.code == 2 and refused.is_stopped_by("late-writes"), refused.text
     copied = move.run(fleet_accept=["late-writes"], **FINISH)
     assert (copied.code, copied.statuses()) == (0, {OLD: "done"}), copied.text
     move.is_moved("empty")
