@@ -119,7 +119,9 @@ def full_disk_error(error, paths):
     Values in paths that are no absolute paths are ignored.
     """
     target = getattr(error, "filename2", None) or error.filename  # the first name of a copy is its source
-    candidates = [target] if target else paths
+    # The descriptor through which links.py has reached a file is closed by now.
+    is_known = isinstance(target, str) and not target.startswith("/proc/self/")
+    candidates = [target] if is_known else paths
     mount_points = {_mount_point(path) for path in candidates if isinstance(path, str) and os.path.isabs(path)}
     mount_points = set(filter(_is_still_full, mount_points)) or mount_points
     disk = "The disk at " + " or ".join(sorted(mount_points)) if mount_points else "A disk of the node"

@@ -139,6 +139,7 @@ def failed_copy(source, target):
     [
         (IOError(errno.ENOSPC, "", "/proc/1/file"), "The disk at /proc is full"),
         (failed_copy("/source", "/proc/target"), "The disk at /proc is full"),
+        (failed_copy("/source", "/proc/self/fd/7/target"), "The disk at /sys is full"),
         (OSError(errno.EDQUOT, ""), "The disk at /sys is full"),
         (OSError(errno.EIO, "another error"), "another error"),
     ],
