@@ -36,6 +36,7 @@ def test_cleanup_waits_for_verification_and_ends_the_rollback(fleet: Callable[..
     kinds = {entry["path"]: entry["kind"] for entry in listing.fact("cleanup_survey")["removed"]}
     assert kinds[f"/var/lib/dbfleet/backup/{CHANGE}"] == "backup"
     assert one.effects("influx1") == before
+    assert "DEPRECATION WARNING" not in listing.console
     assert one.run(playbook="cleanup", fleet_hosts="influx1").fact("cleanup_result")["rollback_removed"] == [CHANGE]
     assert one.sh("influx1", "cd /var/lib/dbfleet; find backup stage -mindepth 1") == ""
     assert one.run(playbook="cleanup").fact("cleanup_result")["removed"] == []

@@ -45,6 +45,7 @@ CONSOLE_IS_THE_SUBJECT = {
     "test_inputs.py::test_strings_zstd_and_a_newer_minor_version",
     "test_secured_stop.py::test_couchdb_with_moved_data_a_system_update_and_a_watchdog",
     # Ansible's own lines.
+    "test_cleanup.py::test_cleanup_waits_for_verification_and_ends_the_rollback",
     "test_retries.py::test_a_retry_soaks_watches_and_undoes_the_canary",
     "test_hosts.py::test_a_newer_core",
     "test_hosts.py::test_an_inventory_that_lists_localhost_without_an_interpreter",

@@ -76,6 +76,13 @@ def plain(value: Any) -> Any:
     return value
 
 
+def _without_deprecated_key(value: Any) -> Any:
+    """Drop skipped_reason from the result of an empty loop. ansible-core 2.22 prints a warning if that is rendered."""
+    if isinstance(value, dict) and "skipped_reason" in value:
+        return {key: value[key] for key in value if key != "skipped_reason"}
+    return value
+
+
 class Host:
     """The host of a step. A module's name without a dot is of this collection, and an argument of None is omitted."""
 
@@ -84,7 +91,7 @@ class Host:
         self.check_mode = check_mode
         self.facts: Result = {}
         """The facts that this step has set."""
-        self._rendered = Lazy(variables, lambda value: plain(render(value)))
+        self._rendered = Lazy(variables, lambda value: plain(render(_without_deprecated_key(value))))
         self.variables: Facts = ChainMap(self.facts, self._rendered)  # type: ignore[arg-type]
         """Everything that the task sees, including role defaults and play variables."""
         self.hostvars: HostVars = LazyHosts(variables["hostvars"], self._with_own_facts)

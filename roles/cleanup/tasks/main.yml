@@ -10,20 +10,10 @@
     __cleanup_outside: "{{ query('ansible.builtin.inventory_hostnames', fleet_hosts | default('all')) | difference(ansible_play_hosts_all)
       if ansible_limit | default('') else [] }}"
 
+# Not an empty loop: ansible-core 2.22 prints a deprecation warning if its result is read from hostvars.
 - name: Check the cluster members that the limit excludes
-  dbfleet.upgrade.node_cleanup:
-    state_dir: "{{ __cleanup_measured.state_dirs[item] }}"
-    products: "{{ __cleanup_measured.options.products }}"
-    data_dirs: "{{ __cleanup_measured.options.data_dirs }}"
-    remove_newer_data: "{{ cleanup_remove_newer_data }}"
-    accept: "{{ __cleanup_measured.accepted[item] }}"
-  delegate_to: "{{ item }}"
-  loop: "{{ __cleanup_measured.state_dirs | list }}"
-  check_mode: true
-  changed_when: false
-  failed_when: false
-  ignore_unreachable: true
-  register: cleanup_peer_surveys
+  ansible.builtin.include_tasks: peers.yml
+  when: __cleanup_measured.state_dirs | length > 0
 
 - name: List what would be removed
   ansible.builtin.debug:

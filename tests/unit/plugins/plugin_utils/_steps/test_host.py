@@ -8,12 +8,21 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.results import latest_timeline
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import ModuleError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
 
 def test_settings_from_the_command_line_are_typed():
     fleet, _modules = scripted(Fleet, fleet_break_lock="false", fleet_workers="3", fleet_accept="a-b, c")
     assert (fleet.break_lock, fleet.workers, fleet.accept) == (False, 3, ["a-b", "c"])
+
+
+def test_the_deprecated_key_of_an_empty_loop_is_not_rendered():
+    registered = {"results": [], "skipped": True, "skipped_reason": "No items in the list"}
+    rendered = []
+    host = Host({"inventory_hostname": "a", "hostvars": {}, "peers": registered}, rendered.append, None, False)
+    host.variables["peers"]
+    assert rendered == [{"results": [], "skipped": True}]
 
 
 def test_an_invalid_setting_is_named_without_its_value():
