@@ -225,7 +225,9 @@ class Routes:
         required = [host for host in self._hosts if self.requires_relay(host)]
         relays = {host: self.relay(host) for host in self._hosts}
         private = {host: list(self.private_relays(host)) for host in self._hosts}
-        reported = self._neighbor_relays("") if any(private.values()) else []
+        reported = []
+        if any(private.values()):
+            reported = self._neighbor_relays("")
         return self._write({"required": required, "relays": relays, "private": private, "reported": reported})
 
     def _once(self, function: Callable[[str], T], host: str) -> T:

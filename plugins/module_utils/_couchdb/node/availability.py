@@ -140,7 +140,9 @@ class Availability(object):
                 loss = self._in_maintenance("more than one member is out of service", others)
         if not loss:
             loss = self._balancer_outage(others)
-        warnings = [loss] if loss else []
+        warnings = []
+        if loss:
+            warnings.append(loss)
         if others.frozen:
             warnings.append("No response from " + name_list(others.frozen))
         return warnings + self._gaps

@@ -204,7 +204,8 @@ def plan(fleet: Fleet) -> None:
         planned = waves.planned(run.plan, fleet.host.hostvars)
         run.planned = list(dict.fromkeys([*planned, *run.backed_up]))
     is_upgrading = bool(run.planned) and fleet.direction == "upgrade"
-    run.postponed = waves.postponed(run.plan, fleet.host.hostvars) if is_upgrading else []
+    if is_upgrading:
+        run.postponed = waves.postponed(run.plan, fleet.host.hostvars)
     run.resumes_first = is_upgrading and waves.resumes_first(run.plan, fleet.host.hostvars)
 
 
