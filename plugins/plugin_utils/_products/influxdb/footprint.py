@@ -34,7 +34,9 @@ RESTORES_SNAPSHOT = (
     "Replaces the data and the metadata with the snapshot, and moves the current files to PATH.dbfleet-newer-N"
 )
 MOVES_INDEXES = "Moves index files that the old version cannot use to DATA_DIR.dbfleet-aside, and has them rebuilt"
-MAY_RESTORE_METADATA = "Restores the saved metadata if the new version never served or has converted it. Otherwise the current metadata stays"
+MAY_RESTORE_METADATA = (
+    "Restores the saved metadata if the new version never served or has converted it. Otherwise the current one stays"
+)
 RESTORES_RAFT = (
     "Restores the saved metadata, and moves the shards that it lacks to DATA_DIR.dbfleet-aside",
     "Puts back the originals of converted b1 and bz1 shards that have not changed since",
