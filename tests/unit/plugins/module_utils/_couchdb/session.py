@@ -98,7 +98,8 @@ def _copies(params):
 def _maintain(params, observers, state):
     """Return the result of the change and the node's status after it."""
     options = dict(_defaults(cloudant_maintenance.OPTIONS), **dict(params, observers=observers, state=state))
-    changed = prepare(options, connect, None, time.time, time.sleep).ensure(state, False)
+    # Forced, as in the roles. The recordings lack the peers' flags, without which the module would refuse.
+    changed = prepare(options, connect, None, time.time, time.sleep).ensure(state, False, force=True)
     return changed["changed"], read_node(connect(params), params["host"], GATHER, None)
 
 
