@@ -102,7 +102,9 @@ def sections(root: Path, role: str, entry_points: set[str]) -> dict[str, list[st
     """Return a role's entry points in the order in which they run, by heading."""
     if role == ENGINE:
         engine = (root / "playbooks" / "_engine.yml").read_text("utf-8")
-        order = {"Entry points of a run, in order": re.findall(r"tasks_from: (\w+)", engine), **BESIDE_THE_ENGINE}
+        # A play names its entry point in tasks_from, or at the start of a template that chooses one.
+        named = re.findall(r"(?:tasks_from: |{{ ')(\w+)", engine)
+        order = {"Entry points of a run, in order": named, **BESIDE_THE_ENGINE}
     elif "finish" in entry_points:
         order = MIGRATION
     elif "upgrade" in entry_points:
