@@ -63,7 +63,8 @@ def ask(places, wait):
     told["compared"] = [_compare(dict(first, **nodes[0]), target) for target in reversed(DATABASES)]
     ends = {"source": dict(first, **nodes[0]), "target": dict(first, **nodes[0])}
     names = {"database": DATABASES[1], "target_database": DATABASES[0], "databases": None}
-    told["secured"] = [security.copy(dict(ends, **names), connect, False)["changed"] for _time in range(2)]
+    # Forced, because the recordings lack the read of the finish marker. test_finished_migration.py covers that.
+    told["secured"] = [security.copy(dict(ends, force=True, **names), connect, False)["changed"] for _time in range(2)]
     return told
 
 
