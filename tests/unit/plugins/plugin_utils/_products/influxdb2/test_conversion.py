@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 import pytest
-import tomllib
+import tomlkit
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import noted_difference
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import digest
@@ -60,7 +60,13 @@ def test_2_x_is_placed_beside_the_data_unless_a_directory_is_chosen(data_dir, ch
 
 def test_the_configuration_is_toml_and_the_environment_keeps_the_runtime_variables():
     files = conversion.files({"a": '/sü"d\\', "b": "true", "c": "10", "d": "1.3", "e": "010"}, {"GOGC": "50"})
-    assert tomllib.loads(files[conversion.CONFIG_PATH]) == {"a": '/sü"d\\', "b": True, "c": 10, "d": "1.3", "e": "010"}
+    assert tomlkit.loads(files[conversion.CONFIG_PATH]).unwrap() == {
+        "a": '/sü"d\\',
+        "b": True,
+        "c": 10,
+        "d": "1.3",
+        "e": "010",
+    }
     assert files[conversion.ENVIRONMENT_PATH] == "INFLUXD_CONFIG_PATH=/etc/influxdb/config.toml\nGOGC=50\n"
 
 
