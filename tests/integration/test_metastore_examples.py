@@ -277,7 +277,9 @@ def test_the_playbook_shows_one_diff_and_the_kept_metastore(request, tmp_path, d
     node.restore.examples = [{**play, "vars": {"backup": node.dest}}]
     [refusal] = node.restore.run(check=True, fails=True)
     assert (refusal["reason"], refusal["changed"]) == ("drops-shards", False)
-    assert "changed_when_result" not in refusal
+    # A condition that cannot be evaluated leaves its error in one of these, depending on the version of ansible-core.
+    assert refusal.get("changed_when_result", False) is False
+    assert "changed_when_suppressed_exception" not in refusal
 
     node.restore.examples = [play]
     assert node.restore.run(check=True)[0]["changed"]
