@@ -88,13 +88,30 @@ def end_changes(state_dir, manifest, restored_at):
             os.rename(backup, "{0}{1}restore{2:.0f}".format(backup, leftovers.RETIRED_MARK, restored_at))
 
 
-def log(state_dir, manifest):
-    # type: (str, Dict[str, Any]) -> None
-    """Add the restore to the journal, which dates the server's last change."""
-    detail = "restored {version} from the backup {name}".format(**manifest)
+def log(state_dir, manifest, began, is_drill):
+    # type: (str, Dict[str, Any], float, bool) -> None
+    """Add the restore to the journal, which dates the server's last change and remembers the restored backups."""
+    data = {"product": product_of(manifest["product"]), "began": began}  # type: Dict[str, Any]
     if UNDO in manifest:
         detail = "undid a restore, which has brought back {version}".format(**manifest)
-    if REBUILD in manifest:
+    elif REBUILD in manifest:
         detail = "rebuilt {version} from its peers, with the configuration of the backup {name}".format(**manifest)
-    entry = journal.entry("", "restore", "ok", detail, {"product": product_of(manifest["product"])}, time.time())
+    else:
+        detail = "restored {version} from the backup {name}".format(**manifest)
+        if not is_drill:
+            data["backup"] = manifest["sha256"]
+    entry = journal.entry("", "restore", "ok", detail, data, time.time())
     journal.append(os.path.join(state_dir, journal.NAME), entry)
+
+
+def restores(state_dir, manifest):
+    # type: (str, Dict[str, Any]) -> List[Dict[str, Any]]
+    """Return the journal's entries of the finished restores, undos and rebuilds of a backup's product, after 0.7.0."""
+    entries = journal.entries_of(state_dir, product_of(manifest["product"]))
+    return [entry for entry in entries if entry["phase"] == "restore" and "began" in entry["data"]]
+
+
+def restores_of(state_dir, manifest):
+    # type: (str, Dict[str, Any]) -> List[Dict[str, Any]]
+    """Return the entries of one backup's restores, without drills."""
+    return [entry for entry in restores(state_dir, manifest) if entry["data"].get("backup") == manifest["sha256"]]

@@ -6,6 +6,7 @@
 
     server   the id that InfluxDB's metadata, or CouchDB's shard map, got when it was created; "" if there is no such file
     shards   a mark for each shard with users' data, and "" for one that the server lists but that has none
+    expiry   when retention deletes each of InfluxDB's shards, for those that it ever does
 
 Writes, restarts, compactions and upgrades change no id and no mark. A shard that was dropped or has expired is not listed.
 """
@@ -34,6 +35,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 PRESENT = "present"
+NANOSECONDS = 10**9
 
 
 def read(manifest):
@@ -64,7 +66,20 @@ def _of_influxdb(data):
         if database != INTERNAL:
             directory = os.path.join(data["data"], os_path(database), os_path(policy), str(number))
             shards[str(number)] = PRESENT if os.path.isdir(directory) else ""
-    return {"server": str(metastore["cluster_id"]), "shards": shards}
+    return {"server": str(metastore["cluster_id"]), "shards": shards, "expiry": _expiry(metastore)}
+
+
+def _expiry(metastore):
+    # type: (Dict[str, Any]) -> Dict[str, int]
+    expiry = {}
+    for database in metastore["databases"]:
+        for policy in database["retention_policies"]:
+            if not policy["duration_ns"]:
+                continue
+            for group in policy["shard_groups"]:
+                for number in group["shards"]:
+                    expiry[str(number)] = (group["end_ns"] + policy["duration_ns"]) // NANOSECONDS
+    return expiry
 
 
 def _of_couchdb(directory):

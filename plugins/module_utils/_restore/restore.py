@@ -358,7 +358,7 @@ class Restore(object):
         moved = [base for base in self._bases() if with_further(base + record["suffix"])]
         history.announce_leftovers(record.state_dir, self.manifest, moved)
         history.end_changes(record.state_dir, self.manifest, record["stopped_at"])
-        history.log(record.state_dir, self.manifest)
+        history.log(record.state_dir, self.manifest, record["stopped_at"], record.fields.get("is_drill", False))
         record.mark_finished()
 
     # After a failure

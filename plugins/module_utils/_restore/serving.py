@@ -5,8 +5,9 @@
 """Tells what has become of the data that the last restore or rebuild has put in place. Read-only.
 
 A finished restore stays finished, whatever clients have written since, and through restarts and upgrades. It ends when
-its data is gone: the server is a new one, or has no shard left (identity.py). Anything between needs the operator's
-decision. That names the restore by its time, so a job that has the decision does not repeat the restore in turn.
+its data is gone: the server is a new one, or has lost all shards that have not expired (identity.py). Anything between
+needs the operator's decision, and so does a backup whose restore was since undone or replaced by another. The decision
+names the latest restore by its time, so a job that has it does not repeat the restore in turn.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -21,7 +22,7 @@ from .._evidence import REPEATED_AFTER
 from .._host.paths import list_dir, os_path
 from .._host.undo_points import UNDO
 from .._swap.places import LOST_AND_FOUND
-from . import identity, states
+from . import history, identity, states
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
@@ -35,12 +36,15 @@ SERVED = "served"
 DOWN = "down"
 INCOMPLETE = "incomplete"
 UNKNOWN = "unknown"
+SUPERSEDED = "superseded"
 GONE = "gone"
 
 
 def finished_restore(backup, record, host, is_drill, accept):
     # type: (Dict[str, Any], Record, Host, bool, List[str]) -> Dict[str, Any]
     """Describe the finished restore that one of this backup would repeat or replace. Return {} if it may begin."""
+    if not is_drill and _was_superseded(backup, record):
+        return _superseded_restore(backup, record, accept)
     if not states.is_finished(record) or UNDO in record["manifest"] or UNDO in backup["manifest"]:
         return {}
     is_rebuild = REBUILD in backup["manifest"]
@@ -59,6 +63,34 @@ def finished_restore(backup, record, host, is_drill, accept):
         "time": record["stopped_at"],
         "is_same": is_rebuild or record.is_about(backup),  # a rebuild takes no data from its backup
         "condition": condition,
+        "decision": decision,
+    }
+
+
+def _was_superseded(backup, record):
+    # type: (Dict[str, Any], Record) -> bool
+    """Return whether the backup was restored here before, and the record no longer describes that restore."""
+    if UNDO in backup["manifest"] or REBUILD in backup["manifest"] or record.is_unfinished():
+        return False
+    if states.is_finished(record) and UNDO not in record["manifest"] and record.is_about(backup):
+        return False
+    return bool(history.restores_of(record.state_dir, backup["manifest"]))
+
+
+def _superseded_restore(backup, record, accept):
+    # type: (Dict[str, Any], Record, List[str]) -> Dict[str, Any]
+    manifest = backup["manifest"]
+    latest = history.restores(record.state_dir, manifest)[-1]
+    decision = time.strftime(REPEATED_AFTER, time.gmtime(latest["data"]["began"]))
+    now = identity.read(manifest)
+    has_no_data = now is not None and not any(now["shards"].values())
+    if decision in accept or has_no_data:
+        return {}
+    return {
+        "name": manifest["name"],
+        "time": history.restores_of(record.state_dir, manifest)[-1]["data"]["began"],
+        "is_same": True,
+        "condition": SUPERSEDED,
         "decision": decision,
     }
 
@@ -84,7 +116,8 @@ def _condition(record, host):
         return UNKNOWN if has_restarted and serves else intact
     if not now["server"] and serves and has_restarted:  # it would have created the file, so its data is elsewhere
         return UNKNOWN
-    filled = [shard for shard, mark in before["shards"].items() if mark]
+    expired = [shard for shard, moment in before.get("expiry", {}).items() if moment < time.time()]
+    filled = [shard for shard, mark in before["shards"].items() if mark and shard not in expired]
     if now["server"] != before["server"] or (filled and not any(now["shards"].values())):
         return GONE
     if any(now["shards"][shard] != before["shards"][shard] for shard in filled if shard in now["shards"]):

@@ -10,7 +10,7 @@ still serve the restored data, there is nothing to do, and if it is gone on all,
 
 from __future__ import annotations
 
-from ....module_utils._restore.serving import DOWN, INCOMPLETE, SERVED, UNKNOWN
+from ....module_utils._restore.serving import DOWN, INCOMPLETE, SERVED, SUPERSEDED, UNKNOWN
 from ..._node.checks import finding
 from ..._records import Finding
 from ..._report.formatting import timestamp
@@ -21,12 +21,14 @@ _CONDITIONS = {
     SERVED: "The node still serves that data, but not every member does",
     DOWN: "That data is still in place, but the server does not respond",
     INCOMPLETE: "Some of its shards are lost, but the server has others",
+    SUPERSEDED: "Another restore or an undo has been run since",
     UNKNOWN: "Could not check whether the server still has that data",
 }
 _ALTERNATIVES = {
     SERVED: "start the other members, or rebuild a lost one alone",
     DOWN: "start the service",
     INCOMPLETE: "get only the lost data back (docs/backup_recipes.md)",
+    SUPERSEDED: "check that this job is meant to run again",
     UNKNOWN: "query the server. If it has its data, nothing needs to be done",
 }
 

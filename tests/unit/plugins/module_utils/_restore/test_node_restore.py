@@ -453,6 +453,25 @@ def test_a_record_without_an_identity_leaves_a_restarted_server_to_the_operator(
     assert (found["restored"], found["earlier"]["condition"]) == (False, "unknown")
 
 
+@pytest.mark.parametrize("since", ["restored", "failed"])
+def test_a_restore_stays_finished_when_another_has_followed_it(tmpdir, since):
+    server = Server(tmpdir)
+    server.boot = lambda: setattr(server, "is_running", True)
+    server.back_up("second")
+    server.restore(name="first")
+    if since == "restored":
+        assert server.call("inspected", name="second").inspect()["earlier"]["is_same"] is False
+        server.restore(name="second")
+    else:
+        server.restore("prepared", name="second")
+        server.restore("absent")
+
+    earlier = server.call("inspected", name="first").inspect()["earlier"]
+    assert (earlier["is_same"], earlier["condition"]) == (True, "superseded")
+    assert server.call("inspected", name="first", accept=[earlier["decision"]]).inspect()["earlier"] == {}
+    assert server.call("inspected", name="first", drill=True).inspect()["earlier"] == {}
+
+
 def test_a_server_at_another_address_returns_too(tmpdir):
     server = Server(tmpdir)
     server.responds = False

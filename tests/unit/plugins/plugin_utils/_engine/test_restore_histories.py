@@ -18,6 +18,7 @@ from hypothesis import strategies as st
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import writing
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import meta_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import choice
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import repetition
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.accept import entry_error
@@ -88,13 +89,15 @@ class Server(test_undo.Server):
 
 
 class History:
-    """Has a method for each move. standing: the last change was a restore, and its data has not been wiped since."""
+    """Has a method for each move. standing: the server has data, and a restore has finished on it."""
 
     def __init__(self, server):
         self.server = server
         self.points = set()
         self.standing = False
         self.is_whole = True
+        self.is_wiped = False
+        self.is_undone = False
         self.before_restore = None
         self.last = None
 
@@ -102,11 +105,12 @@ class History:
         server = self.server
         self.last = (None, accept)
         starts = server.starts
-        expected = "nothing" if server.is_running and self.is_whole else "refused"
+        expected = "nothing" if server.is_running and self.is_whole and not self.is_undone else "refused"
         assert server.run(None, accept) == ("done" if replaces else expected)
         assert (server.starts != starts) == replaces
         if replaces:
-            self.before_restore = self.points
+            self.before_restore = (self.points, self.is_wiped)
+            self.is_wiped = self.is_undone = False
             self.points = set()
             self.standing = self.is_whole = True
 
@@ -123,8 +127,10 @@ class History:
         if self.before_restore is not None:
             self.last = ("undo", [])
             assert self.server.run(*self.last) == "done"
-            self.points, self.before_restore = self.before_restore, None
-            self.standing = False
+            self.points, self.is_wiped = self.before_restore
+            self.before_restore = None
+            self.is_undone = True
+            self.standing = not self.is_wiped
 
     def repeat(self):
         if not self.last:
@@ -157,6 +163,7 @@ class History:
         self.server.data.remove()
         self.restart()
         self.points = set()
+        self.is_wiped = True
         self.standing = False
 
     def lose_shard(self):
@@ -175,6 +182,7 @@ class History:
 @given(moves=st.lists(st.sampled_from(MOVES), min_size=4, max_size=10))
 @example(moves=["write", "restart", "repeat", "upgrade", "repeat", "stop", "repeat", "decide", "write", "repeat"])
 @example(moves=["write", "wipe", "repeat", "write", "lose_shard", "repeat", "undo", "write", "restart", "repeat"])
+@example(moves=["undo", "write", "restore", "decide", "write", "repeat", "undo", "restore"])
 def test_a_repeated_command_loses_no_point(monkeypatch, product, moves):
     monkeypatch.setattr(choice, "FIND_LOSSES", {})
     with tempfile.TemporaryDirectory() as directory:
@@ -182,6 +190,23 @@ def test_a_repeated_command_loses_no_point(monkeypatch, product, moves):
         for move in ["write", "restore", *moves, "repeat"]:
             getattr(history, move)()
             assert history.server.points() == history.points, move
+
+
+@pytest.mark.parametrize(("duration", "status"), [(0, "done"), (3600 * 10**9, "nothing")], ids=["lost", "expired"])
+def test_shards_that_have_expired_are_not_gone(monkeypatch, tmpdir, duration, status):
+    parse = meta_file.parse_metastore
+
+    def with_retention(message):
+        parsed = parse(message)
+        parsed["databases"][0]["retention_policies"][0]["duration_ns"] = duration
+        return parsed
+
+    monkeypatch.setattr(choice, "FIND_LOSSES", {})
+    monkeypatch.setattr(meta_file, "parse_metastore", with_retention)
+    server = Server(tmpdir, "influxdb")
+    assert server.run(None, []) == "done"
+    server.data.join("db").remove()
+    assert server.run(None, []) == status
 
 
 def test_the_decision_must_name_its_restore():
