@@ -78,7 +78,7 @@ removed:
       description: The directory that holds it.
       type: str
     bytes:
-      description: Apparent size of its files.
+      description: Size of its files, without their holes.
       type: int
     freed_bytes:
       description: Disk space that its removal frees. A hard-linked file counts for the entry that holds its last link.
@@ -89,7 +89,7 @@ kept:
   type: list
   elements: dict
 bytes:
-  description: Total apparent size of RV(removed).
+  description: Total size of RV(removed).
   returned: success, or with RV(blockers)
   type: int
 freed_bytes:
@@ -102,6 +102,11 @@ rollback_removed:
   type: list
   elements: str
   sample: [influxdb-1.8.10-1.12.4]
+upgrades:
+  description: Each product's last change, unless it was rolled back. It has an C(id) and the selection of its C(container).
+  returned: if RV(rollback_removed) is not empty
+  type: list
+  elements: dict
 undo_removed:
   description: The backups whose restores this cleanup makes impossible to undo.
   returned: success, or with RV(blockers)

@@ -21,6 +21,7 @@ import os
 from .. import _product_names
 from .._evidence import RELAPSED
 from .._host import run_state
+from .._host.binding import Binding
 from .._host.paths import os_path
 from .._host.store import read_json
 from .._influxdb.formats import shard
@@ -89,11 +90,29 @@ def find(state_dir, run, products=tuple(_product_names.ALL)):
                 yield Finding(RELAPSED, problem, RELAPSE_REMEDY)
 
 
+def standing_upgrades(state_dir, products):
+    # type: (str, Iterable[str]) -> List[Dict[str, Any]]
+    """Return the result upgrades of node_cleanup: each product's last change, if that can still be rolled back."""
+    upgrades = []
+    for product in products:
+        state = run_state.state(state_dir, product)
+        if not state["changes"]:
+            continue
+        change = state["changes"][-1]
+        if change["phase"] == APPLIED and change["id"] in state["backups"]:
+            upgrades.append({"id": change["id"], "container": Binding(state_dir, product).read()})
+    return upgrades
+
+
 def _relapse(state_dir, product, backup, container_state, run):
     # type: (str, str, str, container.ContainerState, Callable[[List[str]], Any]) -> str
     if not run_state.container(state_dir, product):
         return relapse.problem(state_dir, product, backup, run)
-    return "The container has crashed since its upgrade" if container_state.has_crashed else ""
+    if container_state.is_down:  # that is a finding of its own
+        return ""
+    if container_state.has_crashed:
+        return "The container has crashed since its upgrade"
+    return relapse.problem_of_container(state_dir, product, backup)
 
 
 def _installed_version(backup, run):

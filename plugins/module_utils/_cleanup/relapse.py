@@ -16,10 +16,12 @@ import os
 import re
 
 from .._host import procfs
+from .._host.binding import Binding
 from .._host.job import finish, monotonic
 from .._host.service import manager
 from .._host.store import read_json
 from .._http.ready import Probe
+from .._runtime.current import selected
 from .._swap import health
 
 try:
@@ -46,6 +48,20 @@ def problem(state_dir, product, backup, run):
     if server.get("url") and _is_silent(Probe(server["url"]), state.pid):
         return "The service {0} does not respond at {1}".format(name, server["url"])
     return ""
+
+
+def problem_of_container(state_dir, product, backup):
+    # type: (str, str, str) -> str
+    """Return how the server in a running container hangs, or ""."""
+    url = read_json(os.path.join(backup, "swap", "before.json")).get("server", {}).get("url")
+    if not url:
+        return ""
+    with selected(Binding(state_dir, product).read()):
+        began = monotonic()
+        has_responded = Probe(url).request(health.PATIENCE).status
+    if has_responded or monotonic() - began < health.PATIENCE:  # a refused connection may mean another port
+        return ""
+    return "The container's server does not respond at {0}".format(url)
 
 
 def _name_in_files(before):

@@ -122,6 +122,8 @@ def _clean(state_dir, params, check_mode):
 
     result = _result(removable, kept, changes)
     result.update(_couchdb_versions(state_dir, params))
+    if changes:
+        result["upgrades"] = drift.standing_upgrades(state_dir, products)
     result["undo_removed"] = _restores_that_need(removable, state_dir, products)
     result["undo_kept"] = _restores_that_need(kept, state_dir, products)
     _refuse_if_backups_are_needed(state_dir, params["accept"], products, result)
@@ -267,21 +269,22 @@ def _measure(item, links_seen):
 
     A file's blocks are freed with its last hard link. links_seen counts the links met so far, by device and inode.
     """
-    apparent_bytes = 0
+    size = 0
     freed_bytes = 0
     for part in item.parts:
         for path in leftovers.walk(part):
             info = os.lstat(path)
             if not stat.S_ISREG(info.st_mode):
                 continue
-            apparent_bytes += info.st_size
+            # InfluxDB's series files are sparse, and 32 MB long for each database.
+            size += min(info.st_size, info.st_blocks * BLOCK_BYTES)
             inode = (info.st_dev, info.st_ino)
             if info.st_nlink > 1:
                 links_seen[inode] += 1
             is_last_link = info.st_nlink == 1 or links_seen[inode] == info.st_nlink
             if is_last_link:
                 freed_bytes += info.st_blocks * BLOCK_BYTES
-    return {"kind": item.kind, "path": path_text(item.path), "bytes": apparent_bytes, "freed_bytes": freed_bytes}
+    return {"kind": item.kind, "path": path_text(item.path), "bytes": size, "freed_bytes": freed_bytes}
 
 
 def _withdraw_backups(state_dir, changes, directories, backups):

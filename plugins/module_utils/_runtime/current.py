@@ -12,6 +12,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import base64
+import contextlib
 import json
 import os
 
@@ -19,7 +20,7 @@ from .._host.store import native
 from .host import Host
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -48,3 +49,15 @@ def runtime():
         selection = json.loads(base64.b64decode(encoded).decode("ascii"))
         _runtimes[encoded] = Container(native(selection))
     return _runtimes[encoded]
+
+
+@contextlib.contextmanager
+def selected(selection):
+    # type: (Any) -> Iterator[None]
+    """Select a container for a while, in a module that works on several servers."""
+    former = os.environ.get(VARIABLE, "")
+    os.environ[VARIABLE] = encode(selection)
+    try:
+        yield
+    finally:
+        os.environ[VARIABLE] = former

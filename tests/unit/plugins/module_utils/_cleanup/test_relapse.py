@@ -16,6 +16,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import relapse
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._runtime import current
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import health
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._cleanup.test_converted import FILES, converted
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._cleanup.test_removal import (
@@ -90,6 +91,37 @@ def test_a_running_server_must_respond_unless_its_port_has_changed(request, tmpd
     node = upgraded(tmpdir, {"server": {"service": "influxdb", "url": url}})
     problem = relapse.problem(node.path("state"), "influxdb", node.path(BACKUP), None)
     assert ("does not respond" in problem) == is_refused
+
+
+@pytest.mark.parametrize("hangs", [True, False])
+def test_a_containers_server_is_probed_in_its_network(request, monkeypatch, tmpdir, service, hangs):
+    listener = socket.socket()
+    request.addfinalizer(listener.close)
+    listener.bind(("127.0.0.1", 0))
+    if hangs:
+        listener.listen(1)
+    node = upgraded(tmpdir, {"server": {"url": "http://127.0.0.1:{0}/ping".format(listener.getsockname()[1])}})
+    selection = {"program": "influxd", "name": "db"}
+    node.write("state/container.json", selection)
+    monkeypatch.setitem(current._runtimes, current.encode(selection), current.Host())
+    monkeypatch.delitem(current._runtimes, "")
+    problem = relapse.problem_of_container(node.path("state"), "influxdb", node.path(BACKUP))
+    assert ("does not respond" in problem, os.environ[current.VARIABLE]) == (hangs, "")
+
+
+def test_the_survey_names_the_upgrade_whose_clients_are_to_be_checked(tmpdir, service):
+    node = upgraded(tmpdir, RECORDED)
+    assert node.clean(check_mode=True)["upgrades"] == [{"id": CHANGE, "container": {}}]
+    node.write("state/swap.json", {"id": CHANGE, "finished": True, "outcome": "restored"})
+    assert node.clean(check_mode=True)["upgrades"] == []
+
+
+def test_the_holes_of_a_series_file_have_no_size(tmpdir, service):
+    node = upgraded(tmpdir, RECORDED)
+    node.write(BACKUP + "/snapshots/1/data/db/_series/00/0000")
+    with open(node.path(BACKUP + "/snapshots/1/data/db/_series/00/0000"), "ab") as stream:
+        stream.truncate(4 << 20)
+    assert node.clean(check_mode=True)["bytes"] < 1 << 20
 
 
 @pytest.mark.parametrize("verdict", ["accepted.json", "upgrade-verdict.json"])
