@@ -266,7 +266,8 @@ machine-twice:
 node-relapsed:
   severity: [blocker, warning]
   meaning: >-
-    The server has crashed or stopped since an earlier run upgraded it. This is a blocker while other nodes are still to get that version.
+    The server has crashed or stopped since an earlier run upgraded it.
+    This is a blocker while other nodes are still to get that version, and for a crash also until the node's `cleanup`.
     Before each wave, a run looks for relapses on the canaries, on the previous wave, and in the clusters that go next.
     At the end, it checks every node that it upgraded. The checks include nodes that an earlier run upgraded, unless `--limit` excludes them.
     A crash between runs is noticed if systemd or the container engine recorded it, or if the server is still down.
@@ -429,7 +430,7 @@ rollback-version:
   action: Roll back one upgrade at a time, correct the version, or exclude the node.
 rollouts-differ:
   severity: error
-  meaning: The selected nodes would undo different rollouts, or a later rollout may have changed a node that the rollback cannot inspect.
+  meaning: The selected nodes would undo different rollouts, or a later upgrade has begun and changed none of them.
   action: Run the printed command for the rollout that you mean.
 server-interrupted:
   severity: [blocker, warning]

@@ -294,7 +294,7 @@ snapshot-space:
   action: "Free disk space or set `influxdb_verify_method: query`. If you accept the finding, run `cleanup` soon after the change."
 snapshot-unusable:
   severity: error
-  meaning: The snapshot is missing or damaged, or there is no space to restore it.
+  meaning: The snapshot is missing or damaged, there is no space to restore it, or an earlier rollback has kept the data.
   action: Fix the cause, or keep the current data.
 target-superseded:
   severity: warning

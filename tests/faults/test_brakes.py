@@ -8,6 +8,7 @@ import json
 import shlex
 
 from conftest import packages
+from runs import FindingId
 from test_nightly_rollout import NEW, OLD, needs_influxdb
 
 from dbfleet_lab.provisioning.influxdb import CONFIG
@@ -40,8 +41,8 @@ def test_a_canary_rejects_its_client_and_later_crashes(fleet, tmp_path):
 
     two.sh("influx1", CRASH)
     run = two.run(fleet_accept=entry)
-    assert (run.code, "2 times" in run.message("node-relapsed")) == (0, True), run.text
-    assert "node-relapsed" in run.report["verdict"]
+    assert (run.code, "2 times" in run.message("node-relapsed")) == (2, True), run.text
+    assert two.run(fleet_accept=run.offered("fleet_accept")).code == 0
 
 
 def test_without_a_request_log_a_rejected_writer_fails_every_run_until_it_is_fixed(fleet):
@@ -60,6 +61,7 @@ def test_without_a_request_log_a_rejected_writer_fails_every_run_until_it_is_fix
     assert (run.code, run.statuses()) == (2, {"influx1": "relapsed"}), run.text
     run = one.run()
     assert run.is_stopped_by("clients-rejected", "influx1"), run.text
+    assert FindingId("clients-rejected") in one.run(playbook="cleanup").error_of("cleanup.remove")
 
     one.sh("influx1", "echo u > /tmp/precision")
     run = one.run()

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import json
 import shlex
 
 import pytest
@@ -56,6 +57,7 @@ def test_only_a_named_version_goes_back_further(fleet):
 
     one.sh(NODE, "systemctl restart influxdb; until curl -s localhost:8086/ping; do sleep 0.2; done")
     changes_nothing(one, **ROLLBACK)
+    refused(one, "snapshot-unusable", influxdb_rollback_data="snapshot", **ROLLBACK)
     assert (versions(one), measurements(one)) == (["1.4.3"], ["before", "after"])
 
     further = {"influxdb_rollback_data": "snapshot", "fleet_rollback_version": "1.3.9", **ROLLBACK}
@@ -63,6 +65,34 @@ def test_only_a_named_version_goes_back_further(fleet):
     write(one, "after")
     changes_nothing(one, **further)
     assert (versions(one), measurements(one)) == (["1.3.9"], ["before", "after"])
+
+
+def test_a_refused_upgrade_does_not_lead_to_the_rollback_of_the_one_before(fleet, tmp_path):
+    one = fleet("--nodes", "1", "--data", "none")
+    shared = {"fleet_report_dir": str(tmp_path / "pipeline")}
+    succeed(one)
+    assert one.run(influxdb_service="missing", **LATER, **shared).code == 2
+    for _attempt in range(2):
+        assert one.run(**ROLLBACK, **shared).code == 2
+    assert versions(one) == ["1.4.3"]
+    assert one.run(fleet_rollback_version="1.3.9", **ROLLBACK, **shared).code == 0
+    assert versions(one) == ["1.3.9"]
+
+
+def test_a_rollback_fails_while_its_node_rejects_a_client(fleet, tmp_path):
+    one = fleet("--nodes", "1", "--data", "none")
+    send = "curl -s -A agent/1 localhost:8086/write?db=db -d"
+    query(one, "CREATE DATABASE db")
+    succeed(one)
+    one.sh(NODE, f"{send} 'm v=1'")
+    hook = tmp_path / "reject.yml"
+    hook.write_text(json.dumps([{"raw": f"{send} malformed"}]))
+    run = one.run(fleet_hook_after_node=str(hook), **ROLLBACK)
+    assert (run.code, run.statuses()) == (2, {NODE: "relapsed"}), run.text
+    run = one.run(**ROLLBACK)
+    assert (run.code, run.statuses()) == (2, {NODE: "relapsed"}), run.text
+    one.sh(NODE, f"{send} 'm v=2'")
+    changes_nothing(one, **ROLLBACK)
 
 
 def test_a_paused_rollout_is_undone_without_the_one_before(fleet):
@@ -111,7 +141,7 @@ def test_influxdb2_gets_its_points_back_from_the_snapshot_of_an_undone_upgrade(f
     with pytest.raises(AssertionError):
         one.require(OLD)
 
-    changes_nothing(one, influxdb_rollback_data="snapshot", **ROLLBACK)
+    refused(one, "snapshot-unusable", influxdb_rollback_data="snapshot", **ROLLBACK)
     snapshot = f"/var/lib/dbfleet/backup/influxdb2-{OLD}-{NEW}/snapshots/1"
     _restore, copy = blocks("influxdb2.md", "To an earlier 2.x")
     copy = copy.replace("/var/lib/influxdb/newer/engine", snapshot)

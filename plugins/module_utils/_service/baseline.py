@@ -244,7 +244,9 @@ def compare(observer_class, params, check_mode):
     if finding_ids == [rule.HEALTH_FAILED] and container.await_health():
         result = _judge(observer, container, baseline, _observe(observer, container), reads)
     is_verified = not result["objection"] and not first_observation.get("deferred")
-    if not check_mode and baseline["verified"] != is_verified:
+    # A rollback that keeps the upgrade's baseline finds it verified, but has accepted other losses of clients.
+    is_rollback = bool((params.get("clients") or {}).get("upgrade_dir"))
+    if not check_mode and (baseline["verified"] != is_verified or is_rollback):
         _write(params, dict(baseline, verified=is_verified, watch=client_watch.new_watch(params, result)))
     if params.get("clients"):
         reader = _client_reader(observer, first_observation)

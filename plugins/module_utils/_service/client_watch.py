@@ -9,6 +9,7 @@ The comparison that passes leaves the member "watch" in the baseline, so that an
     time       when it passed
     options    those of node_service that find the server
     lost_logins   whose logins may fail as announced: ALL, ANONYMOUS or ""
+    announced  the uses that the run's preflight has named. Some rollbacks keep the baseline of the upgrade
 """
 
 from __future__ import absolute_import, division, print_function
@@ -29,7 +30,14 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 OPTIONS = ("product", "service", "program", "config", "url", "certificate", "validate_certs", "ca_path", "timeout")
-LOGIN_BLOCKERS = ("logins-locked", "logins-lost", "passwords-short", "passwords-unchecked", "trial-logins")
+LOGIN_BLOCKERS = (
+    "logins-locked",
+    "logins-lost",
+    "metadata-since",
+    "passwords-short",
+    "passwords-unchecked",
+    "trial-logins",
+)
 """These announce failing logins, and name no client."""
 ALL = "all"
 ANONYMOUS = "anonymous"
@@ -43,7 +51,13 @@ def new_watch(params, comparison):
         lost_logins = ALL
     elif any(change["kind"] == "anonymous" for change in comparison["changes"]):
         lost_logins = ANONYMOUS
-    return {"time": time.time(), "options": {name: params.get(name) for name in OPTIONS}, "lost_logins": lost_logins}
+    from_preflight = (params.get("clients") or {}).get("earlier") or {}
+    return {
+        "time": time.time(),
+        "options": {name: params.get(name) for name in OPTIONS},
+        "lost_logins": lost_logins,
+        "announced": from_preflight.get("announced", []),
+    }
 
 
 def check(baseline, options, observer_of):
@@ -72,7 +86,8 @@ def _read(before, watch, reader, period):
     problems = []
     failures = []
     subjects = []
-    for use in expected_uses(before, reader):
+    announced = before.get("announced", []) + watch.get("announced", [])
+    for use in expected_uses(dict(before, announced=announced), reader):
         may_lose_login = watch["lost_logins"] == ALL or (watch["lost_logins"] == ANONYMOUS and not use["user"])
         try:
             own_problems = rejections.of(use, may_lose_login)

@@ -4,7 +4,7 @@
 
 """The note that tells a node about a rollout that has not reached it: awaited-PRODUCT in its state directory.
 
-Only upgraded nodes have a rollout in their journals. If all of those are unreachable, a rollback would take the others'
+Only upgraded nodes have a rollout in their journals. If a rollback sees none of those, it would take the others'
 previous upgrade for the latest. So an upgrade leaves its target on the nodes that wait, and on the members of its
 clusters outside --limit. The note has no effect once the node's journal has a later upgrade.
 

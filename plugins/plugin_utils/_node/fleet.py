@@ -27,6 +27,7 @@ from .._records.change import (
     Backup,
     ConfigChanges,
     Copies,
+    EarlierRollback,
     EarlierUpgrade,
     Handback,
     HealthOptions,
@@ -59,6 +60,7 @@ from .._steps.scope import Fact, LargeFact, Scope, Setting, flag, optional_flag,
 from .._versions import is_ahead
 
 STATE_DIR = "/var/lib/dbfleet"
+CLIENTS_PERIOD = 604800
 
 
 def new_run_id(now: datetime) -> str:
@@ -143,7 +145,7 @@ class Fleet(Scope):
     bandwidth = Setting(float)
     swap_timeout = Setting(int)
     reconnect_timeout = Setting(int)
-    clients_period = Setting(int)
+    clients_period = Setting(int, default=CLIENTS_PERIOD)  # a cleanup loads no defaults of the role fleet
     clients_read_time = Setting(int)
     break_lock = Setting(flag)
     hold = Setting(flag)
@@ -177,6 +179,7 @@ class Fleet(Scope):
     lock_lost = Fact("")  # how; the run then leaves the node alone
     failed_phase = Fact("")  # of an earlier run's attempt with the same package
     earlier_upgrade = Fact[EarlierUpgrade]({})
+    earlier_rollback = Fact[EarlierRollback]({})
     earlier_runs = Fact[list[str]]([])  # the ids of those that worked on the same upgrade
     latest_upgrade = Fact[LatestUpgrade]({})  # only in a rollback that names neither a run nor a version
     is_rolled_back = Fact(False)  # it already runs the version to which this rollback returns
@@ -253,6 +256,10 @@ class Fleet(Scope):
         if not run_info:  # a user's playbook may call a role's detect without starting a run
             return "upgrade"
         return run_info["direction"]
+
+    @property
+    def is_dry_run(self) -> bool:
+        return self.host.check_mode or flag(self.run.settings["plan_only"])
 
     @property
     def product(self) -> str:

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Generic, NamedTuple, TypedDict
 
 from .._inputs.values import target_version
-from .._records import Facts
+from .._records import Facts, Finding
 from .._records.container import Container
 from .._records.full_backup import BackupContents, BackupProof, CopiedBackup
 from .._records.node import NodeSummary, Recovery
@@ -102,6 +102,8 @@ class Product(Role[S]):
     """
     login_variables: Mapping[str, str] = field(default_factory=dict)
     """The variables with which node_health_info reads the server's clients, by option. Empty if it cannot."""
+    check_rolled_back: Callable[[S], list[Finding]] = lambda _scope: []
+    """Returns why the node's earlier rollback is not the one that this run asks for. It sees no defaults either."""
     kept_paths: Callable[[S], StartNeeds] = lambda _scope: {}
     """Returns the files that must outlast a container."""
     inventory_error: Callable[[Facts], str] = lambda _facts: ""

@@ -111,7 +111,7 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
             planned, rollout_errors = keep_to_one_rollout(planned, fleet, settings)
             findings += rollout_errors
 
-    findings = weigh_relapses(planned, findings)
+    findings = weigh_relapses(planned, fleet, findings)
     planned = skip_refused(planned, findings, settings)
     together = changed_together(planned, settings, paths)
     if settings.rollback_run:

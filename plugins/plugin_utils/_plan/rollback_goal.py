@@ -11,7 +11,8 @@ upgrades have the same product and target, or share a run. So a rollout can span
 If the latest rollout is already undone, the nodes that it never reached are left alone. If the nodes would undo
 different rollouts, the whole plan is refused, with a command for each.
 
-A rollout whose nodes cannot be inspected is known only from the notes on the other nodes (_engine/awaited.py).
+A later rollout that has changed none of the inspected nodes is known only from its notes (_engine/awaited.py). It may
+have been refused, or have changed other nodes. The operator must then say that the earlier upgrade is meant.
 """
 
 from __future__ import annotations
@@ -43,11 +44,14 @@ class _Upgrade(NamedTuple):
         return self.node.latest_upgrade.began if self.node.latest_upgrade else 0
 
     @property
+    def runs(self) -> tuple[str, ...]:
+        return self.node.latest_upgrade.runs if self.node.latest_upgrade else ()
+
+    @property
     def marks(self) -> set[str]:
         """What it can share with the other upgrades of its rollout: its target, and its runs."""
         target = f"{self.node.product} {number(self.change.target)} {revisions_of(self.change.id).target}"
-        runs = self.node.latest_upgrade.runs if self.node.latest_upgrade else ()
-        return {target, *runs}
+        return {target, *self.runs}
 
 
 _Rollout = list[_Upgrade]
@@ -60,7 +64,10 @@ def require_version(nodes: Sequence[Node], options: Options) -> list[Node]:
     checked = []
     for node in nodes:
         error = _version_error(node, options, is_known)
-        checked.append(replace(node, findings=(error, *node.findings)) if error else node)
+        if error:
+            checked.append(replace(node, findings=(error, *node.findings)))
+        else:
+            checked.append(node)
     return checked
 
 
@@ -187,22 +194,33 @@ def _unreached(rollouts: Sequence[_Rollout]) -> set[str]:
 
 
 def _hidden_rollout_errors(rollout: _Rollout, nodes: Sequence[Node], options: Options) -> list[Finding]:
-    """Return the choices if a later rollout may have changed only nodes that this run does not see."""
+    """Return the choices if a later rollout has begun, but has changed none of the nodes that this run sees."""
     unknown = [node.name for node in nodes if not node.reachable or not node.version]
-    for node, change, _is_undone in rollout:
-        awaited = node.latest_upgrade.awaited if node.latest_upgrade else ""
-        if not awaited or not is_later(awaited, change.target) or node.unfinished:
+    for upgrade in rollout:
+        node = upgrade.node
+        awaited = _awaited_target(upgrade)
+        if not awaited:
             continue
         if unknown:
             problem = f"A later rollout, to {awaited}, may have changed {name_list(unknown, _NAMES_SHOWN)}"
             purpose = "Make them reachable. Then, to undo that rollout"
-            command = _command(purpose, unknown, change.target, options)
+            command = _command(purpose, unknown, f"fleet_rollback_version={upgrade.change.target}", options)
             return [Finding("", ROLLOUTS_DIFFER, "error", problem, command), _choice(rollout, options, problem)]
         if node.has_outside_peers:
             problem = f"A later rollout, to {awaited}, may have changed other members of the cluster {node.cluster}"
             remedy = "To undo that rollout, select the whole cluster."
             return [Finding("", ROLLOUTS_DIFFER, "error", problem, remedy), _choice(rollout, options, problem)]
+        problem = f"The latest upgrade of {node.name}, to {awaited}, was refused or postponed, and has not changed it"
+        return [_choice(rollout, options, problem)]
     return []
+
+
+def _awaited_target(upgrade: _Upgrade) -> str:
+    """Return the target of a later rollout that has not reached the node, or ""."""
+    latest = upgrade.node.latest_upgrade
+    if not latest or not latest.awaited or upgrade.node.unfinished:
+        return ""
+    return latest.awaited if is_later(latest.awaited, upgrade.change.target) else ""
 
 
 def _choice(rollout: _Rollout, options: Options, problem: str) -> Finding:
@@ -214,20 +232,25 @@ def _choice(rollout: _Rollout, options: Options, problem: str) -> Finding:
     # A version names neither several sources, nor a package revision, nor a change that can only be finished.
     has_one_source = all(same(change.source, first.source) for change in changes)
     needs_no_version = any(change.one_way or same(change.source, change.target) for change in changes)
-    version = first.source if has_one_source and not needs_no_version else ""
+    goal = ""
+    if has_one_source and not needs_no_version:
+        goal = f"fleet_rollback_version={first.source}"
+    elif any(_awaited_target(upgrade) for upgrade in rollout):  # selecting the hosts would be refused again
+        run_ids = sorted({run_id for upgrade in rollout for run_id in upgrade.runs})
+        goal = f"fleet_rollback_run={','.join(run_ids)}"
 
     upgrade = f"the upgrade of {name_list(hosts, _NAMES_SHOWN)} to {targets}"
-    remedy = _command(f"To undo {upgrade}", hosts, version, options)
+    remedy = _command(f"To undo {upgrade}", hosts, goal, options)
     return Finding(
         "", ROLLOUTS_DIFFER, "error", f"{problem}. This run would undo {upgrade}", remedy, subjects=tuple(hosts)
     )
 
 
-def _command(purpose: str, hosts: Sequence[str], version: str, options: Options) -> str:
-    """Return a next step that ends with the command of a rollback."""
+def _command(purpose: str, hosts: Sequence[str], goal: str, options: Options) -> str:
+    """Return a next step that ends with the command of a rollback. goal: a further variable with its value, or ""."""
     words = ["-e", f"fleet_hosts={','.join(hosts)}"]
-    if version:
-        words += ["-e", f"fleet_rollback_version={version}"]
+    if goal:
+        words += ["-e", goal]
     if omitted := list(options.omitted_options):
         purpose += f" (add {name_list(omitted, len(omitted))} as in this run)"
     return f"{purpose}:\n{options.rollback_command} {shlex.join(words)}"

@@ -17,7 +17,10 @@ from ...module_utils._evidence import RELAPSED, ROLLOUT_BLOCKERS
 from .._records.change import CLUSTER_REFUSED
 from .._versions import same
 from .amounts import count_of
-from .model import FORWARD, REFUSED, UPGRADE, Finding, Options, PlannedNode
+from .model import FORWARD, REFUSED, UPGRADE, Finding, Node, Options, PlannedNode
+
+CRASHED = "crashed"
+"""The kind of a relapse after which the server runs again."""
 
 
 def left_out_with(refused: str) -> str:
@@ -25,20 +28,26 @@ def left_out_with(refused: str) -> str:
     return f"Left out with its cluster: {refused} was refused"
 
 
-def weigh_relapses(planned: Sequence[PlannedNode], findings: Sequence[Finding]) -> list[Finding]:
-    """Turn a crash into a warning unless another node is still to get that version.
+def weigh_relapses(planned: Sequence[PlannedNode], nodes: Sequence[Node], findings: Sequence[Finding]) -> list[Finding]:
+    """Turn a relapse into a warning if nothing is left to decide.
 
-    Rejected clients remain a blocker, because that harm goes on.
+    The operator decides whether further nodes get that version, and whether a node that has crashed is rolled back.
+    A server that is down needs no such blocker, because its verification fails the run.
     """
     pending = {node.to_version for node in planned if node.state == UPGRADE}
     version_of = {node.name: node.to_version for node in planned}
+    with_rollback = {node.name for node in nodes if node.last}
     weighed = []
     for finding in findings:
-        is_relapse = finding.id == RELAPSED and finding.severity == "blocker"
-        if is_relapse and not any(same(version_of[finding.node], version) for version in pending):
-            weighed.append(replace(finding, severity="warning", accepted=False, remedy="Look at the service's log"))
-        else:
+        if finding.id != RELAPSED or finding.severity != "blocker":
             weighed.append(finding)
+            continue
+        is_rolled_out = any(same(version_of[finding.node], version) for version in pending)
+        may_need_rollback = finding.kind == CRASHED and finding.node in with_rollback
+        if is_rolled_out or may_need_rollback:
+            weighed.append(finding)
+        else:
+            weighed.append(replace(finding, severity="warning", accepted=False, remedy="Look at the service's log"))
     return weighed
 
 

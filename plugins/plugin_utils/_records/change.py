@@ -118,6 +118,13 @@ class EarlierUpgrade(TypedDict, total=False):
     inspected: float  # preflight has judged the crashes before this
 
 
+class EarlierRollback(TypedDict, total=False):
+    """fleet_earlier_rollback: the rollback that has left a node nothing to undo."""
+
+    change: str  # the id of the upgrade that it has undone
+    inspected: float  # by the controller's clock
+
+
 class LatestUpgrade(TypedDict, total=False):
     """fleet_latest_upgrade: the last upgrade that a run began on a node, whatever became of it."""
 

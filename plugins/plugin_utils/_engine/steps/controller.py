@@ -14,6 +14,7 @@ from __future__ import annotations
 from datetime import datetime, timezone
 from typing import Any
 
+from ....module_utils._product_names import product_of
 from ..._ansible import console
 from ..._ansible.invocation import given_options
 from ..._node.fleet import Fleet, new_run_id
@@ -24,8 +25,8 @@ from ..._records.plan import PlannerNode, PlannerOptions, Planning
 from ..._records.run import HostSelection, RunInfo, RunSettings
 from ..._steps.errors import reason
 from ..._steps.modules import FLEET_PACKAGE, FLEET_PLAN
-from ..._steps.scope import flag
-from .. import waves
+from ..._versions import is_later
+from .. import refused_upgrades, waves
 from ..backup_plan import BackupPlan
 from ..detection import plan_nodes
 from ..packages import architecture_errors
@@ -195,9 +196,12 @@ def plan(fleet: Fleet) -> None:
     if fleet.direction == "upgrade":
         run.info = {**run.info, "continues": continued_runs(run.selected_hosts, fleet.host.hostvars)}
 
-    is_dry_run = fleet.host.check_mode or flag(run.settings["plan_only"])
-    if is_dry_run or run.planning["verdict"] == "refused":
+    if fleet.is_dry_run:
         run.planned = []
+    elif run.planning["verdict"] == "refused":
+        run.planned = []
+        if fleet.direction == "upgrade":
+            _note_refusal(fleet, nodes)
     else:
         run.backed_up = backups.written_in(run.plan)
         run.reused_backups = backups.reused
@@ -207,6 +211,15 @@ def plan(fleet: Fleet) -> None:
     if is_upgrading:
         run.postponed = waves.postponed(run.plan, fleet.host.hostvars)
     run.resumes_first = is_upgrading and waves.resumes_first(run.plan, fleet.host.hostvars)
+
+
+def _note_refusal(fleet: Fleet, nodes: list[PlannerNode]) -> None:
+    """Keep a rollback from taking the nodes' previous upgrade for the one that has just been refused."""
+    targets = {}
+    for node in nodes:
+        if node["last"] and is_later(node["target_version"], node["version"]):
+            targets[product_of(node["role"]), node["name"]] = node["target_version"]
+    refused_upgrades.add(fleet.run.settings["report_dir"], targets)
 
 
 def _call_planner(fleet: Fleet, nodes: list[PlannerNode]) -> Planning:

@@ -12,16 +12,18 @@ from contextlib import suppress
 
 from ansible.errors import AnsibleConnectionFailure
 
-from ....module_utils._errors import abridged
+from ....module_utils._errors import FleetError, abridged
 from ....module_utils._evidence import RELAPSED, relapsed_until
 from ....module_utils._text import plural
 from ..._ansible.raw import NoResultError
 from ..._node.checks import finding
 from ..._node.fleet import Fleet
 from ..._node.gates import plan_node
+from ..._plan.skipping import CRASHED
+from ..._products.registry import BY_ROLE
 from ..._records import Facts
-from ..._versions import same
-from .. import awaited, history
+from ..._versions import is_later, same
+from .. import awaited, history, refused_upgrades
 from ..history import Attempt
 from ..packages import moves
 from . import relapse
@@ -31,7 +33,7 @@ _OUTAGES = {"stopped": "Its server no longer runs", "silent": "Its server does n
 
 
 def check(fleet: Fleet) -> None:
-    """Name an earlier failure or a relapse before an upgrade, and apply fleet_rollback_run in a rollback."""
+    """Name an earlier failure or a relapse before an upgrade. In a rollback, find what is left to undo."""
     if fleet.direction == "upgrade" and moves(fleet.role):  # a migration stops its source on purpose
         return
     if fleet.direction == "upgrade" and fleet.node.get("version"):
@@ -43,8 +45,10 @@ def check(fleet: Fleet) -> None:
         else:
             _note_interruption(fleet, attempts)
             _check_failure(fleet, attempts)
-    elif run_ids := fleet.run.info.get("undoes"):
-        _select_for_rollback(fleet, _attempts(fleet, fleet.product), run_ids)
+    elif fleet.direction == "rollback":
+        if run_ids := fleet.run.info.get("undoes"):
+            _select_for_rollback(fleet, _attempts(fleet, fleet.product), run_ids)
+        _note_rollback(fleet)
 
 
 def read_latest_upgrade(fleet: Fleet) -> None:
@@ -59,20 +63,33 @@ def read_latest_upgrade(fleet: Fleet) -> None:
     if not attempts:
         return
     latest = attempts[-1]
+    began = time.time() - latest.first_age
+    later_target = awaited.target_in(output, latest.first_age)
+    if not is_later(later_target or latest.target, latest.target):
+        report_dir = fleet.run.settings["report_dir"]
+        later_target = refused_upgrades.target_since(report_dir, fleet.product, fleet.host.name, began)
     fleet.latest_upgrade = {
         "id": latest.change,
         "source": latest.source,
         "target": latest.target,
         "stands": latest.has_installed and latest.stands,
         "runs": history.runs_of(attempts, latest),
-        "began": int(time.time() - latest.first_age),
-        "awaited": awaited.target_in(output, latest.first_age),
+        "began": int(began),
+        "awaited": later_target,
     }
 
 
 def note_awaited(fleet: Fleet) -> None:
     """Leave the rollout's target on a node that waits for its wave, or for a later run."""
     _write_awaited(fleet, fleet.state_dir, plan_node(fleet.run.plan, fleet.host.name)["to"])
+
+
+def postpone(fleet: Fleet) -> None:
+    """Leave the rollout's target on a node that this run does not lock. The node is refused if that fails."""
+    try:
+        note_awaited(fleet)
+    except FleetError as error:
+        fleet.outcome = {"status": "refused", "phase": "stage", "reason": str(error)}
 
 
 def note_awaited_on_peer(fleet: Fleet) -> None:
@@ -83,7 +100,10 @@ def note_awaited_on_peer(fleet: Fleet) -> None:
 def _write_awaited(fleet: Fleet, state_dir: str, target: str) -> None:
     # The run leaves this node as it is, or checks it again. So its loss is no reason to fail here.
     with suppress(AnsibleConnectionFailure, NoResultError):
-        fleet.host.shell(awaited.write_command(state_dir, fleet.product, target))
+        result = fleet.host.shell(awaited.write_command(state_dir, fleet.product, target))
+        if result["rc"]:
+            problem = f"The rollout cannot be noted in {state_dir}, so a rollback could undo the wrong upgrade"
+            raise FleetError(f"{problem}: {result['stderr'].strip()}", remedy="make that directory writable")
 
 
 def _note_rollout(fleet: Fleet, attempts: Sequence[Attempt]) -> None:
@@ -138,6 +158,19 @@ def _note_upgrade(fleet: Fleet, attempts: Sequence[Attempt]) -> None:
     }
 
 
+def _note_rollback(fleet: Fleet) -> None:
+    """Note that an earlier run has made the rollback, so that this one checks its result."""
+    if fleet.recovery.get("unfinished") or fleet.recovery.get("last") or fleet.is_bystander:
+        return
+    state = node_record(fleet).get("state", {})
+    swap = state.get("swap") or {}
+    if swap.get("outcome") != "restored" or swap["id"] not in state["backups"]:
+        return
+    fleet.earlier_rollback = {"change": swap["id"], "inspected": time.time()}
+    product = BY_ROLE[fleet.role]
+    fleet.findings += product.check_rolled_back(product.scope(fleet.host))
+
+
 def _note_interruption(fleet: Fleet, attempts: Sequence[Attempt]) -> None:
     """Note that a run has begun the node's upgrade. Even before the swap, it may be out of service."""
     is_begun = bool(attempts) and attempts[-1].stands and same(attempts[-1].target, fleet.target_version)
@@ -187,7 +220,7 @@ def _check_relapse(fleet: Fleet, attempts: Sequence[Attempt]) -> None:
                 f"{upgraded} {health['problem'].rstrip('.')}",
                 remedy,
                 subjects=[attempt.run_id],
-                kind="crashed",
+                kind=CRASHED,
             )
         ]
     elif accepted := health.get("accepted_crashes"):

@@ -4,7 +4,7 @@
 
 """Checks that a node which this run has changed is still healthy. A relapse becomes its outcome, without a rollback.
 
-The same goes for the nodes of earlier runs that continuation.py selects.
+The same goes for the nodes of earlier runs that continuation.py selects, and for those that a rollback finds rolled back.
 On any other node, the server must still be the process that detection has found.
 """
 
@@ -31,14 +31,12 @@ RETRY_SECONDS = 5
 RETRIES = 2
 """One dropped connection must not hold a rollout."""
 _REPORT_THEIR_VERSION = ("influxdb", "couchdb")
-_LOSSES_OF_CLIENTS = ("clients-", "logins-", "metadata-")
-"""How the ids of the findings begin that announce rejected clients in a rollback."""
 _REMEDY = "look at the service and its log on the node, which was left as it is"
 
 
 def check_health(fleet: Fleet) -> None:
-    if fleet.earlier_upgrade and fleet.host.name in fleet.run.watched:
-        _watch_earlier_upgrade(fleet)
+    if _has_earlier_change(fleet) and fleet.host.name in fleet.run.watched:
+        _watch_earlier_change(fleet)
         return
     _check_unchanged_server(fleet)
     if fleet.outcome.get("status") == "done":
@@ -53,7 +51,11 @@ def release(fleet: Fleet) -> None:
         unlock(fleet)
 
 
-def _watch_earlier_upgrade(fleet: Fleet) -> None:
+def _has_earlier_change(fleet: Fleet) -> bool:
+    return bool(fleet.earlier_upgrade or fleet.earlier_rollback)
+
+
+def _watch_earlier_change(fleet: Fleet) -> None:
     if fleet.outcome and not succeeded(fleet.outcome):  # an earlier check has failed
         return
     fleet.health_options = fleet.health_options or _detected_options(fleet)
@@ -94,7 +96,7 @@ def _watch(fleet: Fleet) -> None:
 def _record(fleet: Fleet, status: str, problem: str, remedy: str = _REMEDY) -> None:
     reason = f"{problem.rstrip('.')}. What to do: {remedy}."
     fleet.outcome = {**fleet.outcome, "status": status, "phase": "health", "reason": reason}
-    if fleet.earlier_upgrade and not fleet.lock:  # the journal may be another run's
+    if _has_earlier_change(fleet) and not fleet.lock:  # the journal may be another run's
         announce(fleet, "health", "failed", problem)
     else:
         journal_failure(fleet, "health", problem)
@@ -129,16 +131,13 @@ def _checks_clients(fleet: Fleet) -> bool:
     if fleet.direction == "upgrade":
         return True
     # Rejected clients fail a rollback only after its last wave, so that they keep no other node from returning.
-    if fleet.direction != "rollback" or "fleet_wave" in fleet.variables:
-        return False
-    # Some rollbacks keep the upgrade's baseline, which does not say whose loss the operator has now accepted.
-    return not any(accepted.startswith(_LOSSES_OF_CLIENTS) for accepted in fleet.accept)
+    return fleet.direction == "rollback" and "fleet_wave" not in fleet.variables
 
 
 def _health(fleet: Fleet) -> Result:
     change = ""
     if _checks_clients(fleet):
-        change = fleet.plan_node.get("backup_id") or ""
+        change = fleet.plan_node.get("backup_id") or fleet.earlier_rollback.get("change", "")
         if not change and (earlier := fleet.recovery.get("last")):  # an earlier run has made it
             change = earlier["id"]
     return relapse.read_health(fleet, change, **fleet.health_options)

@@ -36,7 +36,7 @@ def queue(fleet: Fleet) -> None:
     run.queue = []
     run.batch_sizes = []
     run.attendance = {}
-    run.watched = []
+    run.watched = _rolled_back(fleet)
     if not run.planned:
         return
     rollout = Rollout.of(run.plan)
@@ -59,9 +59,17 @@ def queue(fleet: Fleet) -> None:
     continuation = Continuation.of(run.plan, upgrades)
     run.soak_start = continuation.soak_start
     watched = continuation.attendance(first_wave)
-    run.watched = list(watched)
+    run.watched += list(watched)
     attendance.update(watched)
     run.attendance = {name: sorted(attended) for name, attended in attendance.items()}
+
+
+def _rolled_back(fleet: Fleet) -> list[str]:
+    """Return the nodes that an earlier run has rolled back. Their health decides the exit code of a retry too."""
+    if fleet.direction != "rollback" or fleet.run.planning["verdict"] == "refused" or fleet.is_dry_run:
+        return []
+    hostvars = fleet.host.hostvars
+    return [name for name in fleet.run.plan["verify_only"] if hostvars[name].get("fleet_earlier_rollback")]
 
 
 def _earlier_upgrade(facts: Facts) -> EarlierUpgrade:

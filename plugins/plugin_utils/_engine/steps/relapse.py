@@ -29,7 +29,8 @@ def read_health(fleet: Fleet, change: str, **options: Any) -> Result:
     """Return the result of node_health_info. change: the id of the upgrade whose clients are to be checked, or ""."""
     accepted_until: float = crashes_accepted_until(fleet.accept)
     if fleet.is_watched:
-        accepted_until = max(accepted_until, fleet.earlier_upgrade.get("inspected", 0))
+        earlier_change = fleet.earlier_upgrade or fleet.earlier_rollback
+        accepted_until = max(accepted_until, earlier_change.get("inspected", 0))
     if accepted_until:
         options["period"] = time.time() - accepted_until  # not a time, because the node's clock may differ
     product = BY_ROLE.get(fleet.role)

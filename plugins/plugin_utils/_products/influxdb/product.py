@@ -10,6 +10,7 @@ from ..._node.product import FullBackup, Installation, Product, StartNeeds
 from ..._node.readiness import PROBE_SECONDS
 from ..._records import Facts
 from . import arguments, footprint, full_backup
+from .kept_data import check_kept_data
 from .scope import InfluxDB
 from .start import start_needs
 from .steps import catch_up, detection, preflight, rollback, service, stage, trial, upgrade
@@ -59,6 +60,7 @@ PRODUCT = Product(
     start_needs=next_start_needs,
     kept_paths=lambda db: start_needs(db.node),
     ready_probe=ready_probe,
+    check_rolled_back=check_kept_data,
     login_variables={"username": "influxdb_admin_user", "password": "influxdb_admin_password"},
     full_backup=FullBackup(full_backup.contents, full_backup.prove),
     installations=[Installation(label="influxdb", package="influxdb", program="influxd", service="influxdb")],

@@ -9,6 +9,7 @@ from __future__ import annotations
 from ..._node.product import FullBackup, Health, Installation, Product, StartNeeds, api_health
 from ..._records import Facts
 from ..influxdb import full_backup
+from ..influxdb.kept_data import check_kept_data
 from ..influxdb.product import ready_probe
 from ..influxdb.start import start_needs
 from ..influxdb.steps import rollback, trial, upgrade
@@ -64,6 +65,7 @@ PRODUCT = Product(
     start_needs=next_start_needs,
     kept_paths=lambda db: start_needs(db.node),
     ready_probe=ready_probe,
+    check_rolled_back=check_kept_data,
     login_variables={
         "username": "influxdb_admin_user",
         "password": "influxdb_admin_password",

@@ -4,18 +4,20 @@
 
 """A rollback undoes the latest rollout once, and an earlier upgrade only if the operator names its version."""
 
+import base64
 import json
 import time
 
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import awaited, detection, undo
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import awaited, detection, refused_upgrades, undo
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.playbook_command import PlaybookCommand
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import earlier_runs
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import record_state
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.table import table
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry import BY_ROLE
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.next_steps import next_steps
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import is_later
@@ -51,7 +53,7 @@ def detected(directory, version, last, recorded="", unfinished=None, undo_change
         fleet_target_version="",
         fleet_node={"version": version},
         fleet_kept={"unfinished": unfinished, "last": last},
-        run={"fleet_run": {"direction": "rollback", **run}},
+        run={"fleet_run": {"direction": "rollback", **run}, "fleet_settings": {"report_dir": str(directory / "out")}},
     )
     earlier_runs.read_latest_upgrade(fleet)
     name = "downgraded" if undo_change else "consistent"
@@ -125,6 +127,55 @@ def test_a_rollout_is_awaited_until_the_next_upgrade_of_the_node(tmp_path):
     assert detected(tmp_path, "1.3.9", EARLIER).latest_upgrade["awaited"] == "1.4.3"
     record(tmp_path, "r2", "upgrade", LATER)
     assert detected(tmp_path, "1.4.3", LATER).latest_upgrade["awaited"] == ""
+
+
+def test_an_upgrade_that_preflight_has_refused_is_awaited_too(tmp_path):
+    record(tmp_path, "r1", "upgrade", EARLIER, age=60)
+    refused_upgrades.add(str(tmp_path / "out"), {("influxdb", "other"): "1.4.3"})
+    assert detected(tmp_path, "1.3.9", EARLIER).latest_upgrade["awaited"] == ""
+
+    host = detected(tmp_path, "1.3.9", EARLIER).host.name
+    refused_upgrades.add(str(tmp_path / "out"), {("influxdb", host): "1.4.3"})
+    refused_upgrades.add(str(tmp_path / "out"), {("couchdb", host): "3.3.1"})
+    assert detected(tmp_path, "1.3.9", EARLIER).latest_upgrade["awaited"] == "1.4.3"
+    record(tmp_path, "r2", "upgrade", LATER, age=-5)
+    assert detected(tmp_path, "1.4.3", LATER).latest_upgrade["awaited"] == ""
+
+
+def test_a_postponed_node_is_refused_if_the_rollout_cannot_be_noted():
+    plan = {"nodes": [{"name": "a", "to": "1.4.3"}]}
+    full_disk = {"rc": 1, "stdout": "", "stderr": "No space left on device"}
+    fleet, _modules = scripted(Fleet, {"shell": full_disk}, run={"fleet_planning": {"plan": plan}})
+    earlier_runs.postpone(fleet)
+    assert (fleet.outcome["status"], "No space left" in fleet.outcome["reason"]) == ("refused", True)
+
+
+@pytest.mark.parametrize(
+    ("requested", "conversion", "snapshot", "is_refused"),
+    [
+        ("snapshot", None, {"is_due": True, "taken": "today"}, True),
+        ("snapshot", None, {"is_due": False, "taken": ""}, True),
+        ("snapshot", None, {"is_due": False, "taken": "today"}, False),
+        ("snapshot", {"discarded": False}, None, True),
+        ("snapshot", {"discarded": True}, None, False),
+        ("keep", None, None, False),
+    ],
+)
+@pytest.mark.parametrize("role", ["influxdb", "influxdb2"])
+def test_the_snapshot_is_refused_after_a_rollback_that_kept_the_data(role, requested, conversion, snapshot, is_refused):
+    record = {"msg": "file not found"}
+    if conversion:
+        record = {"content": base64.b64encode(json.dumps(conversion).encode()).decode()}
+    settings = {"data_dir": "/d", "wal_dir": "/w", "meta_dir": "/m"}
+    product = BY_ROLE[role]
+    db, _modules = scripted(
+        product.scope,
+        {"slurp": record, "influxdb_snapshot_info": snapshot},
+        influxdb_rollback_data=requested,
+        fleet_earlier_rollback={"change": LATER["id"]},
+        **{f"{role}_node": {"version": "1.3.9", "settings": settings}},
+    )
+    assert [finding["id"] for finding in product.check_rolled_back(db)] == ["snapshot-unusable"] * is_refused
 
 
 @pytest.mark.parametrize(
@@ -235,6 +286,16 @@ def test_one_rollout_is_undone_without_a_finding(nodes, expected):
             [upgraded("a2", EARLIER, "a", awaited_target="1.4.3", has_outside_peers=True)],
             ["", "-e fleet_hosts=a2 -e fleet_rollback_version=1.2.4"],
             id="only upgraded member excluded",
+        ),
+        pytest.param(
+            [upgraded("a", EARLIER, awaited_target="1.4.3")],
+            ["-e fleet_hosts=a -e fleet_rollback_version=1.2.4"],
+            id="later upgrade refused",
+        ),
+        pytest.param(
+            [upgraded("a", REVISION, run="r1", awaited_target="1.4.3")],
+            ["-e fleet_hosts=a -e fleet_rollback_run=r1"],
+            id="that after a revision",
         ),
     ],
 )

@@ -171,3 +171,15 @@ def test_a_reset_counter_does_not_hide_another_clients_rejection(monkeypatch):
     )
     assert "HTTP 401" in result["rejected"]
     assert "reset" in result["gap"]
+
+
+@pytest.mark.parametrize("is_named", [True, False])
+def test_a_rollback_that_keeps_the_baseline_excuses_only_the_clients_that_its_plan_has_named(is_named):
+    before = usage(logged(STEADY))
+    reader = Reader([])
+    reader.started = 0
+    reader.first_second = lambda: 0
+    reader.read = lambda _since: usage(refused(logged(EARLY)))
+    preflight = {"announced": before["uses"] if is_named else []}
+    watch = client_watch.new_watch({"accept": ["clients-login"], "clients": {"earlier": preflight}}, {"changes": []})
+    assert bool(client_watch._read(before, watch, reader, 60)["rejected"]) != is_named

@@ -112,6 +112,18 @@ def test_what_follows_the_image_or_the_engine_is_no_difference(node):
     assert (result["changes"], result["compared"]) == ([], ["jobs", "container", "published", "health"])
 
 
+def test_a_rollback_renews_the_watch_of_a_verified_baseline(node):
+    def lost_logins():
+        return baseline._read(node.params)["watch"]["lost_logins"]
+
+    node.record()
+    node.compare()
+    node.compare(accept=["logins-lost"])
+    assert lost_logins() == ""
+    node.compare(accept=["logins-lost"], clients={"upgrade_dir": node.params["backup_dir"]})
+    assert lost_logins() == "all"
+
+
 def test_changed_settings_are_named_without_their_secrets(node):
     node.container.check("true")
     node.record()

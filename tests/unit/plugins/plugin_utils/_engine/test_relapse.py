@@ -6,7 +6,8 @@ import time
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import health
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cleanup import cleanup_refusal
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import cleanup_clients, health, pacing
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.accept import entry_error
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry import BY_ROLE
@@ -24,6 +25,8 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan.t
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
 DATED = "node-relapsed:19700102T000000Z"
+UNDOABLE = {"id": "influxdb-1.3.9-1.4.3", "source": "1.3.9", "target": "1.4.3"}
+ROLLBACK = {"id": "r3", "direction": "rollback"}
 
 
 def rejects_clients(arguments):
@@ -66,7 +69,7 @@ def test_only_a_relapse_takes_a_time_and_only_a_past_one(entry):
         ({"fleet_wave": 2, "fleet_accept": "clients-rejected"}, "done"),
         ({"fleet_wave": 2, "run": {"fleet_run": {"direction": "rollback"}}}, "done"),
         ({"run": {"fleet_run": {"id": "r2", "direction": "rollback"}}}, "relapsed"),
-        ({"fleet_accept": "logins-lost", "run": {"fleet_run": {"direction": "rollback"}}}, "done"),
+        ({"fleet_accept": "clients-login", "run": {"fleet_run": {"id": "r2", "direction": "rollback"}}}, "relapsed"),
         ({}, "relapsed"),
     ],
 )
@@ -92,3 +95,71 @@ def test_rejected_clients_fail_the_next_run_until_they_are_accepted(tmp_path):
     assert plan(canary, node("b"), skip_refused="100%").verdict == "refused"
     assert plan(canary).verdict == "refused"
     assert plan(canary, accept=["clients-rejected"]).verdict == "nothing"
+
+
+@pytest.mark.parametrize(("last", "verdict"), [(UNDOABLE, "refused"), (None, "nothing")], ids=["before", "after"])
+def test_a_crash_of_the_last_node_fails_every_run_until_its_cleanup(tmp_path, last, verdict):
+    findings = next_night(tmp_path, {"problem": "It has crashed.", "crashes": 1}).findings
+    crashed = node("a", version="1.4.3", findings=findings, last=last)
+    assert plan(crashed).verdict == verdict
+    assert plan(crashed, accept=["node-relapsed"]).verdict == "nothing"
+
+
+def rolled_back(directory, outcome="restored", source=""):
+    state = {"swap": {"id": UNDOABLE["id"], "outcome": outcome}, "backups": [UNDOABLE["id"]]}
+    return checked(directory, "1.3.9", source, influxdb_node={"state": state}, run={"fleet_run": ROLLBACK})
+
+
+def test_only_a_node_with_nothing_left_to_undo_counts_as_rolled_back(tmp_path):
+    assert rolled_back(tmp_path).earlier_rollback["change"] == UNDOABLE["id"]
+    assert rolled_back(tmp_path, outcome="swapped").earlier_rollback == {}
+    assert rolled_back(tmp_path, source="1.2.4").earlier_rollback == {}
+
+
+@pytest.mark.parametrize(("accept", "status"), [("", "relapsed"), ("clients-rejected", None)])
+def test_a_repeated_rollback_fails_while_clients_are_rejected(tmp_path, accept, status):
+    planning = {"verdict": "nothing", "plan": {"verify_only": ["a"]}}
+    run = {
+        "fleet_run": ROLLBACK,
+        "fleet_planning": planning,
+        "fleet_planned": [],
+        "fleet_settings": {"plan_only": False},
+    }
+    asked = []
+
+    def answer(arguments):
+        asked.append(arguments["clients"]["backup_dir"])
+        return rejects_clients(arguments)
+
+    facts = {"fleet_earlier_rollback": rolled_back(tmp_path).earlier_rollback}
+    controller, _modules = scripted(Fleet, {}, run=run, **facts)
+    pacing.queue(controller)
+    fleet, _modules = scripted(
+        Fleet,
+        {"node_health_info": answer, "node_journal": {}},
+        run={**run, "fleet_watched": controller.run.watched},
+        fleet_role="influxdb",
+        fleet_accept=accept,
+        fleet_health_options={"service": "db", "ready": {"url": "http://127.0.0.1:1"}},
+        **facts,
+    )
+    health.check_health(fleet)
+    assert (fleet.outcome.get("status"), asked) == (status, [fleet.backup_dir_of(UNDOABLE["id"])])
+
+
+@pytest.mark.parametrize(
+    ("clients", "accept", "is_refused", "lines"),
+    [
+        ({"rejected": "Telegraf gets HTTP 401 on /write"}, "", True, 0),
+        ({"rejected": "Telegraf gets HTTP 401 on /write"}, "clients-rejected", False, 0),
+        ({"rejected": "", "gap": "the log is off"}, "", False, 1),
+        ({"rejected": "", "gap": ""}, "", False, 0),
+    ],
+)
+def test_a_cleanup_keeps_the_rollback_of_a_server_that_rejects_clients(clients, accept, is_refused, lines):
+    survey = {"removed": [], "upgrades": [{"id": UNDOABLE["id"], "container": {}}]}
+    answer = {"problem": "", "crashes": 0, "clients": clients}
+    fleet, _modules = scripted(Fleet, {"node_health_info": answer}, cleanup_survey=survey, fleet_accept=accept)
+    assert len(cleanup_clients.check_clients_before_cleanup(fleet)["lines"]) == lines
+    refusal = cleanup_refusal("a", {"a": {"cleanup_survey": fleet.variables["cleanup_survey"]}}, ["a"])
+    assert ("add clients-rejected to fleet_accept" in refusal) == is_refused
