@@ -60,7 +60,7 @@ class LookupModule(LookupBase):
         patterns = list(hosts) if isinstance(hosts, list) else [str(hosts)]
         try:
             check_command(command_line(), lambda: allow_empty or has_hosts(patterns, variables))
-            check_selection(command_line(), variables)
+            check_selection(command_line(), patterns, variables)
         except FleetError as error:
             raise AnsibleLookupError(str(error)) from None
         # This is the only code of a playbook that runs in the process of ansible-playbook with every callback.

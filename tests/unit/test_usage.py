@@ -209,7 +209,7 @@ LISTS_LOCALHOST = {
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("playbook", ["status", "recover", "rollback"])
+@pytest.mark.parametrize("playbook", ["status", "recover", "rollback", "backup", "cleanup", "fleet"])
 def test_a_run_on_all_hosts_refuses_a_listed_controller(run, tmp_path, playbook):
     (tmp_path / "shared.json").write_text(json.dumps(LISTS_LOCALHOST))
     code, text = run(f"dbfleet.upgrade.{playbook}", "-i", "shared.json")
@@ -244,14 +244,17 @@ def test_recover_is_advised_only_for_a_change_that_holds_locks(tmp_path, monkeyp
         {"fleet_hosts": "all"},
         {"ansible_limit": "influxdb"},
         {"fleet_rollback_run": "report.json"},
-        {"fleet_direction": "backup"},
         {"groups": {"all": ["node"]}},
         {"groups": {"all": ["localhost"]}},
         {"groups": {"all": ["localhost", "node"], "influxdb": ["localhost"]}},
     ],
 )
 def test_a_selection_or_a_controller_with_a_database_is_accepted(variables):
-    refused = {"fleet_direction": "rollback", "groups": {"all": ["localhost", "node"]}}
+    refused = {"groups": {"all": ["localhost", "node"]}}
     with pytest.raises(FleetError, match="selects localhost"):
-        usage.check_selection(CommandLine(OURS), refused)
-    usage.check_selection(CommandLine(OURS), {**refused, **variables})
+        usage.check_selection(CommandLine(OURS), ["all"], refused)
+    usage.check_selection(CommandLine(OURS), ["all"], {**refused, **variables})
+
+
+def test_a_playbook_for_one_group_leaves_a_listed_localhost_alone():
+    usage.check_selection(CommandLine(OURS), ["influxdb"], {"groups": {"all": ["localhost", "node"]}})

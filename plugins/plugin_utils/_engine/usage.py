@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from ...module_utils._errors import FleetError
@@ -19,7 +19,6 @@ from .._records import Facts
 
 _PREFIX = "dbfleet.upgrade."
 _PLAYBOOKS = Path(__file__).resolve().parents[3] / "playbooks"
-_ON_ALL_NODES = ("status", "recover", "rollback", "restore")
 _UNTAGGED = {"all", "untagged"}
 
 
@@ -45,14 +44,14 @@ def check_command(command: CommandLine, has_hosts: Callable[[], bool]) -> None:
         )
 
 
-def check_selection(command: CommandLine, variables: Facts) -> None:
-    """Raise FleetError if a playbook for all hosts would take the controller for a node.
+def check_selection(command: CommandLine, patterns: Sequence[str], variables: Facts) -> None:
+    """Raise FleetError if a playbook for all hosts would take the controller for a node. patterns are the play's.
 
     Ansible would fail on the controller's login before any of our tasks, because a login is often valid only for nodes.
     """
     if not any(_is_our_playbook(playbook) for playbook in command.playbooks):
         return
-    if variables.get("fleet_direction") not in _ON_ALL_NODES:
+    if "all" not in patterns:
         return
     if "fleet_hosts" in variables or variables.get("fleet_rollback_run") or variables.get("ansible_limit"):
         return
