@@ -31,9 +31,11 @@ plugin_routing:
     cloudant_copies_info: {action_plugin: dbfleet.upgrade.resumable}
     influxdb_backup: {action_plugin: dbfleet.upgrade.resumable}
     influxdb_join: {action_plugin: dbfleet.upgrade.resumable}
+    influxdb_legacy_info: {action_plugin: dbfleet.upgrade.resumable}
     influxdb_metastore_backup: {action_plugin: dbfleet.upgrade.resumable}
     influxdb_migrate_data: {action_plugin: dbfleet.upgrade.influxdb_migrate_data}
     influxdb_shard_space: {action_plugin: dbfleet.upgrade.resumable}
+    influxdb_shard_space_info: {action_plugin: dbfleet.upgrade.resumable}
     node_cleanup: {action_plugin: dbfleet.upgrade.resumable}
     node_hold: {action_plugin: dbfleet.upgrade.resumable}
     node_info: {action_plugin: dbfleet.upgrade.resumable}

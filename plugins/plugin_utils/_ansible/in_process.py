@@ -6,7 +6,8 @@
 
 On the controller they add SSH routes, and run the module in the task's process: an upgrade queries each node several
 times, and starting a module takes longer than its requests. The arguments are still validated, and secrets masked.
-On macOS, or with become, async, an environment or another Python, the module runs as Ansible normally runs it.
+On macOS, or with become, async, an environment or another Python, the module gets a process of its own, and its routes
+in a file. A task that may need SSH runs without become.
 """
 
 from __future__ import annotations
@@ -101,25 +102,50 @@ class ProgressAction(ApiAction):
 
 
 @contextlib.contextmanager
-def routed(action: ActionBase, task_vars: dict[str, Any], in_process: bool) -> Iterator[None]:
+def routed(action: Base, task_vars: dict[str, Any], in_process: bool) -> Iterator[None]:
     """Let a module that runs on the controller reach APIs through SSH."""
-    task = action._task
-    environment = task.environment
     if in_process:
         with routing.using(Routes(action, task_vars)):
             yield
         return
-    # The routes are private to this user and this run.
-    if action._connection.transport == "local" and not action._connection.become and not task.async_val:
-        try:
-            routes_file = Routes(action, task_vars).save()
-        except FleetError as error:
-            raise AnsibleActionFail(str(error), result={**error.fields(), **error.facts}) from None
+    connection = action._connection
+    if connection.transport != "local":
+        yield
+        return
+
+    task = action._task
+    environment = task.environment
+    become = connection.become
+    try:
+        routes_file = _save_routes(action, task_vars)
+    except FleetError as error:
+        raise AnsibleActionFail(str(error), result={**error.fields(), **error.facts}) from None
+    if routes_file:
         task.environment = [*(environment or []), {routing.ENVIRONMENT: routes_file}]
+        # The routes, the SSH keys and the known hosts are those of the playbook's user.
+        connection.set_become_plugin(None)
     try:
         yield
     finally:
         task.environment = environment
+        connection.set_become_plugin(become)
+
+
+def _save_routes(action: Base, task_vars: dict[str, Any]) -> str:
+    """Return the file of routes for a module in its own process, or "" if it has become and needs no SSH."""
+    routes = Routes(action, task_vars)
+    has_become = bool(action._connection.become)
+    if has_become and not routes.may_require_ssh():
+        return ""
+    if not action._task.async_val:
+        return routes.save()
+    if has_become:  # async_status would look for the job among those of the other user
+        raise FleetError(
+            "With both async and become, a task on the controller cannot reach the API through SSH",
+            remedy="set become: false on this task, and on any async_status that waits for it",
+        )
+    # The job can outlive the run and its files. Ansible keeps the task's own directory until the job ends.
+    return action.upload(routes.save(), "routes.json")
 
 
 def can_run_in_process(action: ActionBase, task_vars: dict[str, Any]) -> bool:

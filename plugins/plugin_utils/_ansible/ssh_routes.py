@@ -220,6 +220,10 @@ class Routes:
             yield own_relay
         yield from self._once(self._neighbor_relays, host)
 
+    def may_require_ssh(self) -> bool:
+        """Return whether a host in the task's arguments must not be reached directly, at least without TLS."""
+        return any(self.requires_relay(host) or self._once(self._is_private, host) for host in self._hosts)
+
     def save(self) -> str:
         """Write the routes to the hosts in the task's arguments for routing.SavedRoutes, and return the path."""
         required = [host for host in self._hosts if self.requires_relay(host)]

@@ -57,6 +57,10 @@ def test_each_address_takes_its_route(tmp_path):
         get("127.0.0.1", vars={"influxdb_api_port": port}),  # the user's own tunnel
         get("127.0.0.1"),
         get("127.0.0.2", environment={"LANG": "C"}),  # in a separate process
+        get("127.0.0.1", become=True, become_exe="false"),
+        get("127.0.0.2", **{"async": 60, "poll": 1}),
+        get("127.0.0.2", become=True, failed_when="'set become: false' not in result.msg", **{"async": 60}),
+        {"dbfleet.upgrade.influxdb_shard_space_info": {"host": "127.0.0.1", "port": port}, "failed_when": False},
         get("127.0.0.3", failed_when="'twin1, twin2 share it' not in result.msg"),
     ]
     variables = {"ansible_ssh_executable": str(ssh), "ansible_user": "{{ lookup('vars', 'inventory_hostname') }}"}
@@ -75,7 +79,7 @@ def test_each_address_takes_its_route(tmp_path):
     server.shutdown()
     server.server_close()
     assert run.returncode == 0, run.stdout + run.stderr
-    assert (tmp_path / "ssh.log").read_text().split() == ["User=own", "User=peer", "User=own", "User=peer"]
+    assert (tmp_path / "ssh.log").read_text().split() == ["User=own", "User=peer"] * 3 + ["User=own"]
 
 
 OWN = {"ansible_host": "192.0.2.1"}
