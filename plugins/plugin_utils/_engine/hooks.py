@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import os
 from collections.abc import Sequence
 from pathlib import Path
@@ -16,6 +17,7 @@ from .._ansible.invocation import command_line
 from .._records import Facts, HostVars
 from .._records.change import Outcome
 from .._records.run import HostSettings
+from .hook_includes import included_files
 from .settings import requested
 
 _SUCCESS = ("done", "nothing", "waiting")
@@ -57,18 +59,27 @@ def _find(name: str, file: str, directories: Sequence[Path]) -> str:
 
 
 def hook_digests(facts: Facts) -> dict[str, str]:
-    """Return the SHA-256 of each of a host's hook files, by hook name."""
+    """Return the SHA-256 of each of a host's hooks with the files that it includes, by hook name."""
     files = dict(facts.get("fleet_hook_files") or {})
     if facts.get("fleet_preflight_tasks"):
         files["preflight"] = facts["fleet_preflight_tasks"]
     digests = {}
     for name, file in files.items():
         try:
-            digests[name] = digest_of(file)
+            digests[name] = _digest_with_includes(file)
         except OSError:
             # A plan without a digest, as earlier releases saved it, approves any content.
             digests[name] = "unreadable"
     return digests
+
+
+def _digest_with_includes(file: str) -> str:
+    """Return a digest of contents only, because the jobs of a pipeline can have different directories."""
+    own_digest = digest_of(file)
+    included = [digest_of(str(path)) for path in included_files(Path(file))]
+    if not included:
+        return own_digest
+    return hashlib.sha256(" ".join([own_digest, *included]).encode()).hexdigest()
 
 
 def succeeded(outcome: Outcome) -> bool:

@@ -11,7 +11,7 @@ A full backup may be added, but not moved or left out.
 Progress is no difference, and a part of the plan may run: a node may have reached its target, be refused, or be absent.
 The others may then move to other waves.
 
-review.py compares the findings. Notes and side effects are not compared, nor are the files that a hook includes.
+review.py compares the findings. Notes and side effects are not compared.
 """
 
 from __future__ import annotations
@@ -135,7 +135,7 @@ def _different_hooks(before: PlannedNode, now: PlannedNode) -> Iterable[str]:
         return
     for approved, hook in zip(before.hooks, now.hooks, strict=True):
         if approved.sha256 and approved.sha256 != hook.sha256:
-            yield f"The {hook.name} hook of {now.name} was edited ({hook.file})"
+            yield f"The {hook.name} hook of {now.name} was edited ({hook.file}), or a file that it includes has changed"
 
 
 def _is_approved_package(before: PlannedNode, now: PlannedNode) -> bool:

@@ -163,7 +163,8 @@ argument_specs:
           - A part of the plan can run. A node that the plan left out stays out, and one with a blocker that the plan did not show is refused.
           - The side effects, O(fleet_soak_time), O(fleet_deadline) and O(fleet_skip_refused) are not compared with the plan.
           - An edited hook can run without a review in three cases. The preflight hook runs before the plans are compared.
-            Files that a hook includes are not compared. An upgraded node repeats its unfinished hooks from the current files.
+            An upgraded node repeats its unfinished hooks from the current files. The task files, variable files, scripts and roles
+            of a hook are compared only if it names them without a variable, and if they are not in a collection.
         type: str
         default: ""
       fleet_plan_only:

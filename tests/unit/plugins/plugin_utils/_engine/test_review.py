@@ -165,6 +165,37 @@ def test_a_hook_that_is_edited_after_the_approval_refuses_the_run(tmp_path, hook
     assert f"The {hook} hook of a was edited (hook.yml)" in result["reason"]
 
 
+@pytest.mark.parametrize(
+    ("task", "included"),
+    [
+        ("ansible.builtin.include_tasks: drain.yml", "drain.yml"),
+        ("block: [{import_tasks: {file: sub/outer.yml}}]", "sub/inner.yml"),
+        ("include_vars: file=secret.yml name=secret", "vars/secret.yml"),
+        ("script: drain.sh --wait=5", "files/drain.sh"),
+        ("include_role: {name: drain}", "roles/drain/tasks/main.yml"),
+        ("import_role: name=drain", "roles/needed/defaults/main.yml"),
+    ],
+)
+def test_a_plan_approves_the_files_that_a_hook_includes(tmp_path, monkeypatch, task, included):
+    def checkout(name, content):
+        files = {
+            "hook.yml": f"- {task}\n- include_tasks: hook.yml\n- include_tasks: '{{{{ unknown }}}}'\n",
+            "sub/outer.yml": "- include_tasks: inner.yml\n  vars: {a: !vault x}\n",
+            "roles/drain/meta/main.yml": "dependencies: [{role: needed}]\n",
+            "unrelated.yml": name,
+            included: content,
+        }
+        for path, text in files.items():
+            (tmp_path / name / path).parent.mkdir(parents=True, exist_ok=True)
+            (tmp_path / name / path).write_text(text)
+        monkeypatch.setattr("ansible.constants.DEFAULT_ROLES_PATH", [str(tmp_path / name / "roles")])
+        return node_with_hook("before_node", tmp_path / name / "hook.yml")
+
+    saved = save(checkout("planned", "approved"))
+    assert action.run(checkout("same", "approved"), artifact=saved)["verdict"] == "go"
+    assert "a file that it includes" in action.run(checkout("other", "edited"), artifact=saved)["reason"]
+
+
 def test_a_plan_does_not_approve_a_hook_that_it_could_not_read(tmp_path):
     file = tmp_path / "hook.yml"
     saved = save(node_with_hook("always", file))
