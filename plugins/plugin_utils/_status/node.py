@@ -23,6 +23,7 @@ from ...module_utils._runtime.health import UNHEALTHY
 from ...module_utils._verdict import accepted_ids
 from ...module_utils._version_rules.influxdb import V1_PREFIX
 from .._node import container_clients
+from .._node.installation import of_conffiles
 from .._node.inventory import name_for
 from .._node.owners import owner_names, unchecked_update
 from .._node.product import Health
@@ -226,6 +227,7 @@ def _findings(facts: Facts, node: Facts, node_state: NodeState, failure: Facts) 
     findings = []
     if node_state:
         findings += drift(node, node_state, facts.get("fleet_findings", ()))
+        findings += of_conffiles(facts.get("fleet_unprotected_conffiles") or {})
     if failure.get("msg"):
         remedy = "correct the cause, and run status again"
         findings.append(unknown("restart-unchecked", "what the next start needs", error_of(failure).problem, remedy))

@@ -176,6 +176,12 @@ def test_status(node, survives, failures, text):
     assert objections(accepted) == [one for one in failures.split() if one == found["health"]]
 
 
+def test_edits_that_an_update_would_discard_fail_a_strict_status():
+    fleet, _modules = detected(upgraded(NEW, NEW), "status", fleet_unprotected_conffiles={"influxdb": ["/etc/a"]})
+    found = node_status(fleet.variables, {"staged": []}, {})
+    assert (found["survives_restart"], objections(found)) == (True, ["config-unprotected"])
+
+
 @pytest.mark.parametrize("installed", [None, "1.8-custom"])
 def test_status_without_the_installed_version_neither_vouches_nor_objects(installed):
     fleet, _modules = detected(upgraded(installed, NEW), "status")
