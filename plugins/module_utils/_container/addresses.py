@@ -6,7 +6,8 @@
 
 Docker gives out the lowest free address, and Podman the next one. An address that was requested stays. Most clients
 look a name up again. nginx and HAProxy do so only when they start, and a Compose file or a unit can declare that a
-service needs a restart. Other clients that keep an address cannot be seen, and only IPv4 is predicted.
+service needs a restart. A neighbor may also have the address itself in its settings. Other clients that keep an address
+cannot be seen, and only IPv4 is predicted.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -33,6 +34,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 FLOWS = "/proc/net/nf_conntrack"
+KERNEL_FILES = ("/proc/", "/sys/", "/dev/")
 UNIT_LABEL = "PODMAN_SYSTEMD_UNIT"
 PROXY_DIRECTORIES = ("/etc/nginx", "/usr/local/etc/haproxy", "/etc/haproxy", "/config/nginx", "/data/nginx")
 LOOKS_UP_AGAIN = re.compile(r"(?m)^[^#\n]*\s(resolve\s*;|resolvers\s)")
@@ -55,7 +57,7 @@ def survey(engine, container, others, files=()):
         networks.append(network)
         names = [name_of(container), endpoint["IPAddress"]] + list(endpoint.get("Aliases") or ())
         for neighbor in neighbors:
-            if _needs_restart(neighbor, container, names):
+            if _needs_restart(neighbor, container, names) or _is_given(neighbor, endpoint["IPAddress"]):
                 stranded.add(name_of(neighbor))
     return {"networks": networks, "neighbors": sorted(stranded)}
 
@@ -98,6 +100,24 @@ def _is_written_down(address, container, files):
     """Return whether an address occurs in a container's recorded command or in the files of its definition."""
     texts = [" ".join(create_command(container))]
     texts += [procfs.read_text(path) for path in files]
+    return _occurs_in(texts, address)
+
+
+def _is_given(neighbor, address):
+    # type: (Dict[str, Any], str) -> bool
+    """Return whether a neighbor has an address in its arguments, variables, extra hosts or singly mounted files."""
+    texts = list(neighbor.get("Args") or ())
+    texts += neighbor["Config"].get("Env") or ()
+    texts += neighbor["HostConfig"].get("ExtraHosts") or ()
+    sources = [mount.get("Source") or "" for mount in neighbor.get("Mounts") or ()]
+    # A file of the kernel can block its reader, or lose what is read.
+    files = [path for path in sources if not path.startswith(KERNEL_FILES) and view.is_small_file(path)]
+    texts += [procfs.read_text(path) for path in files]
+    return _occurs_in(texts, address)
+
+
+def _occurs_in(texts, address):
+    # type: (List[str], str) -> bool
     return bool(re.search(r"(?<![\d.]){0}\b".format(re.escape(address)), "\n".join(texts)))
 
 

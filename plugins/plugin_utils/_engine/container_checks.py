@@ -184,7 +184,7 @@ def _check_dependents(container: Container) -> Iterator[Finding]:
         message += f", and these containers would keep using the old one: {some(neighbors)}"
         remedy = (
             "give it a fixed address;"
-            " or add container-dependents to fleet_accept, and restart them in fleet_hook_always"
+            " or add container-dependents to fleet_accept, and restart or reconfigure them in fleet_hook_always"
         )
         yield finding(
             "container-dependents", "blocker", message, remedy, subjects=[*networks, *neighbors], kind="address"

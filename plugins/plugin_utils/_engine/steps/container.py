@@ -13,12 +13,14 @@ from __future__ import annotations
 
 from ....module_utils._errors import FleetError
 from ..._node import containers, images
+from ..._node.container_clients import CHECK_FAILS
 from ..._node.fleet import Fleet
 from ..._node.product import StartNeeds
 from ..._products.registry import BY_ROLE
 from ..._records import Facts, Finding
 from ..._records.packages import NodePackages, StagedPackage
 from .. import container_checks as checks
+from ..absence import Found
 
 _ONLY_FOR_A_CHANGE = ("container-definition", "container-dependents")
 """The findings that a status leaves out."""
@@ -70,6 +72,8 @@ def _container_findings(fleet: Fleet, node: Facts) -> list[Finding]:
     """Return the findings about the container, as they apply to this run."""
     is_clustered = len(node.get("nodes", ())) > 1
     findings = checks.of_container(fleet.runtime, _kept_paths(fleet), is_clustered)
+    if _is_failing_check_expected(fleet):
+        findings = [_at_most_warning(finding) if finding["id"] == CHECK_FAILS else finding for finding in findings]
     if fleet.direction == "status":
         return [finding for finding in findings if finding["id"] not in _ONLY_FOR_A_CHANGE]
     if not _begins_change(fleet):
@@ -77,6 +81,12 @@ def _container_findings(fleet: Fleet, node: Facts) -> list[Finding]:
     if fleet.direction == "upgrade" and fleet.image and fleet.runtime["reference"]:
         findings += images.variant_findings(fleet.runtime["reference"], fleet.image)
     return findings
+
+
+def _is_failing_check_expected(fleet: Fleet) -> bool:
+    """Return whether the run may be the cure: it is no upgrade, or an earlier one has left the node out of service."""
+    found = Found(fleet.host)
+    return fleet.direction != "upgrade" or bool(found.out) or found.hooks
 
 
 def _kept_paths(fleet: Fleet) -> StartNeeds:

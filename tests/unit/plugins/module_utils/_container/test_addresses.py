@@ -130,3 +130,18 @@ def test_compose_can_give_podman_a_fixed_address(tmpdir):
     assert not addresses.survey(Engine("podman"), container("db"), [container("app")], [str(tmpdir / "compose.yml")])[
         "networks"
     ]
+
+
+@pytest.mark.parametrize("address,expected", [("10.0.0.4", ["app"]), ("10.0.0.40", [])])
+@pytest.mark.parametrize("place", ["argument", "variable", "host", "file"])
+def test_a_neighbor_that_was_given_the_address(tmpdir, place, address, expected):
+    url = "http://{0}:8086".format(address)
+    tmpdir.join("telegraf.conf").write(url)
+    settings = {
+        "argument": {"Args": ["--url", url]},
+        "variable": {"Config": {"Labels": {}, "Env": ["URL=" + url]}},
+        "host": {"HostConfig": {"NetworkMode": "n", "ExtraHosts": ["db:" + address]}},
+        "file": {"Mounts": [{"Source": str(tmpdir.join("telegraf.conf"))}]},
+    }
+    neighbor = dict(container("app"), **settings[place])
+    assert addresses.survey(Engine("podman"), container("db"), [neighbor])["neighbors"] == expected

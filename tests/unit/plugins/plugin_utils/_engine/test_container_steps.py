@@ -61,6 +61,22 @@ def test_data_outside_a_mount_hides_its_symptoms_if_it_stops_the_run(monkeypatch
     assert [finding["id"] for finding in findings] == ids
 
 
+@pytest.mark.parametrize(
+    ("variables", "severity"),
+    [
+        ({}, "blocker"),
+        ({"fleet_target_version": "1.8.10"}, "warning"),
+        ({"fleet_found_out": True}, "warning"),
+        ({"fleet_found_hooks": True}, "warning"),
+        ({"direction": "rollback", "fleet_kept": {"last": CHANGE}}, "warning"),
+        ({"direction": "status"}, "warning"),
+    ],
+)
+def test_a_failing_health_check_blocks_only_a_new_upgrade(monkeypatch, variables, severity):
+    finding, _symptom = checked(monkeypatch, {"health": "unhealthy"}, **variables)
+    assert (finding["id"], finding["severity"]) == ("container-unhealthy", severity)
+
+
 def test_a_backup_needs_the_data_in_a_mount(monkeypatch):
     checked(monkeypatch, DEPENDENTS, step=container.require_restorable)
     with pytest.raises(FleetError, match="could not be restored"):
