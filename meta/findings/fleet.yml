@@ -90,7 +90,7 @@ cluster-mixed:
   action: Upgrade them too, before any cleanup.
 config-unprotected:
   severity: warning
-  meaning: After an earlier rollback, a package update would overwrite edited configuration files.
+  meaning: After a rollback by an earlier release, a package update would overwrite edited configuration files. It fails a strict `status`.
   action: >-
     Mark the files as edited, as the finding describes. If configuration management writes a file, add the blank line there too. On rpm hosts,
     change a symbolic link to another spelling of its target, such as `/srv/./influxdb.conf`. An upgrade with the collection needs none of this.
@@ -115,7 +115,7 @@ container-definition:
 container-dependents:
   severity: [blocker, warning]
   meaning: Other containers are linked to this one or share its network namespace, or clients may keep using its old IP address.
-  action: Use a network and a fixed address; or accept the finding, and restart or recreate them afterwards.
+  action: Use a network and a fixed address; or accept the finding, and restart, reconfigure or recreate them afterwards.
 container-edited:
   severity: blocker
   meaning: A configuration file was changed inside the container.
@@ -149,9 +149,9 @@ container-storage:
   meaning: Data or settings are not in a lasting mount on a local disk.
   action: Copy them into a named volume or a bind mount before any stop.
 container-unhealthy:
-  severity: warning
-  meaning: The engine reports that the container's health check fails.
-  action: Correct the check or the server. A failing check cannot verify the change.
+  severity: [blocker, warning]
+  meaning: The engine reports that the container's health check fails. This blocks only an upgrade that has not begun.
+  action: Correct the server or the check, or accept the finding. A failing check cannot verify the change.
 container-unsupported:
   severity: error
   meaning: The container is rootless, belongs to an orchestrator, or has an unsupported product.
@@ -256,9 +256,9 @@ logins-lost:
   meaning: The version that is to run cannot read the stored password hashes of some users, or a restored snapshot lacks their current passwords.
   action: Set these passwords again in a format that it reads; or accept the finding, and set them afterwards.
 logrotate-removed:
-  severity: warning
-  meaning: The new rpm has no logrotate file, and the service logs to a file.
-  action: Save the old file, and put it back after the upgrade.
+  severity: info
+  meaning: The new package has no logrotate file. The upgrade keeps the old one, because the service logs to a file or you have edited it.
+  action: None.
 machine-twice:
   severity: error
   meaning: Two inventory names refer to one machine, which would be changed twice at once.
@@ -309,11 +309,11 @@ package-conflicts:
   meaning: dpkg or rpm would refuse the package.
   action: Fix the conflict that the finding quotes.
 package-displaces:
-  severity: [warning, error]
+  severity: [error, blocker, warning]
   meaning: >-
     Another package owns some of the new package's files. The upgrade removes it and a rollback reinstalls it. This is an error if it cannot be
-    removed.
-  action: Check that nothing else needs that package.
+    removed, and a blocker if it has programs that the new package lacks.
+  action: Remove what depends on that package. Copy the programs that you need, and accept the finding.
 package-held:
   severity: info
   meaning: The package is on hold. It is upgraded anyway and stays on hold.
@@ -450,9 +450,9 @@ service-file-dangling:
   meaning: An edited unit, drop-in or script uses a file that the new package does not have.
   action: Use the packaged unit, or a copy of that file.
 service-script-replaced:
-  severity: warning
-  meaning: The service starts a packaged script that was edited. The installation replaces it.
-  action: Move the change to a drop-in or an environment file. For InfluxDB, the backup has a copy of the script.
+  severity: blocker
+  meaning: The service starts a packaged script that was edited. The upgrade or rollback would replace it.
+  action: Make the change in a drop-in or an environment file, or save the script. Then accept the finding.
 service-unchecked:
   severity: blocker
   meaning: Part of the service, such as its settings, ports, access rules or jobs, cannot be observed, so a change of it would go unnoticed.

@@ -145,6 +145,10 @@ displaced:
     needed:
       description: Why dpkg would not remove the other package; empty if it would.
       type: str
+    programs:
+      description: Its executable files that this package lacks.
+      type: list
+      elements: str
 diverted:
   description: The files that C(dpkg-divert) redirects.
   returned: success
@@ -196,7 +200,7 @@ overlays:
   type: list
   elements: dict
 unrotated:
-  description: The logrotate files that are removed although O(service) logs to a file.
+  description: The logrotate files that are removed although O(service) logs to a file, or although they were edited.
   returned: success
   type: list
   elements: str

@@ -109,6 +109,11 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+overwritten:
+  description: The edited scripts that O(service) starts and that this package replaces or removes.
+  returned: with O(service), for a deb or rpm
+  type: list
+  elements: str
 account:
   description: The uid and gid of the image's server.
   returned: for a container

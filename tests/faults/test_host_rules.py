@@ -117,7 +117,8 @@ def test_the_unit_follows_the_package_unless_it_was_edited(fleet: Start, tmp_pat
     one.sh(
         "influx1", f"cp /root/unit {UNIT}; systemctl daemon-reload; echo '# mine' >> {shared}/influxd-systemd-start.sh"
     )
-    assert done(one, **onward).findings("service-script-replaced")
+    refused(one, "service-script-replaced", **onward)
+    done(one, fleet_accept=["service-script-replaced"], **onward)
     assert f"ExecStart={usual}" in one.sh("influx1", f"cat {UNIT}; grep -r '# mine' /var/lib/dbfleet/backup/*/files")
     pid = one.sh("influx1", f"cp {UNIT} /root/new; echo '# mine' >> {UNIT}; systemctl daemon-reload; pgrep -x influxd")
     node = one.run(playbook="rollback", fleet_hosts="influxdb").nodes["influx1"]
@@ -126,6 +127,23 @@ def test_the_unit_follows_the_package_unless_it_was_edited(fleet: Start, tmp_pat
     done(one, playbook="rollback", fleet_hosts="influxdb")
     assert one.version("influx1") == "1.4.3"
     one.sh("influx1", f"cmp {UNIT} /root/unit")
+
+
+def test_an_edited_logrotate_file_outlasts_its_rpm(fleet: Start, tmp_path: Path) -> None:
+    rotation = "/etc/logrotate.d/influxdb"
+
+    def remove_rotation(tree: Path) -> None:
+        (tree / rotation.lstrip("/")).unlink()
+        (tree / "DEBIAN/conffiles").write_text("/etc/influxdb/influxdb.conf\n", encoding="utf-8")
+
+    new = variants.influxdb_rpm(variants.derive(NEW, tmp_path, edit=remove_rotation), tmp_path)
+    one = fleet("--image", "rhel8")
+    show = "tail /etc/logrotate.d/influxdb* -v"
+    before = one.sh("influx1", f"echo '# mine' >> {rotation}; {show}")
+    assert done(one, fleet_package={"file": str(new)}).findings("logrotate-removed")
+    assert one.sh("influx1", show) == before
+    done(one, playbook="rollback", fleet_hosts="influxdb")
+    assert one.sh("influx1", show) == before
 
 
 def test_a_script_that_the_service_cannot_run_is_found_before_the_stop(fleet: Start, tmp_path: Path) -> None:

@@ -63,7 +63,8 @@ def execute(options, check_mode):
     allowed_sources = [sources[name] for name in options["sources"]]
     staged = staging.obtain(allowed_sources, wanted, options["dest"], packages, check_mode)
     if options.get("service") and not binary:
-        service_files.require_usable(staged["path"], packages, options["name"], options["service"])
+        overwritten = service_files.check_rollback(staged["path"], packages, options["name"], options["service"])
+        staged = dict(staged, overwritten=overwritten)
     if not options["unpack"] or check_mode:
         return staged
     staging.unpack(staged["path"], options["unpack"], binary)

@@ -23,7 +23,7 @@ import re
 from .._errors import FleetError
 from .._host import service_info, unit_start
 from .._host.procfs import read_text
-from .deb.conffiles import listed_files
+from .deb.conffiles import ListedFile, listed_files  # noqa: F401 (read by type comments)
 from .queries import read_only_manager
 
 try:
@@ -34,6 +34,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 PATH = re.compile(r"/[\w./+-]+")
 SCRIPT_BYTES = 1 << 16
 """A file of this size or more is not read as a script."""
+LOGROTATE = "/etc/logrotate.d/"
 
 Reference = collections.namedtuple("Reference", ["file", "path"])
 """A path that a file of the service names."""
@@ -51,7 +52,8 @@ def predict(package, manager, run):
         # type: (str) -> bool
         return packages.brought(name, path)
 
-    owned = _installed_files(name, is_rpm, run)
+    installed = _installed_files(name, is_rpm, run)
+    owned = {_normalize(file.path) for file in installed}
     remaining = list(package["files"])
     if not is_rpm:  # dpkg leaves the configuration files that a package no longer has
         remaining += [conffile.path for conffile in packages.conffiles().listed(name)]
@@ -70,12 +72,15 @@ def predict(package, manager, run):
     references += _references_in(kept_scripts)
     dangling = sorted({reference for reference in references if _normalize(reference.path) in removed})
 
-    packaged_scripts = [path for path in started if _normalize(path) in owned and _is_script(path)]
+    # The installation leaves the operator's script alone if the packaged one is diverted, or if a link leads to it.
+    replaced = {_normalize(file.location) for file in installed}
+    packaged_scripts = [path for path in started if os.path.realpath(path) in replaced and _is_script(path)]
     overwritten = {path for path in packaged_scripts if not path.startswith("/etc/") and not is_as_packaged(path)}
 
-    unrotated = []
-    if not service["unit_files"] or _names_log_file(kept_units + kept_scripts):
-        unrotated = sorted(path for path in removed if path.startswith("/etc/logrotate.d/"))
+    unrotated = _lost_rotations(removed, package["files"])
+    if service["unit_files"] and not _names_log_file(kept_units + kept_scripts):
+        # The service logs to the journal. An edited file may still rotate what syslog writes.
+        unrotated = [path for path in unrotated if not is_as_packaged(path)]
 
     main_files = service["unit_files"][:1] + service["scripts"]  # the other unit files are drop-ins
     kept_main_files = [path for path in kept if path in main_files]
@@ -87,12 +92,16 @@ def predict(package, manager, run):
     }
 
 
-def require_usable(path, packages, name, service):
-    # type: (str, Any, str, str) -> None
-    """Raise FleetError if an edited service file uses a file that the package at path lacks. packages: Debs or Rpms."""
+def check_rollback(path, packages, name, service):
+    # type: (str, Any, str, str) -> List[str]
+    """Return the edited start scripts that the package at path replaces. packages: Debs or Rpms.
+
+    Raises FleetError if an edited service file uses a file that the package lacks.
+    """
     package = {"name": name, "service": service, "files": packages.describe(path)["files"], "keep_unit": False}
     manager = "rpm" if path.endswith(".rpm") else "dpkg"
-    dangling = predict(package, manager, packages.run)["dangling"]
+    predicted = predict(package, manager, packages.run)
+    dangling = predicted["dangling"]
     if dangling:
         problem = "{file} was edited and stays, but it uses {path}, which the rollback package does not have"
         raise FleetError(
@@ -100,13 +109,22 @@ def require_usable(path, packages, name, service):
             remedy="restore the packaged file and move your settings to a drop-in, or make it start the server directly",
             reason="service-file-dangling",
         )
+    return list(predicted["overwritten"])
+
+
+def _lost_rotations(removed, new_files):
+    # type: (Set[str], List[str]) -> List[str]
+    """Return the removed logrotate files, unless the new package has one. logrotate refuses two rules for one log."""
+    if any(path.startswith(LOGROTATE) and not os.path.isdir(path) for path in new_files):
+        return []
+    return sorted(path for path in removed if path.startswith(LOGROTATE) and os.path.isfile(path))
 
 
 def _installed_files(name, is_rpm, run):
-    # type: (str, bool, Callable[..., Any]) -> Set[str]
-    """Return the normalized paths of an installed package, without its directories."""
+    # type: (str, bool, Callable[..., Any]) -> List[ListedFile]
+    """Return the files of an installed package, without its directories."""
     query = ["rpm", "-ql", name] if is_rpm else ["dpkg-query", "-L", name]
-    return {_normalize(file.path) for file in listed_files(run(query).out) if not os.path.isdir(file.path)}
+    return [file for file in listed_files(run(query).out) if not os.path.isdir(file.path)]
 
 
 def _paths_in_start_commands(service_name, run):

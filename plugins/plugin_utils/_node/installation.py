@@ -142,6 +142,19 @@ def of_installation(survey: InstallInfo, candidate: PackageInfo) -> list[Finding
     return findings
 
 
+def of_replaced_scripts(paths: Sequence[str], package: str) -> list[Finding]:
+    """Return a blocker for each edited start script that the installation of a package would discard."""
+    remedy = (
+        "make the change in a drop-in or in the service's environment file, or save the script if you need it;"
+        " then add service-script-replaced to fleet_accept"
+    )
+    findings = []
+    for path in paths:
+        message = f"{path} was edited, and {package} would start the service without that change"
+        findings.append(finding("service-script-replaced", "blocker", message, remedy, subjects=[path]))
+    return findings
+
+
 def without_package(survey: InstallInfo, name: str) -> InstallInfo:
     """Return a survey without the conflicts with a package. It still counts as displaced if another one needs it."""
     conflict = re.compile(rf"conflicts with {re.escape(name)}(?: |-\d|$)")
@@ -184,13 +197,9 @@ def _check_service_files(package: str, survey: InstallInfo) -> Iterator[Finding]
             "restore the packaged file and move your settings to a drop-in, or copy the script to a path of your own"
         )
         yield finding("service-file-dangling", "error", message, remedy)
-    for path in survey.get("overwritten", ()):
-        message = f"{path} was edited, and {package} replaces it, as any update would"
-        remedy = "move the change to a drop-in or to the service's environment file, or save the script now"
-        yield finding("service-script-replaced", "warning", message, remedy)
+    yield from of_replaced_scripts(survey.get("overwritten", ()), package)
     for path in survey.get("unrotated", ()):
-        message = f"{package} removes {path}, but the service still logs to a file"
-        yield finding("logrotate-removed", "warning", message, "save it now, and put it back afterwards")
+        yield finding("logrotate-removed", "info", f"{package} no longer has {path}, so the upgrade keeps the file", "")
 
 
 def _check_dpkg_status(name: str, status: str) -> list[Finding]:
@@ -280,8 +289,11 @@ def _displaced_finding(package: str, other: DisplacedPackage) -> Finding:
         remedy = f"first remove what depends on {other['name']}, if the node does not need it"
         return finding("package-displaces", "error", message, remedy)
     message = f"{problem}. The upgrade removes {other['name']}; a rollback reinstalls it"
-    remedy = "nothing, unless something else on the node needs the old one"
-    return finding("package-displaces", "warning", message, remedy)
+    if programs := other.get("programs"):
+        message += f". The node loses {some(programs)}"
+        remedy = "copy the programs that you need to another directory, and add package-displaces to fleet_accept"
+        return finding("package-displaces", "blocker", message, remedy, subjects=programs)
+    return finding("package-displaces", "warning", message, "nothing; the new package has all of its programs")
 
 
 def _replaced_path_finding(package: str, path: str) -> Finding:

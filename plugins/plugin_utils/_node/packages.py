@@ -26,7 +26,7 @@ from . import containers, images, outage
 from .changes import swaps
 from .fleet import Fleet
 from .gates import require_no_blockers
-from .installation import of_installation, without_package
+from .installation import of_installation, of_replaced_scripts, without_package
 
 
 def swap_package(staged: StagedPackage) -> SwapPackage:
@@ -247,6 +247,8 @@ def locate_rollback_package(fleet: Fleet, name: str, service: str | None = None)
     fleet.old_package = fleet.host.call(
         NODE_PACKAGE, **options, sources=["cache"], backup_id=fleet.plan_node["backup_id"], service=service
     )
+    if not fleet.recovery.get("unfinished"):  # a change that has begun must be able to end
+        fleet.findings += of_replaced_scripts(fleet.old_package.get("overwritten", ()), "the rollback package")
 
 
 def upgrade_options(fleet: Fleet) -> Result:
@@ -261,6 +263,8 @@ def upgrade_options(fleet: Fleet) -> Result:
 
 def swap_to_new(fleet: Fleet, **options: Any) -> Swap:
     """Change to the staged version, add the result to fleet_swap, and return it. options go to node_swap."""
+    if unrotated := fleet.installation.get("unrotated"):  # without them, the log would fill the disk
+        options["preserve"] = [*options.get("preserve", ()), *unrotated]
     return _swap(fleet, {**upgrade_options(fleet), **options})
 
 

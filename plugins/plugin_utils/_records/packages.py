@@ -91,6 +91,7 @@ class DisplacedPackage(TypedDict):
     version: str
     files: list[str]
     needed: str  # why it cannot be removed, or ""
+    programs: list[str]  # those that the new package lacks
 
 
 class Diversion(TypedDict):
@@ -157,6 +158,7 @@ class StagedPackage(ModuleResult, total=False):
     source: str
     reason: str
     tried: dict[str, str]
+    overwritten: list[str]
 
     # Of an image:
     image: str

@@ -18,10 +18,13 @@ import io
 import os
 import re
 import shutil
+import stat
 import tempfile
 
 from ..._host.error_output import failure_text
+from ..package_manager import DISPENSABLE
 from .compression import is_readable
+from .conffiles import listed_files
 from .policy import pins
 
 try:
@@ -150,7 +153,7 @@ def owners(package, search_lines, run):
             name, _colon, _architecture = owner.partition(":")
             if name not in replaceable and not os.path.isdir(path):
                 files_by_owner.setdefault(owner, []).append(path)
-    return [_describe_owner(owner, files, run) for owner, files in files_by_owner.items()]
+    return [_describe_owner(owner, files, package["files"], run) for owner, files in files_by_owner.items()]
 
 
 def diverted(files, search_lines):
@@ -172,9 +175,24 @@ def diverted(files, search_lines):
     return [{"path": path, "to": destinations[path]} for path in sorted(destinations) if path in files]
 
 
-def _describe_owner(name, files, run):
-    # type: (str, List[str], Callable[[List[str]], Any]) -> Dict[str, Any]
+def _describe_owner(name, files, new_files, run):
+    # type: (str, List[str], List[str], Callable[[List[str]], Any]) -> Dict[str, Any]
     """Describe a conflicting package. needed: why dpkg would refuse to remove it, or ""."""
     version = run(["dpkg-query", "-W", "-f", "${Version}", name]).out
     removal = run(["dpkg"] + DRY_RUN + ["--remove", name])
-    return {"name": name, "version": version, "files": files, "needed": failure_text(removal) if removal.rc else ""}
+    owned = [file.path for file in listed_files(run(["dpkg-query", "-L", name]).out)]
+    return {
+        "name": name,
+        "version": version,
+        "files": files,
+        "needed": failure_text(removal) if removal.rc else "",
+        "programs": [path for path in owned if path not in new_files and _is_program(path)],
+    }
+
+
+def _is_program(path):
+    # type: (str) -> bool
+    """Return whether a path is an executable that goes with its package. Configuration stays, and examples do not count."""
+    if path.startswith(DISPENSABLE + ("/etc/",)) or os.path.islink(path):
+        return False
+    return os.path.isfile(path) and bool(os.stat(path).st_mode & stat.S_IXUSR)

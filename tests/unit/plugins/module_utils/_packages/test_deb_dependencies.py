@@ -123,6 +123,18 @@ def test_depends_is_tested_as_pre_depends():
     assert "Pre-Depends: a, b (>= 2), c | d\nConflicts: e\n" in node.control and "Replaces" not in node.control
 
 
+def test_a_displaced_package_loses_the_programs_that_the_new_one_lacks(tmpdir):
+    modes = {"influx": 0o755, "backup": 0o755, "README": 0o644}
+    for name, mode in modes.items():
+        tmpdir.ensure(name).chmod(mode)
+    listing = "\n".join([str(tmpdir)] + [str(tmpdir.join(name)) for name in modes])
+    shared = str(tmpdir.join("influx"))
+    (owner,) = deb_dependencies.owners(
+        package(files=[shared]), ["tools: " + shared], lambda _argv: Result(0, listing, "")
+    )
+    assert owner["programs"] == [str(tmpdir.join("backup"))]
+
+
 def test_packages_with_the_same_files():
     relations = {"Replaces": "other, replaced (<< 2)"}
     found = deb_dependencies.owners(package(relations=relations), SEARCHED.splitlines(), Node())

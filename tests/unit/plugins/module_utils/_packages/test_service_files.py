@@ -16,8 +16,6 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import service_files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import Rpm
 
-ROTATION = "/etc/logrotate.d/dbfleet-test"
-
 
 class Node(object):
     """A unit that starts the packaged script start.sh. A file whose text has "edited" is not as packaged."""
@@ -28,6 +26,9 @@ class Node(object):
         self.unit = self.write("db.service", "ExecStart=" + self.script)
         self.service = {"unit_files": [self.unit], "scripts": [], "environment_files": []}
         self.commands = [[self.script]]
+        self.listed = [self.script, self.unit]
+        monkeypatch.setattr(service_files, "LOGROTATE", str(self.root.mkdir("logrotate.d")) + "/")
+        self.rotation = self.write("logrotate.d/db", "/var/log/db.log {}")
         monkeypatch.setattr(service_info, "init_system", lambda run: "systemd")
         monkeypatch.setattr(service_info, "service", lambda *arguments: self.service)
         monkeypatch.setattr(unit_start, "start_commands", lambda name, run: self.commands)
@@ -41,7 +42,7 @@ class Node(object):
         return self.root.join(path, abs=True).read().split()
 
     def run(self, _argv):
-        return Result(0, "\n".join([self.script, self.unit, ROTATION]), "")
+        return Result(0, "\n".join(self.listed + [self.rotation]), "")
 
     def describe(self, _path):
         return {"files": []}
@@ -93,7 +94,7 @@ def test_an_init_script_counts_only_without_a_unit(node, has_unit):
     predicted = node.predict()
     assert predicted["kept"] == [init]
     assert predicted["dangling"] == ([] if has_unit else [{"file": init, "path": node.script}])
-    assert predicted["unrotated"] == ([] if has_unit else [ROTATION])
+    assert predicted["unrotated"] == ([] if has_unit else [node.rotation])
 
 
 def test_an_edited_packaged_script_is_overwritten(node):
@@ -104,13 +105,30 @@ def test_an_edited_packaged_script_is_overwritten(node):
 
 def test_a_unit_that_logs_to_a_file_loses_its_rotation(node):
     node.write("db.service", "# edited\nStandardOutput=append:/var/log/db.log")
-    assert node.predict()["unrotated"] == [ROTATION]
-    assert node.predict([ROTATION])["unrotated"] == []
+    assert node.predict()["unrotated"] == [node.rotation]
+    assert node.predict([node.rotation])["unrotated"] == []
+    assert node.predict([node.rotation + "-renamed"])["unrotated"] == []
+
+
+def test_an_edited_rotation_is_in_use(node):
+    node.write("logrotate.d/db", "# edited")
+    assert node.predict()["unrotated"] == [node.rotation]
+
+
+def test_a_script_in_place_of_a_diverted_one_stays(node):
+    node.write("start.sh", "#!/bin/sh\n# edited")
+    node.listed.insert(1, "locally diverted to: " + node.script + ".distrib")
+    assert node.predict()["overwritten"] == []
+
+
+def test_a_rollback_overwrites_an_edited_script_too(node):
+    node.write("start.sh", "#!/bin/sh\n# edited")
+    assert service_files.check_rollback("old.rpm", node, "db", "db") == [node.script]
 
 
 def test_a_rollback_package_without_the_script_is_refused(node):
-    service_files.require_usable("old.rpm", node, "db", "db")
+    service_files.check_rollback("old.rpm", node, "db", "db")
     node.write("db.service", "# edited\nExecStart=" + node.script)
     with pytest.raises(FleetError) as caught:
-        service_files.require_usable("old.rpm", node, "db", "db")
+        service_files.check_rollback("old.rpm", node, "db", "db")
     assert caught.value.facts["reason"] == "service-file-dangling"

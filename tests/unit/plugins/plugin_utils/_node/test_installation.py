@@ -40,15 +40,10 @@ BREAKS = {"relation": "breaks chronograf", "found": "chronograf (version 1.3) is
             "apt-get update && apt-get install curl tzdata",
         ),
         ({"pins": ["a pin selects 1.3"]}, "package-pinned", "blocker", "a pin selects 1.3", "fleet_accept"),
-        (
-            {"unrotated": ["/etc/logrotate.d/x"]},
-            "logrotate-removed",
-            "warning",
-            "removes /etc/logrotate.d/x",
-            "save it",
-        ),
+        ({"unrotated": ["/etc/logrotate.d/x"]}, "logrotate-removed", "info", "keeps the file", ""),
+        ({"displaced": [{**CLIENT, "programs": ["/p"]}]}, "package-displaces", "blocker", "loses /p", "copy"),
         ({"dangling": [{"file": "/u", "path": "/s"}]}, "service-file-dangling", "error", "uses /s", "drop-in"),
-        ({"overwritten": ["/s"]}, "service-script-replaced", "warning", "/s was edited", "drop-in"),
+        ({"overwritten": ["/s"]}, "service-script-replaced", "blocker", "/s was edited", "drop-in"),
         ({"unreadable": ["data.tar.zst"]}, "package-compression", "error", "(data.tar.zst)", "-Zgzip"),
         ({"unmet": [BREAKS]}, "package-conflicts", "error", "it breaks chronograf", "apt-get remove chronograf, if"),
         (

@@ -31,7 +31,6 @@ WARNINGS = {
     "image-moving": "the next pull upgrades unchecked",
     "image-variant": "the image has other tools",
     "logins-failing": "a user gets locked out",
-    "logrotate-removed": "the log grows without a limit",
     "node-alone": "clients get errors",
     "package-locked": "the installation has to wait",
     "password-stale": "a replaced password works again",
