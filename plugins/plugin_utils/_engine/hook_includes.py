@@ -50,7 +50,7 @@ def included_files(hook: Path) -> list[Path]:
 
 
 def _is_readable(path: Path) -> bool:
-    return os.path.isfile(path) and os.access(path, os.R_OK)  # noqa: PTH113 (is_file() can raise before Python 3.14)
+    return os.path.isfile(path) and os.access(path, os.R_OK)  # Path.is_file() can raise before Python 3.14
 
 
 def _resolve(reference: _Reference, directories: Sequence[Path]) -> Iterator[tuple[Path, list[Path]]]:
