@@ -383,20 +383,25 @@ def joint_rollback_findings(node: EnterpriseNode) -> list[Finding]:
         return []
     old, new = change["source"], change["target"]
     if rewrites_metadata(node, old, new):
-        message = (
-            f"{old} cannot read the metadata of {new}, so the rollback restores that from before the"
-            " upgrade. Newer databases, policies, users, continuous queries and shards are lost"
-        )
-        remedy = (
-            "export the newer data first, for example with influx_inspect export; then put metadata-since into fleet_accept."
-            " The newer shards are moved beside the data directories (.dbfleet-aside)"
-        )
-        return [finding("metadata-since", "blocker", message, remedy, subjects=[])]
+        return [restored_metadata_finding(change)]
     if needs_joint_rollback(node, old, new):
         message = f"{old} cannot read the hinted handoff queues of {new}"
         remedy = "stop all clients that write, and put clients-write into fleet_accept"
         return [finding("clients-write", "blocker", message, remedy, subjects=[])]
     return []
+
+
+def restored_metadata_finding(change: Change) -> Finding:
+    """Return the blocker for undoing a change whose new version has written metadata in its own format."""
+    message = (
+        f"{change['source']} cannot read the metadata of {change['target']}, so the rollback restores that from before the"
+        " upgrade. Newer databases, policies, users, continuous queries and shards are lost"
+    )
+    remedy = (
+        "export the newer data first, for example with influx_inspect export; then put metadata-since into fleet_accept."
+        " The newer shards are moved beside the data directories (.dbfleet-aside)"
+    )
+    return finding("metadata-since", "blocker", message, remedy, subjects=[])
 
 
 # Health gates

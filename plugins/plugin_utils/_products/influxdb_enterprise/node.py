@@ -138,8 +138,13 @@ def configured(info: EnterpriseNode, config: Facts, path: str, host: str, drain_
 
 def _was_stopped_for_rollback(info: EnterpriseNode) -> bool:
     """Return whether a joint rollback stopped this node and was interrupted before changing it."""
+    return not info["service"]["active"] and has_begun_rollback(info)
+
+
+def has_begun_rollback(info: EnterpriseNode) -> bool:
+    """Return whether the journal ends with a rollback that has not succeeded."""
     journal = info["state"]["journal"]
-    if not journal or info["service"]["active"]:
+    if not journal:
         return False
     last_entry = journal["last"]
     return last_entry.get("phase") == "rollback" and last_entry.get("status") != "ok"

@@ -20,7 +20,7 @@ from .. import checks
 from ..balancers import balancer_findings
 from ..indexes import index_findings
 from ..instances import instance_findings
-from ..node import runs, started_uniform, unverified_change
+from ..node import has_begun_rollback, rewrites_metadata, runs, started_uniform, unverified_change
 from ..scope import ClusterNode
 from .cluster import health_findings, membership_findings
 from .service import predict_service
@@ -45,6 +45,20 @@ def preflight(db: ClusterNode) -> None:
         _rollback_preflight(db)
     elif db.is_data_node:  # recovery must not depend on the health of other nodes
         _inspect_shards(db)
+    if db.fleet.direction != "upgrade" and not db.is_data_node:
+        _check_written_metadata(db)
+
+
+def _check_written_metadata(db: ClusterNode) -> None:
+    """Require a decision before an unfinished upgrade is undone, if that replaces metadata of a version that has served."""
+    fleet = db.fleet
+    change = db.node["resume"]
+    if not change or not rewrites_metadata(db.node, change["source"], change["target"]):
+        return
+    if fleet.has_finding("metadata-since") or has_begun_rollback(db.node):
+        return
+    if db.host.stat(f"{fleet.backup_dir_of(change['id'])}/swap/served")["stat"]["exists"]:
+        fleet.findings += [checks.restored_metadata_finding(change)]
 
 
 def _upgrade_preflight(db: ClusterNode) -> None:

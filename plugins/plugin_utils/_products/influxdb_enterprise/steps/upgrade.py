@@ -62,13 +62,22 @@ def swap_options(db: ClusterNode) -> Facts:
     }
 
 
+def _restores_metadata(db: ClusterNode) -> bool:
+    """Return whether a rollback replaces this node's metadata, because the old version cannot read the new one."""
+    return not db.is_data_node and db.rewrites_metadata
+
+
 def swap(db: ClusterNode) -> None:
-    restores_metadata = not db.is_data_node and db.rewrites_metadata  # the old version cannot read the new metadata
+    restores_metadata = _restores_metadata(db)
+    rollback = db.fleet.rollback
+    if restores_metadata:  # require_new_version() decides, once it is known whether the new version has served
+        rollback = "manual"
     packages.swap_to_new(
         db.fleet,
         **swap_options(db),
         put_back="always" if restores_metadata else "if_needed",
         stop_first=restores_metadata,
+        rollback=rollback,
         keep_unit=db.node["keeps_unit"],
     )
 
@@ -86,7 +95,15 @@ def _disable_rollback(db: ClusterNode) -> None:
 
 def require_new_version(db: ClusterNode) -> None:
     """Require that the swap has succeeded, and disable the automatic rollback from here on."""
-    require_swapped(db.fleet.swap)
+    fleet = db.fleet
+    # After an interruption, the new version may have served without a record of that.
+    may_have_served = fleet.swap.get("served_by_new") or db.node["resume"]
+    if may_have_served and _restores_metadata(db):
+        fleet.safe_state = (
+            f"There is no automatic rollback, because it would discard the metadata that {fleet.plan_node['to']} may have"
+            " written. Fix the cause and run again to resume, or run dbfleet.upgrade.recover."
+        )
+    require_swapped(fleet.swap)
     _disable_rollback(db)  # another restart would not help a cluster that waits for something
 
 

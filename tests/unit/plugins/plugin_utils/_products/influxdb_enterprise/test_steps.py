@@ -186,6 +186,39 @@ def test_a_meta_node_keeps_metadata_that_the_new_version_rewrites(kind, put_back
     upgrade.swap(db)
     [swap] = modules.arguments("node_swap")
     assert (swap["put_back"], swap["stop_first"]) == (put_back, kind == "meta")
+    assert (swap["rollback"] == "manual") is (kind == "meta")
+
+
+UNFINISHED = {"id": "id", "source": "1.1.5", "target": "1.2.5"}
+
+
+@pytest.mark.parametrize(
+    ("kind", "served", "resume", "rolls_back"),
+    [
+        ("meta", False, None, True),
+        ("meta", True, None, False),
+        ("meta", False, UNFINISHED, False),
+        ("data", True, None, True),
+    ],
+)
+def test_metadata_of_a_version_that_has_served_is_not_replaced_automatically(kind, served, resume, rolls_back):
+    failed = {"outcome": "failed", "error": "It crashed", "served_by_new": served}
+    db, _modules = node(own=record(kind, resume=resume), fleet_swap=failed)
+    with pytest.raises(FleetError, match="It crashed"):
+        upgrade.require_new_version(db)
+    assert (not db.fleet.safe_state) is rolls_back
+
+
+@pytest.mark.parametrize(
+    ("served", "phase", "expected"),
+    [(True, "upgrade", ["metadata-since"]), (False, "upgrade", []), (True, "rollback", [])],
+)
+def test_a_recovery_replaces_such_metadata_only_by_a_decision(monkeypatch, served, phase, expected):
+    monkeypatch.setattr(preflight, "compare_edited_config", lambda *_arguments: None)
+    own = record("meta", resume=UNFINISHED, state={"journal": {"last": {"phase": phase, "status": "failed"}}})
+    db, _modules = node({"stat": {"stat": {"exists": served}}}, own, direction="recover")
+    preflight.preflight(db)
+    assert [one["id"] for one in db.fleet.findings] == expected
 
 
 @pytest.mark.parametrize(("old", "rewritten"), [("1.1.5", True), ("1.2.0", False)])
