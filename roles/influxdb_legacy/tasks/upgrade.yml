@@ -41,6 +41,9 @@
   block:
     - name: Swap the package
       dbfleet.upgrade.fleet_step: {step: influxdb_legacy.swap}
+
+    - name: Require that the new version is running
+      dbfleet.upgrade.fleet_step: {step: influxdb_legacy.require_new_version}
   always:
     - name: Disable automatic rollback within 0.8, if any member serves clients
       dbfleet.upgrade.fleet_step: {step: influxdb_legacy.disable_rollback_if_served}

@@ -79,6 +79,7 @@ PRODUCT = Product(
         upgrade.record_wal_applied,
         server.require_stopped,
         upgrade.swap,
+        upgrade.require_new_version,
         upgrade.disable_rollback_if_served,
         upgrade.plan_spaces,
         upgrade.verify_spaces,

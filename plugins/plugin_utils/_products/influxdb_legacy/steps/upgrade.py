@@ -110,10 +110,21 @@ def record_wal_applied(db: InfluxLegacy) -> None:
 
 
 def swap(db: InfluxLegacy) -> None:
-    """Change the version, unless an earlier run has done so."""
-    if swap_due(db.node, db.fleet.plan_node):
+    """Change the version, unless an earlier run has done so.
+
+    A failure is left to require_new_version(), because the other members cannot see the facts of a failed task.
+    """
+    fleet = db.fleet
+    if swap_due(db.node, fleet.plan_node):
         _swap(db)
-    db.fleet.steps += ["changed"]
+        if fleet.swap["outcome"] not in ("swapped", "unchanged"):
+            return
+    fleet.steps += ["changed"]
+
+
+def require_new_version(db: InfluxLegacy) -> None:
+    if "changed" not in db.fleet.steps:
+        require_swapped(db.fleet.swap)
 
 
 def _swap(db: InfluxLegacy) -> None:
@@ -128,6 +139,10 @@ def _swap(db: InfluxLegacy) -> None:
         new_address = db.own_address
         files = []
         preserve = [db.config_path]
+    # A member must not roll back alone. Within 0.8, a version that fails after its start may have acknowledged writes.
+    rollback = "manual"
+    if db.migrates and not db.is_cluster:
+        rollback = fleet.rollback
     fleet.swap = packages.swap_to_new(
         fleet,
         **db.swap_options(new_address),
@@ -136,11 +151,10 @@ def _swap(db: InfluxLegacy) -> None:
         keep=backup_paths(db.node, fleet.plan_node["path"], db.backup),
         put_back="always",
         serving=not db.is_cluster and not db.migrates,
-        rollback="manual" if db.is_cluster else fleet.rollback,  # a member must not roll back alone
+        rollback=rollback,
     )
     # After a migration, the server returns from its temporary port.
     fleet.health_options = {"service": db.service, "ready": db.swap_options(db.own_address)["ready"]}
-    require_swapped(fleet.swap)
 
 
 def _expected_config_checksum(db: InfluxLegacy) -> str:
@@ -182,8 +196,11 @@ def disable_rollback(db: InfluxLegacy) -> None:
 
 
 def disable_rollback_if_served(db: InfluxLegacy) -> None:
-    """End the automatic rollback within 0.8 if any member's swap has succeeded. This also runs after a failed one."""
-    if len(behind(db.members, db.host.hostvars, "changed")) < len(db.members):
+    """End the automatic rollback within 0.8 if any member has served. This also runs after a failed swap."""
+    hostvars = db.host.hostvars
+    has_any_changed = len(behind(db.members, hostvars, "changed")) < len(db.members)
+    swaps = [hostvars[name].get("fleet_swap", {}) for name in db.members]
+    if has_any_changed or any(swap.get("served_by_new") for swap in swaps):
         _keep_writes(db)
 
 

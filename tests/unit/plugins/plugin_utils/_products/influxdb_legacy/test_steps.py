@@ -189,9 +189,9 @@ def test_a_missing_or_partial_baseline_is_not_stored(baseline, error):
 
 @pytest.mark.parametrize(
     ("members", "change", "expected"),
-    [("a", NOTE, ("auto", False, 18086)), ("a", LATER, ("auto", True, 8086)), ("ab", LATER, ("manual", False, 8086))],
+    [("a", NOTE, ("auto", False, 18086)), ("a", LATER, ("manual", True, 8086)), ("ab", LATER, ("manual", False, 8086))],
 )
-def test_only_a_single_node_rolls_back_within_its_swap(members, change, expected):
+def test_only_a_single_node_without_clients_rolls_back_within_its_swap(members, change, expected):
     db, modules = member(members=members, change=change)
     upgrade.swap(db)
     [swap] = modules.arguments("node_swap")
@@ -201,9 +201,18 @@ def test_only_a_single_node_rolls_back_within_its_swap(members, change, expected
 def test_a_failed_swap_is_recorded_but_is_no_completed_step():
     failed = {**SWAPPED, "outcome": "failed", "error": "It does not start"}
     db, _modules = member({"node_swap": failed}, fleet_swap={**SWAPPED, "outcome": "begun", "downtime": None})
+    upgrade.swap(db)
     with pytest.raises(FleetError, match="does not start"):
-        upgrade.swap(db)
+        upgrade.require_new_version(db)
     assert db.fleet.swap["downtime"] == 1.0 and "changed" not in db.fleet.steps
+
+
+@pytest.mark.parametrize("served", [True, False])
+def test_a_member_that_crashed_after_it_had_served_ends_the_automatic_rollback(served):
+    peer = {"fleet_steps": [], "fleet_swap": {"outcome": "failed", "served_by_new": served}}
+    db, _modules = member(members="ab", peer=peer, change=LATER)
+    upgrade.disable_rollback_if_served(db)
+    assert bool(db.fleet.safe_state) is served
 
 
 def test_a_link_to_another_users_file_is_not_written_through():
