@@ -173,10 +173,6 @@ split-random:
   severity: warning
   meaning: 0.7 spreads some series randomly over shards, which 0.8 cannot do.
   action: Check that one server can handle the writes to each series.
-ssl-only:
-  severity: warning
-  meaning: The server uses HTTPS only, but the temporary port is unencrypted.
-  action: Block `influxdb_legacy_quiet_port` in the firewall.
 users-restored:
   severity: warning
   meaning: A rollback restores the users, passwords and permissions from before the upgrade.

@@ -18,3 +18,7 @@ password-in-numbers:
   severity: error
   meaning: No longer reported. A password may be a number.
   action: None.
+ssl-only:
+  severity: warning
+  meaning: No longer reported. If InfluxDB 0.7 uses HTTPS only, so does the temporary port of its upgrade.
+  action: None.

@@ -151,6 +151,10 @@ def _api(file: _Table) -> dict[str, Any]:
     }
 
 
+def is_https_only(api: Mapping[str, Any]) -> bool:
+    return api["port"] is None and api["ssl_port"] is not None
+
+
 def _max_open_shards(file: _Table) -> int:
     limit = file.table("storage").number("max-open-shards")
     if not limit:
@@ -254,11 +258,6 @@ def _check_api(settings: Mapping[str, Any]) -> Iterator[Finding]:
     if api["port"] is None and api["ssl_port"] is None:
         message = f"[api] of {settings['path']} sets neither port nor ssl-port with ssl-cert, so the API is disabled"
         yield finding("api-off", "error", message, "set port in [api] and restart InfluxDB")
-    elif api["port"] is None:
-        message = (
-            "InfluxDB uses HTTPS only, but listens on an unencrypted temporary port while the shard spaces are created"
-        )
-        yield finding("ssl-only", "warning", message, "block influxdb_legacy_quiet_port in the firewall")
 
 
 def _check_sharding(settings: Mapping[str, Any]) -> Iterator[Finding]:
@@ -271,8 +270,9 @@ def _check_sharding(settings: Mapping[str, Any]) -> Iterator[Finding]:
 
 
 def quiet(text: str, port: int) -> str:
-    """Return the configuration with the API on another port, and without HTTPS and input plugins. Comments stay.
+    """Return the configuration with the API on one other port, and without input plugins. Comments stay.
 
+    That port has HTTPS if the server has no plain HTTP.
     A write before the shard spaces exist creates a space "default", whose points become invisible once newer spaces
     shadow it. The raft and protobuf ports stay, because cluster members need them.
     Raises FleetError for an invalid or used port.
@@ -282,14 +282,18 @@ def quiet(text: str, port: int) -> str:
     editor = TomlEditor(text)
     _require_free_port(file, port)
 
-    editor.put("api", "port", str(port))
-    if "ssl-port" in file.table("api"):
-        editor.put("api", "ssl-port", "0")
-    if "ssl-cert" in file.table("api"):
-        editor.put("api", "ssl-cert", '""')
+    if is_https_only(before["api"]):
+        editor.put("api", "ssl-port", str(port))
+        expected_api = {**before["api"], "ssl_port": port}
+    else:
+        editor.put("api", "port", str(port))
+        if "ssl-port" in file.table("api"):
+            editor.put("api", "ssl-port", "0")
+        if "ssl-cert" in file.table("api"):
+            editor.put("api", "ssl-cert", '""')
+        expected_api = {**before["api"], "port": port, "ssl_port": None, "ssl_cert": None}
     quiet_text = _without_listeners(str(editor))
 
-    expected_api = {**before["api"], "port": port, "ssl_port": None, "ssl_cert": None}
     expected = {**before, "api": expected_api, "listeners": []}
     if settings(quiet_text, _UNNAMED) != expected:
         raise FleetError(
@@ -313,7 +317,7 @@ def _require_free_port(file: _Table, port: int) -> None:
 
 
 def _other_ports(file: _Table) -> Iterator[_Port]:
-    """Yield the configured ports except the API's plain one. Clients may also send to a disabled one."""
+    """Yield the configured ports except the one that quiet() moves. Clients may also send to a disabled one."""
     plugins = file.table("input_plugins")
     tables = [file.table("admin"), file.table("raft")]
     for name in _PLUGINS:
@@ -321,7 +325,8 @@ def _other_ports(file: _Table) -> Iterator[_Port]:
     for table in tables:
         yield _Port(f"[{table.name}] port", table.number("port"))
     yield _Port("[cluster] protobuf_port", file.table("cluster").number("protobuf_port"))
-    yield _Port("[api] ssl-port", file.table("api").number("ssl-port"))
+    if not is_https_only(_api(file)):
+        yield _Port("[api] ssl-port", file.table("api").number("ssl-port"))
 
 
 def _without_listeners(text: str) -> str:

@@ -25,7 +25,7 @@ from ..._records.packages import PackageInfo
 from ..._records.plan import PlanEntry
 from ..._toml import slurp_text
 from ..._versions import parse, same
-from .config import inputs, quiet, settings
+from .config import inputs, is_https_only, quiet, settings
 
 PATHS = ("influxdb_legacy", "influxdb_legacy_later")
 SWAP_ID = swap_id(*PATHS)
@@ -123,7 +123,7 @@ def address(config: Slurped, path: str, host: str) -> dict[str, Any]:
     """
     text = slurp_text(config, path)
     api = settings(text, path)["api"]
-    uses_https = api["port"] is None and api["ssl_port"] is not None
+    uses_https = is_https_only(api)
     port = api["ssl_port"] if uses_https else api["port"]
     certificate = ""
     if uses_https and api["ssl_cert"].startswith("/"):

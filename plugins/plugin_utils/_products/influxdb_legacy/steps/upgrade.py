@@ -132,7 +132,7 @@ def _swap(db: InfluxLegacy) -> None:
     if db.is_cluster:
         require_together(fleet, "stopped")
     if db.migrates:  # the new version starts with the temporary configuration
-        new_address = {"host": db.own_address["host"], "port": db.quiet_port, "ssl": False}
+        new_address = {**db.address, "port": db.quiet_port}
         files = [{"src": db.staged_config, "dest": db.config_path, "replaces": _expected_config_checksum(db)}]
         preserve = []
     else:

@@ -225,7 +225,7 @@ def changed(**changes: Any) -> list[tuple[str, str]]:
         ({"log_level": "warn"}, [("log-level", "error")]),
         ({"log_level": "error"}, [("log-level", "error")]),
         ({"api": {"port": None, "ssl_port": None}}, [("api-off", "error")]),
-        ({"api": {"port": None, "ssl_port": 8084}}, [("ssl-only", "warning")]),
+        ({"api": {"port": None, "ssl_port": 8084}}, []),
         ({"api": {"port": 8086, "ssl_port": 8084}}, []),
         ({"sharding": {**DEFAULT_SHARDING, "split_random": ["/^h/"]}}, [("split-random", "warning")]),
     ],
@@ -243,7 +243,14 @@ def test_a_quiet_configuration_keeps_all_but_the_ways_of_clients() -> None:
     assert quiet(BUSY, 18086) == QUIET
 
 
-@pytest.mark.parametrize("text", [BUSY, packaged("0.7.3"), packaged("0.8.3"), ""])
+HTTPS_ONLY = '[api]\nssl-port = 8084\nssl-cert = "/etc/influxdb.pem"\n'
+
+
+def test_a_server_without_plain_http_keeps_https() -> None:
+    assert quiet(HTTPS_ONLY, 18086) == HTTPS_ONLY.replace("8084", "18086")
+
+
+@pytest.mark.parametrize("text", [BUSY, HTTPS_ONLY, packaged("0.7.3"), packaged("0.8.3"), ""])
 def test_a_quiet_text_stays(text: str) -> None:
     once = quiet(text, 18086)
     assert quiet(once, 18086) == once

@@ -198,6 +198,14 @@ def test_only_a_single_node_without_clients_rolls_back_within_its_swap(members, 
     assert (swap["rollback"], swap["serving"]) == expected[:2] and f":{expected[2]}/" in swap["ready"]["url"]
 
 
+def test_the_temporary_port_of_a_server_without_plain_http_is_probed_with_https():
+    secure = {**OPEN, "ssl": True, "certificate": "/etc/influxdb.pem"}
+    db, modules = member(members="a", influxdb_legacy_address=secure)
+    upgrade.swap(db)
+    [swap] = modules.arguments("node_swap")
+    assert swap["ready"]["url"].startswith("https://") and swap["ready"]["certificate"] == "/etc/influxdb.pem"
+
+
 def test_a_failed_swap_is_recorded_but_is_no_completed_step():
     failed = {**SWAPPED, "outcome": "failed", "error": "It does not start"}
     db, _modules = member({"node_swap": failed}, fleet_swap={**SWAPPED, "outcome": "begun", "downtime": None})
