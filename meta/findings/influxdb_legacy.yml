@@ -39,7 +39,7 @@ data-moved:
   action: Move the data back before the rollback.
 disk-data:
   severity: error
-  meaning: The migrated shards do not fit beside the old ones.
+  meaning: The migrated shards, or those that a rollback copies back, do not fit beside the current ones. A backup on the same disk counts too.
   action: Free disk space.
 forks-few:
   severity: error

@@ -33,10 +33,18 @@ from .obstacles import check_data, check_open_files
 from .space_checks import check_spaces
 from .verification import has_verified_migration, unmigrated_shards
 
-DF_LINE = re.compile(r"\s[0-9]+\s+[0-9]+\s+(?P<free>[0-9]+)\s+(?:[0-9]+%|-)\s+/")
-"""The end of a line of df -Pk. The device name before it may contain spaces."""
+DF_LINE = re.compile(r"(?P<device>.*?)\s+(?P<total>[0-9]+)\s+[0-9]+\s+(?P<free>[0-9]+)\s+(?:[0-9]+%|-)\s+/")
+"""A line of df -Pk, up to its mount point. The device name may contain spaces."""
 
 DF_BLOCK_BYTES = 1024
+
+RESTORED_BESIDE = "In a rollback, the saved shards are copied beside the current ones"
+
+
+class _Disk(NamedTuple):
+    device: str
+    total: int  # bytes
+    free: int
 
 
 class ApiFailure(NamedTuple):
@@ -71,6 +79,9 @@ def preflight(node: LegacyNode, target: str, requested: Facts) -> list[Finding]:
     forks             Ansible's setting
     now               the Unix time
     df                stdout_lines of df -Pk, for the storage directory and then the directories of the backup
+    state_df          the same for the state directory, or its nearest parent
+    state_bytes       what the packages and the backup take in the state directory
+    backup            influxdb_legacy_backup
     records           the paths of the valid verification records
     rollback_package  the result of the search for it
     data, limits      see obstacles.py; without data, its checks are left out
@@ -82,6 +93,7 @@ def preflight(node: LegacyNode, target: str, requested: Facts) -> list[Finding]:
     findings += _check_cluster(node, int(requested["forks"]))
     findings += rollback_package_findings(requested["rollback_package"])
     findings += check_inputs(node.get("inputs", ()), node["version"], target)
+    findings += _check_disk_space(node, requested)
     if is_08(node["version"]):
         findings += _check_layout(node)
         findings += _check_finished_migration(node, requested["records"])
@@ -152,6 +164,61 @@ def _check_cluster(node: LegacyNode, forks: int) -> Iterator[Finding]:
         yield finding("forks-few", "error", message, f"run with --forks {len(hosts)} or more")
 
 
+def _check_disk_space(node: LegacyNode, requested: Facts) -> Iterator[Finding]:
+    """Yield an error unless a second set of shards fits into the data directory, after the backup has taken its part."""
+    storage = node["server"]["storage"]
+    if not is_08(node["version"]):
+        # An automatic rollback precedes the migration, so its copy fits into the same space.
+        needed = int(FREE_SPACE_FACTOR * sum(shard["bytes"] for shard in storage["old_shards"]))
+        purpose = "The migrated shards are written beside the old ones"
+    elif requested.get("backup") == "copy":
+        needed = sum(shard["bytes"] for shard in storage["new_shards"])
+        purpose = RESTORED_BESIDE
+    else:
+        return
+    if needed and _is_same_disk(requested["df"], requested.get("state_df", {})):
+        needed += requested["state_bytes"]
+        purpose += ", on the same disk as the backup,"
+    yield from check_free_space(node, requested["df"], needed, purpose)
+
+
+def check_free_space(node: LegacyNode, df: Facts, needed: int, purpose: str) -> Iterator[Finding]:
+    """Yield an error unless the storage directory is known to have so many free bytes. purpose begins the message."""
+    if not needed:
+        return
+    directory = node["settings"]["storage_dir"]
+    disk = _first_disk(df)
+    if disk is None:
+        available = f"the free space in {directory} is unknown"
+        remedy = f"check the output of df -Pk {directory}"
+    elif disk.free < needed:
+        available = f"{disk.free:,} are free in {directory}"
+        remedy = "free disk space"
+    else:
+        return
+    yield finding("disk-data", "error", f"{purpose} and need about {needed:,} bytes, and {available}", remedy)
+
+
+def _first_disk(df: Facts) -> _Disk | None:
+    """Return the file system of the first path in the output of df -Pk, or None if the output does not show it."""
+    lines = df.get("stdout_lines") or []
+    if len(lines) < 2:
+        return None
+    match = DF_LINE.match(lines[1])  # the first line is the header
+    if not match:
+        return None
+    return _Disk(match["device"], DF_BLOCK_BYTES * int(match["total"]), DF_BLOCK_BYTES * int(match["free"]))
+
+
+def _is_same_disk(df: Facts, other_df: Facts) -> bool:
+    """Return whether two paths share a file system. With a bind mount, their mount points differ."""
+    disk = _first_disk(df)
+    other = _first_disk(other_df)
+    if disk is None or other is None:
+        return False
+    return (disk.device, disk.total) == (other.device, other.total)
+
+
 # From 0.7
 
 
@@ -159,7 +226,6 @@ def _check_coming_migration(node: LegacyNode, requested: Facts) -> list[Finding]
     findings = [
         *check_settings(node["settings"]),
         *_check_storage(node),
-        *_check_disk_space(node, requested["df"]),
         *_check_mounts(node, requested["df"]),
         *_check_pause(requested["pause"]),
         *_check_spaces(node, requested),
@@ -197,35 +263,6 @@ def _check_storage(node: LegacyNode) -> Iterator[Finding]:
             f"The {node['version']} data directory holds {count} of 0.8, from an earlier attempt",
             f"move {node['settings']['storage_dir']}/shard_db_v2 away, or its data would reappear",
         )
-
-
-def _check_disk_space(node: LegacyNode, df: Facts) -> Iterator[Finding]:
-    """Yield an error unless the migrated shards are known to fit beside the old ones."""
-    directory = node["settings"]["storage_dir"]
-    old_bytes = sum(shard["bytes"] for shard in node["server"]["storage"]["old_shards"])
-    needed = int(FREE_SPACE_FACTOR * old_bytes)
-    if not needed:
-        return
-    free = _free_bytes(df)
-    if free is None:
-        available = f"the free space in {directory} is unknown"
-        remedy = f"check the output of df -Pk {directory}"
-    elif free < needed:
-        available = f"{free:,} are free in {directory}"
-        remedy = "free disk space"
-    else:
-        return
-    message = f"The migrated shards are written beside the old ones and need about {needed:,} bytes, and {available}"
-    yield finding("disk-data", "error", message, remedy)
-
-
-def _free_bytes(df: Facts) -> int | None:
-    """Return the free bytes of the first path in the output of df -Pk, or None if the output does not show them."""
-    lines = df.get("stdout_lines") or []
-    if len(lines) < 2:
-        return None
-    match = DF_LINE.search(lines[1])  # the first line is the header
-    return DF_BLOCK_BYTES * int(match["free"]) if match else None
 
 
 def _check_mounts(node: LegacyNode, df: Facts) -> Iterator[Finding]:

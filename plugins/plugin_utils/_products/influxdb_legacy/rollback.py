@@ -28,7 +28,7 @@ from ..._versions import same
 from .config import settings
 from .inputs import check_inputs
 from .node import LegacyNode, is_migration
-from .preflight import check_config
+from .preflight import RESTORED_BESIDE, check_config, check_free_space
 
 
 def resume_findings(node: LegacyNode, cluster_record: Facts, config_stats: Sequence[Facts] = ()) -> list[Finding]:
@@ -92,6 +92,7 @@ def rollback_findings(node: LegacyNode, change: Change, evidence: Facts) -> list
     since       the result of counting the points since the change
     before      the fingerprint from before the change, or {}
     config      the slurped configuration from then
+    copy_bytes  the size of the swap's copies, and df: the output for the storage directory. Only if the server responds
     """
     if node["config_error"]:
         return list(check_config(node))
@@ -100,6 +101,7 @@ def rollback_findings(node: LegacyNode, change: Change, evidence: Facts) -> list
         return []
 
     findings = list(_check_moved_data(node, evidence.get("config") or {}))
+    findings += check_free_space(node, evidence.get("df", {}), evidence.get("copy_bytes", 0), RESTORED_BESIDE)
     findings += check_inputs(node.get("inputs", ()), change["target"], change["source"])
     if is_migration(change["id"]) and not _has_old_shards(evidence):
         message = f"The shards of {change['source']} were removed without a backup, so a rollback is impossible"

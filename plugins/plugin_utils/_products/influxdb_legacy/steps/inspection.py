@@ -10,6 +10,7 @@ import base64
 import posixpath
 import shlex
 import time
+from pathlib import PurePosixPath
 
 from .....module_utils._version_rules.influxdb import MIGRATED_VERSION_PREFIX
 from ...._node import live_process, packages
@@ -24,6 +25,8 @@ from ..rollback import resume_findings, rollback_findings
 from ..scope import InfluxLegacy
 from .server import node_info, query_server
 from .verify import read_records
+
+SEPARATOR = "dbfleet-next-output"
 
 
 def detect(db: InfluxLegacy) -> None:
@@ -81,11 +84,13 @@ def _check_upgrade(db: InfluxLegacy) -> None:
         "given": db.shard_spaces,
         "pause": db.pause,
         "forks": db.variables["ansible_forks"],
+        "backup": db.backup,
+        "state_bytes": fleet.node.get("disk_needed", 0),
         "df": {},
         "rollback_package": {},
     }
     if node["settings"]:
-        requested["df"] = _df(db)
+        requested.update(_inspect_disks(db))
     requested["records"] = read_records(db)
     if begins_upgrade:
         requested["rollback_package"] = packages.find_rollback_package(fleet, db.package, node["version"])
@@ -107,11 +112,20 @@ def _server_directories(db: InfluxLegacy) -> list[str]:
     return directories
 
 
-def _df(db: InfluxLegacy) -> Result:
+def _inspect_disks(db: InfluxLegacy) -> Result:
     """Return the free space and the mount points, also in check mode. Some of the directories do not exist yet."""
-    paths = [db.node["settings"]["storage_dir"], *backup_paths(db.node, MIGRATES, "copy")]
-    output = db.host.shell(f"df -Pk {shlex.join(paths)}")["stdout"]
-    return {"stdout_lines": output.splitlines()}
+    data_paths = [db.node["settings"]["storage_dir"], *backup_paths(db.node, MIGRATES, "copy")]
+    state_dir = PurePosixPath(db.fleet.state_dir)
+    state_paths = [str(path) for path in (state_dir, *state_dir.parents)]
+    data_lines, state_lines = _outputs(db, ["df", "-Pk", *data_paths], ["df", "-Pk", *state_paths])
+    return {"df": {"stdout_lines": data_lines}, "state_df": {"stdout_lines": state_lines}}
+
+
+def _outputs(db: InfluxLegacy, first: list[str], second: list[str]) -> tuple[list[str], list[str]]:
+    """Run two commands in one call, and return the lines that each has printed. Errors are left out."""
+    command = f"{shlex.join(first)} 2>/dev/null; echo {SEPARATOR}; {shlex.join(second)} 2>/dev/null"
+    first_output, _separator, second_output = db.host.shell(command)["stdout"].partition(SEPARATOR)
+    return first_output.strip().splitlines(), second_output.strip().splitlines()
 
 
 def _inspect_migration(db: InfluxLegacy) -> Result:
@@ -142,6 +156,13 @@ def _check_rollback(db: InfluxLegacy, change: Change) -> None:
     if node["settings"]:
         shard_db = f"{node['settings']['storage_dir']}/shard_db"
         evidence["old_shards"] = host.call("ansible.builtin.find", paths=shard_db, file_type="directory")["matched"]
+    if node["server"]:
+        storage_dir = node["settings"]["storage_dir"]
+        df_lines, du_lines = _outputs(db, ["df", "-Pk", storage_dir], ["du", "-sk", f"{backup_dir}/swap/keep"])
+        evidence["df"] = {"stdout_lines": df_lines}
+        if du_lines:  # otherwise the swap has copied nothing
+            kibibytes, _path = du_lines[0].split(maxsplit=1)
+            evidence["copy_bytes"] = int(kibibytes) * checks.DF_BLOCK_BYTES
     if node["server"] and evidence["first"]:
         evidence["since"] = host.attempt(
             "influxdb_legacy_fingerprint",

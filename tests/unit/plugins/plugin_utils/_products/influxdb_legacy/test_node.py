@@ -629,6 +629,12 @@ def test_migration_needs_the_old_shard_size_plus_a_fifth(output: str) -> None:
     assert "about 12,582,912 bytes, and 12,581,888 are free in /srv/influxdb/data/db" in found["message"]
 
 
+@pytest.mark.parametrize(("state_disk", "fits"), [(line("13311", folder="/var"), False), (line("9", "/dev/sdb"), True)])
+def test_a_backup_on_the_same_disk_takes_its_part(state_disk: str, fits: bool) -> None:
+    found = preflight(known(LARGE), df=df(line("13311")), state_df=df(state_disk), state_bytes=1024**2)
+    assert ids(found) == ([] if fits else [("disk-data", "error")])
+
+
 def test_what_cannot_be_renamed_is_reported_before_anything_is_stopped() -> None:
     output = df(line("12288"))
     output["stdout_lines"].append("/dev/sdb1 100 1 99 1% /srv/influxdb/data/raft")
@@ -814,6 +820,11 @@ def test_a_rollback_names_the_users_that_return_and_those_that_are_lost() -> Non
     warning, blocker = legacy_rollback.rollback_findings(later(), NOTE, {**seen, "before": before})
     assert ids([warning, blocker]) == [("users-restored", "warning"), ("access-users", "blocker")]
     assert '"paul"' in warning["message"] and '"former"' in blocker["message"]
+
+
+def test_a_rollback_needs_disk_space_for_the_saved_shards() -> None:
+    assert lost(df=df(line("1024")), copy_bytes=1024**2) == []
+    assert ids(lost(df=df(line("1023")), copy_bytes=1024**2)) == [("disk-data", "error")]
 
 
 def test_a_rollback_needs_the_data_where_it_was() -> None:

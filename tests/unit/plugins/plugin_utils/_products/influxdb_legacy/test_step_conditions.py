@@ -66,6 +66,7 @@ def test_a_rollback_needs_every_member_and_the_first_counts_the_lost_writes(dire
 
     counted = {"fingerprint": {"totals": {"rows": 3}}}
     results = {"slurp": slurp, "find": {"matched": 2}, "influxdb_legacy_fingerprint": counted}
+    results["shell"] = {"stdout": f"Filesystem\n/dev/sda 9 1 8 11% /\n{inspection.SEPARATOR}\n8\t/keep\n"}
     facts = {"influxdb_legacy_node": later(hosts=hosts), "fleet_kept": {"unfinished": None, "last": NOTE}}
     db, modules = member(results, direction=direction, **facts)
     inspection.preflight(db)
