@@ -69,6 +69,10 @@ markers-left:
   severity: error
   meaning: An earlier attempt marked 0.7 shards as migrated, so 0.8 would skip them.
   action: Remove the `MIGRATED` files.
+metadata-since:
+  severity: blocker
+  meaning: A rollback removes the databases, users and continuous queries that were created since the upgrade.
+  action: Accept the finding, and create them again afterwards.
 migration-unchecked:
   severity: blocker
   meaning: The series of 0.7 could not be inspected, so the migration may fail after the switch.
@@ -175,8 +179,8 @@ split-random:
   action: Check that one server can handle the writes to each series.
 users-restored:
   severity: warning
-  meaning: A rollback restores the users, passwords and permissions from before the upgrade.
-  action: Repeat those changes afterwards.
+  meaning: A rollback restores the passwords and permissions from before the upgrade. Preflight cannot see whether they have changed.
+  action: Repeat any such changes afterwards.
 writes-since:
   severity: blocker
   meaning: A rollback loses points written since the upgrade, or they could not be counted.

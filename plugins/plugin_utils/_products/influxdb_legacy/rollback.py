@@ -7,9 +7,9 @@
 A cluster cannot run mixed versions, so the run must include every member with which the change began.
 
 A rollback puts back the directories that the swap copied, and so discards what clients have changed since. It is
-refused if the shards of 0.7 are gone or the data has moved. Points written since, and users who would regain access,
-are blockers, also if they cannot be determined. Points are counted by their time, so one that was written with a time
-before the upgrade is not seen.
+refused if the shards of 0.7 are gone or the data has moved. Points and metadata created since, and users who would
+regain access, are blockers, also if they cannot be determined. Points are counted by their time, so one that was
+written with a time before the upgrade is not seen.
 """
 
 from __future__ import annotations
@@ -109,7 +109,7 @@ def rollback_findings(node: LegacyNode, change: Change, evidence: Facts) -> list
         findings.append(finding("old-shards-gone", "error", message, remedy))
     if evidence["first"]:
         findings += _check_new_points(change["source"], evidence["since"])
-        findings += _check_users(node, evidence.get("before") or {})
+        findings += _check_metadata(node, evidence.get("before") or {})
     return findings
 
 
@@ -138,8 +138,8 @@ def _check_moved_data(node: LegacyNode, saved_config: Facts) -> Iterator[Finding
         yield finding("data-moved", "error", message, "move it back, and restore these paths in the configuration")
 
 
-def _check_users(node: LegacyNode, baseline: Facts) -> Iterator[Finding]:
-    """Yield the findings about the users and passwords, which return with the restored raft log."""
+def _check_metadata(node: LegacyNode, baseline: Facts) -> Iterator[Finding]:
+    """Yield the findings about the databases, users and continuous queries, which return with the restored raft log."""
     if "content" not in baseline or not node["server"]:
         yield unknown(
             "access-unchecked",
@@ -149,15 +149,18 @@ def _check_users(node: LegacyNode, baseline: Facts) -> Iterator[Finding]:
             subjects=["fingerprint" if node["server"] else "server"],
         )
         return
-    users_before = _users(unpack(dict(baseline))["metadata"])
-    users_now = _users(node["server"]["metadata"])
-    created = sorted(users_now - users_before)
-    removed = sorted(users_before - users_now)
+    metadata_before = unpack(dict(baseline))["metadata"]
+    metadata_now = node["server"]["metadata"]
+    created = sorted(metadata_objects(metadata_now) - metadata_objects(metadata_before))
+    removed = sorted(_users(metadata_before) - _users(metadata_now))
 
-    message = "The rollback restores the users, passwords and permissions from before the upgrade"
+    # The API shows no passwords, and 0.7 no permissions, so a change of these cannot be seen.
+    message = "The rollback restores the passwords and permissions from before the upgrade"
+    yield finding("users-restored", "warning", message, "repeat any such changes afterwards")
     if created:
-        message += f". Created since, and lost: {some(created)}"
-    yield finding("users-restored", "warning", message, "repeat those changes afterwards")
+        message = f"The rollback removes what was created since the upgrade: {some(created)}"
+        remedy = "add metadata-since to fleet_accept, and create them again afterwards"
+        yield finding("metadata-since", "blocker", message, remedy, subjects=created)
     if removed:
         message = f"The rollback restores users that were removed since the upgrade: {some(removed)}"
         remedy = "add access-users to fleet_accept, and remove them again afterwards"

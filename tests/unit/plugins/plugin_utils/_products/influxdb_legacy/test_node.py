@@ -817,9 +817,15 @@ def test_a_rollback_names_the_users_that_return_and_those_that_are_lost() -> Non
     metadata = {**METADATA, "cluster_admins": ["root", "former"], "users": {}}
     before = {"content": zlib.compress(json.dumps({"schema": 1, "metadata": metadata}).encode()).hex()}
     seen = {**BACKED_UP, "first": True, "copied": COPIES, "closed": False, "old_shards": 2, "since": counted(0)}
-    warning, blocker = legacy_rollback.rollback_findings(later(), NOTE, {**seen, "before": before})
-    assert ids([warning, blocker]) == [("users-restored", "warning"), ("access-users", "blocker")]
-    assert '"paul"' in warning["message"] and '"former"' in blocker["message"]
+    _warning, created, removed = legacy_rollback.rollback_findings(later(), NOTE, {**seen, "before": before})
+    assert ids([created, removed]) == [("metadata-since", "blocker"), ("access-users", "blocker")]
+    assert '"paul"' in created["message"] and '"former"' in removed["message"]
+
+
+def test_a_database_that_was_created_since_the_upgrade_needs_a_decision() -> None:
+    metadata = {**METADATA, "databases": []}
+    before = {"content": zlib.compress(json.dumps({"schema": 1, "metadata": metadata}).encode()).hex()}
+    assert ids(lost(before=before)) == [("metadata-since", "blocker")]
 
 
 def test_a_rollback_needs_disk_space_for_the_saved_shards() -> None:
