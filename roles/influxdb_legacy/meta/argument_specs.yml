@@ -65,7 +65,7 @@ argument_specs:
         description:
           - The shard spaces of each database, as lists in the order in which they are to be evaluated, the most specific first.
           - The keys of a space are those of the server, V(name), V(regex), V(retentionPolicy) (V(inf)), V(shardDuration) (V(7d)),
-            V(replicationFactor) (V(1)) and V(split) (V(1)).
+            V(replicationFactor) (that of 0.7) and V(split) (V(1)).
           - A database that is not listed gets two spaces derived from C([sharding]). They are V(long_term) and V(short_term), with infinite
             retention and the replication factor of 0.7.
         type: dict

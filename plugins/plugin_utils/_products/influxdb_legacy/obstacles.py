@@ -89,7 +89,8 @@ def check_open_files(node: LegacyNode, result: Facts, requested_spaces: Facts, l
     limit = match[1]
 
     server = node["server"]
-    spaces = planned_spaces(server["metadata"]["databases"], requested_spaces, node["settings"])
+    metadata = server["metadata"]
+    spaces = planned_spaces(metadata["databases"], requested_spaces, node["settings"], metadata["servers"])
     new_shards = _estimate_new_shards(server, result["migration"]["contents"], spaces, requested_spaces)
     shards = new_shards + len(server["storage"]["old_shards"])
     open_shards = shards

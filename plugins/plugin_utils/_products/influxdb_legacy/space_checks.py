@@ -23,8 +23,7 @@ from ....module_utils._influxdb.legacy.shard_regex import EVERYTHING, check_rege
 from ....module_utils._text import plural
 from ..._node.checks import finding, some
 from ..._records import Finding, Severity
-from .config import DEFAULT_SHARDING
-from .spaces import Space, as_module_result, check_structure, derived, with_defaults
+from .spaces import Space, as_module_result, check_structure, derived, replicas_of_0_7, with_defaults
 
 
 class _Cluster(NamedTuple):
@@ -97,8 +96,7 @@ def check_spaces(
     data_age = None
     if oldest_start is not None and oldest_start < now:
         data_age = f"{now - oldest_start}s"
-    sharding = settings["sharding"] or DEFAULT_SHARDING
-    cluster = _Cluster(servers, min(sharding["replication_factor"], servers), data_age)
+    cluster = _Cluster(servers, replicas_of_0_7(settings, servers), data_age)
 
     findings = list(_check_databases(databases, requested))
     for database in databases:
@@ -108,7 +106,7 @@ def check_spaces(
         if errors := check_structure(owner, requested[database]):
             findings += errors
         else:
-            findings += _check_list(owner, with_defaults(requested[database]), cluster)
+            findings += _check_list(owner, with_defaults(requested[database], cluster.replicas), cluster)
     if any(database not in requested for database in databases):
         findings += _check_list("Databases with spaces derived from [sharding]", derived(settings), cluster)
     return findings

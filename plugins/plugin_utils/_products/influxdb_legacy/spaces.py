@@ -50,21 +50,27 @@ class _Placement(NamedTuple):
 
 
 def planned_spaces(
-    databases: Iterable[str], requested: Mapping[str, Any], settings: Mapping[str, Any]
+    databases: Iterable[str], requested: Mapping[str, Any], settings: Mapping[str, Any], servers: int = 1
 ) -> dict[str, list[Space]]:
     """Return each database's requested or derived spaces, with defaults. Raises FleetError for a malformed list."""
     spaces = {}
     for database in databases:
         if database in requested:
             _require_structure(database, requested[database])
-            spaces[database] = with_defaults(requested[database])
+            spaces[database] = with_defaults(requested[database], replicas_of_0_7(settings, servers))
         else:
             spaces[database] = derived(settings)
     return spaces
 
 
-def with_defaults(spaces: Iterable[Mapping[str, Any]]) -> list[Space]:
-    return [{**_DEFAULTS, **space} for space in spaces]
+def with_defaults(spaces: Iterable[Mapping[str, Any]], replicas: int) -> list[Space]:
+    """Complete the spaces. The server's own default of one replica would drop those that 0.7 kept."""
+    return [{**_DEFAULTS, "replicationFactor": replicas, **space} for space in spaces]
+
+
+def replicas_of_0_7(settings: Mapping[str, Any], servers: int) -> int:
+    sharding = settings["sharding"] or DEFAULT_SHARDING
+    return min(int(sharding["replication_factor"]), servers)
 
 
 def derived(settings: Mapping[str, Any]) -> list[Space]:

@@ -169,7 +169,8 @@ def _expected_config_checksum(db: InfluxLegacy) -> str:
 
 
 def _spaces(db: InfluxLegacy) -> dict[str, list[Space]]:
-    return planned_spaces(db.node["server"]["metadata"]["databases"], db.shard_spaces, db.node["settings"])
+    metadata = db.node["server"]["metadata"]
+    return planned_spaces(metadata["databases"], db.shard_spaces, db.node["settings"], metadata["servers"])
 
 
 def plan_spaces(db: InfluxLegacy) -> None:

@@ -58,6 +58,12 @@ def test_a_list_that_is_given_counts_and_is_completed() -> None:
     }
 
 
+@pytest.mark.parametrize(("servers", "replicas"), [(3, 2), (1, 1)])
+def test_a_space_without_a_replication_factor_keeps_the_replicas_of_0_7(servers: int, replicas: int) -> None:
+    planned = planned_spaces(["m"], {"m": [{**CPU, "replicationFactor": 1}, REST]}, sharded(replication_factor=2), servers)
+    assert [space["replicationFactor"] for space in planned["m"]] == [1, replicas]
+
+
 def test_a_list_of_another_form_is_refused() -> None:
     with pytest.raises(FleetError, match=r"Database m, shard space cpu: regex is missing.*give regex") as caught:
         planned_spaces(["m"], {"m": [{"name": "cpu"}]}, PLAIN)
