@@ -146,9 +146,9 @@ shard-space-form:
   meaning: A database's entry is not a list of spaces.
   action: Correct `influxdb_legacy_shard_spaces`.
 shard-space-lengths:
-  severity: warning
+  severity: blocker
   meaning: A database's spaces differ in `shardDuration`, so time range queries across them miss shards.
-  action: Use one duration.
+  action: Use one duration, or accept if no query reads series of several spaces.
 shard-space-name:
   severity: error
   meaning: Two spaces share a name, or a space named `default` is not a catch-all.

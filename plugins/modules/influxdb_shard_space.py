@@ -20,7 +20,7 @@ description:
     catch-all space C(default), which shadows all others.
   - Values that the server would misread are rejected before any request. Changes are read back.
   - Refuses a change that would hide or delete stored points, see O(force).
-  - Warns if a space can never match, if none matches every series, or if the shard durations of a database differ.
+  - Warns if a space can never match, or if none matches every series.
   - The spaces of all databases are read in one request.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
@@ -85,6 +85,7 @@ options:
       - Shorten O(retention_policy) even if existing shards then expire. The server deletes them within minutes.
       - Create a space or change O(regex) even if existing series leave a space that holds shards. Queries no longer return their stored
         points.
+      - Give the spaces of a database different values of O(shard_duration). A query of a time range across them then misses shards.
     type: bool
     default: false
 seealso:

@@ -70,6 +70,8 @@
         shard_duration: "{{ __influxdb_legacy_space.shardDuration }}"
         replication_factor: "{{ __influxdb_legacy_space.replicationFactor }}"
         split: "{{ __influxdb_legacy_space.split }}"
+        # Preflight has checked the spaces, and the operator may have accepted its findings. No shard has data yet.
+        force: true
         host: "{{ influxdb_legacy_address.host }}"
         port: "{{ influxdb_legacy_address.port }}"
         ssl: "{{ influxdb_legacy_address.ssl }}"

@@ -110,8 +110,9 @@ class Placement(object):
                 if not is_past:
                     raise
                 warnings.append(str(error))
-            warnings += database.find_hidden()
+            database.find_hidden()
             database.refuse_lost()
+            database.refuse_unexplained()
         return warnings
 
 
@@ -133,6 +134,7 @@ class _Database(object):
         self._live_owners = None  # type: Optional[Dict[str, Optional[str]]]
         self._lost_series = set()  # type: Set[str]
         self._lost_shards = set()  # type: Set[str]
+        self._unexplained_series = set()  # type: Set[str]
 
     def route(self, series):
         # type: (str) -> _Route
@@ -170,9 +172,8 @@ class _Database(object):
                 self._suspects[route.spaces[0]["name"], space["name"]].append(point)
 
     def find_hidden(self):
-        # type: () -> List[str]
-        """Note the suspects that a newer space hides as lost. Warn if the server cannot tell them from deleted ones."""
-        unclear = set()
+        # type: () -> None
+        """Note the suspects that a newer space hides as lost, and those that may also be deleted as unexplained."""
         for (_owner, holder), points in sorted(self._suspects.items()):
             for point in probes(points):
                 is_hidden = self._is_hidden(point, holder)
@@ -180,11 +181,7 @@ class _Database(object):
                     self._lost_series.add(point.series)
                     self._lost_shards.update(suspect.old_shard_id for suspect in points)
                 elif is_hidden is None:
-                    unclear.add(point.series)
-        if not unclear:
-            return []
-        template = "Migrated points of {0} (database {1}) are missing. Unless a client deleted them, a newer shard space hides them"
-        return [template.format(name_list(sorted(unclear)), self._name)]
+                    self._unexplained_series.add(point.series)
 
     def _is_hidden(self, point, holder):
         # type: (Point, str) -> Optional[bool]
@@ -261,6 +258,17 @@ class _Database(object):
         raise FleetError(
             template.format(name_list(sorted(self._lost_series)), self._name, shard_ids),
             remedy=AGAIN + ". Set force if those points are not needed",
+            reason="shard-spaces",
+        )
+
+    def refuse_unexplained(self):
+        # type: () -> None
+        if not self._unexplained_series:
+            return
+        template = "Migrated points of {0} (database {1}) are missing. Unless a client deleted them, a newer shard space hides them"
+        raise FleetError(
+            template.format(name_list(sorted(self._unexplained_series)), self._name),
+            remedy="set force if they were deleted. Otherwise " + AGAIN,
             reason="shard-spaces",
         )
 

@@ -214,6 +214,7 @@ class ShardSpace(object):
         if not force:
             for database in differing:
                 self._refuse_hiding(database, current, predicted, shards)
+                _refuse_mixed_lengths(database, current, predicted)
         problems = findings(predicted, [to_native(database) for database in self._databases], None)
         warnings = _finding_warnings(problems, check_mode) + self._check_expiry(before, updated, shards, force)
 
@@ -379,6 +380,24 @@ class ShardSpace(object):
                 reason="data",
                 shards=len(shards),
             )
+
+
+def _refuse_mixed_lengths(database, current, predicted):
+    # type: (str, List[Space], List[Space]) -> None
+    """Refuse the change that first gives the spaces of a database different shard durations."""
+    problems = _lengths_findings(database, predicted)
+    if problems and not _lengths_findings(database, current):
+        raise FleetError(
+            "In the database {0}, {1}".format(to_native(database), problems[0]["text"]),
+            "one shard duration for all spaces of a database",
+            "correct shard_duration; set force if no query reads series of several spaces, or to change them one by one",
+            reason="data",
+        )
+
+
+def _lengths_findings(database, spaces):
+    # type: (str, List[Space]) -> List[Finding]
+    return [finding for finding in findings(spaces, [to_native(database)], None) if finding["kind"] == "lengths"]
 
 
 def _finding_warnings(predicted, check_mode):

@@ -62,8 +62,8 @@ _FINDINGS: Mapping[tuple[str, str], _FindingKind] = {
     ),
     ("lengths", "warning"): _FindingKind(
         "shard-space-lengths",
-        "warning",
-        "give the spaces of a database one shardDuration, or query one space at a time",
+        "blocker",
+        "give the spaces of a database one shardDuration; accept this finding if no query reads series of several spaces",
     ),
     ("no-catch-all", "warning"): _FindingKind(
         "shard-space-default",

@@ -243,12 +243,19 @@ def test_invalid_options_are_reported(running, database, data_age, reason):
     ("values", "words"),
     [
         ({"regex": "/^[A-Z].*/"}, None),
-        ({"regex": "/^[A-Z].*/", "shard_duration": "30d"}, "misses whole shards"),
         ({"regex": "/.*/"}, "no series ever goes to short_term"),
     ],
 )
 def test_a_space_that_harms_the_others_is_warned_of(running, check_mode, values, words):
     assert [words in text for text in change(running, check_mode, **values)["warnings"]] == ([True] if words else [])
+
+
+@pytest.mark.parametrize("check_mode", [False, True])
+def test_different_shard_durations_need_force(running, check_mode):
+    values = {"regex": "/^[A-Z].*/", "shard_duration": "30d"}
+    with pytest.raises(FleetError, match="misses whole shards"):
+        change(running, check_mode, **values)
+    assert change(running, check_mode, force=True, **values)["changed"]
 
 
 @pytest.fixture

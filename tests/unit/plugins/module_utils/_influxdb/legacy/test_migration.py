@@ -628,7 +628,7 @@ def test_points_behind_a_narrower_space_are_told_from_deleted_ones(recorded, mon
         answer_queries(monkeypatch, names, lambda statement: ["cpu"] if "cpu" in statement else [])
         assert recorded.ensure()["warnings"] == []
     recorded.node.spaces[0]["shardDuration"] = "1h"
-    assert "Unless a client deleted" in recorded.ensure()["warnings"][0]
+    assert "Unless a client deleted" in str(recorded.failure())
 
 
 def test_few_of_many_series_are_queried(recorded, monkeypatch):

@@ -124,7 +124,7 @@ UNREACHABLE = ("shard-space-unreachable", "error")
         ([REST, CPU], [UNREACHABLE]),
         ([CPU, {**CPU, "name": "more"}, REST], [UNREACHABLE]),
         ([CPU, {"name": "load", "regex": "/load$/"}, REST], [("shard-space-overlap", "warning")]),
-        ([CPU, {**REST, "shardDuration": "1d"}], [("shard-space-lengths", "warning")]),
+        ([CPU, {**REST, "shardDuration": "1d"}], [("shard-space-lengths", "blocker")]),
         ([CPU, {**REST, "shardDuration": "168h"}], []),
         ([{"name": "ab", "regex": "/^(a|b)/"}, CPU, REST], [("shard-space-unknown", "info")]),
         ([CPU], [DEFAULT]),
