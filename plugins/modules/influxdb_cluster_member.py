@@ -60,6 +60,7 @@ options:
       - Removes a member that is down and will not come back. If it is started again, it may disturb the cluster.
         The other replicas of its shards are read, but cannot be compared with it.
       - Adds a data node whose statistics (C(/debug/vars)) cannot be read. A node that reports shards is still refused.
+      - Adds a data node without authentication, although the members require a login or cannot be asked.
     type: bool
     default: false
 notes:
@@ -106,6 +107,7 @@ reason:
     - V(node-not-joined) means that a listed data node does not know the cluster, and must be replaced.
     - V(member-silent) means that the member is down and O(force) was not set.
     - V(node-not-empty) means that the joining data node has shards, V(node-unchecked) that it could not be inspected.
+    - V(auth-differs) means that it would serve the cluster's data without the login that the members require.
     - V(replica-differs) means that the other replicas lack values, V(replica-unread) that a replica could not be queried.
     - V(handoff-waiting) means that the node still has writes for other nodes.
     - The others are those of M(dbfleet.upgrade.influxdb_cluster_info).

@@ -84,22 +84,23 @@ def test_replicas_are_compared_without_libraries(cluster, monkeypatch):
 
 
 @pytest.mark.parametrize("auth", [False, True])
-def test_a_node_without_the_clusters_authentication_is_warned_of(cluster, auth):
+def test_a_node_without_the_clusters_authentication_needs_force(cluster, auth):
     [member] = cluster.add_nodes(1)
     joining = cluster.start_node()
     for node, is_enabled in ((member, True), (joining, auth)):
         node.config["http"] = {"auth-enabled": is_enabled}
         node.restart()
-    warnings = call(cluster, "member", True, address=address(joining))["warnings"]
+    result = call(cluster, "member", True, address=address(joining))
+    assert result.get("reason") == (None if auth else "auth-differs")
+    warnings = call(cluster, "member", True, address=address(joining), force=True)["warnings"]
     assert ["without a login" in warning for warning in warnings] == ([] if auth else [True])
 
 
-def test_an_open_node_is_warned_of_if_no_member_responds(cluster):
+def test_an_open_node_is_refused_if_no_member_responds(cluster):
     [member] = cluster.add_nodes(1)
     joining = cluster.start_node()
     member.stop()
-    [warning] = call(cluster, "member", True, address=address(joining))["warnings"]
-    assert "without a login. Cannot check" in warning
+    assert "without a login. Cannot check" in call(cluster, "member", True, address=address(joining))["msg"]
 
 
 def test_any_http_port_is_refused_as_an_address(cluster):

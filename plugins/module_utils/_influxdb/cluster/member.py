@@ -7,8 +7,9 @@
 A data node joins only without shards. It leaves only if other nodes have its values (removal.py) and its hinted
 handoff queues are empty. A meta node joins or leaves only if a majority remains, and the last one never leaves.
 
-force removes a member that is down, and adds a data node whose shards cannot be listed. It never waives the majority,
-the last replica of a shard, or shards and queued writes that were seen. Check mode makes the same checks.
+force removes a member that is down, and adds a data node whose shards cannot be listed or that lacks the members'
+authentication. It never waives the majority, the last replica of a shard, or shards and queued writes that were seen.
+Check mode makes the same checks.
 
 The response to a request does not show whether it took effect, so only the metadata decides. Writes that are queued on
 a leaving node that cannot be queried are not seen, and the cluster's own statistics (_internal) are not protected.
@@ -222,7 +223,7 @@ def _prepare_addition(params, connect, leader, members, own_address, check_mode)
     else:
         _require_no_other_cluster(members, params["address"])
         warnings += _require_empty(nodes, params["address"], params["force"], check_mode)
-        warnings += _login_warnings(members, params["address"])
+        warnings += _require_login(members, params["address"], params["force"])
 
     # A firewall may treat the leader and this host differently, so this only warns.
     if check_mode and not warnings and not _responds_to_this_host(params, connect, nodes):
@@ -244,21 +245,32 @@ def _require_no_other_cluster(members, address):
         )
 
 
-def _login_warnings(members, address):
-    # type: (Members, str) -> List[str]
-    """Warn of a joining data node that would serve without the login that the members require."""
+def _require_login(members, address, force):
+    # type: (Members, str, bool) -> List[str]
+    """Refuse a joining data node that would serve without the members' login. With force, return a warning."""
+    problem = _login_problem(members, address)
+    if not problem:
+        return []
+    if force:
+        return [problem]
+    remedy = "set auth-enabled in its [http] as on the members, and list their HTTP APIs in data_nodes; or set force"
+    raise FleetError(problem, remedy=remedy, reason="auth-differs")
+
+
+def _login_problem(members, address):
+    # type: (Members, str) -> str
     nodes = members.data_nodes
     if nodes.requires_login(address) is not False:
-        return []
+        return ""
     exposure = "As a member, {0} serves all of the cluster's data without a login".format(address)
     answers = set()
     for other in members.addresses("data"):
         answers.add(nodes.requires_login(other))
         if True in answers:
-            return [exposure + ". Set auth-enabled in its [http]"]
+            return exposure + ", although the members require one"
     if answers == {None}:
-        return [exposure + ". Cannot check whether the members require one, because none responds to this host"]
-    return []
+        return exposure + ". Cannot check whether the members require one, because none responds to this host"
+    return ""
 
 
 def _require_cluster_address(params, members, own_address):
