@@ -70,7 +70,13 @@ class DataNodeObserver(MemberObserver):
     api_class = MixedClusterApi  # type: Any
     explains = False
     reads_across_shards = False
-    has_traffic = False
+
+    def __init__(self, params, baseline):
+        # type: (Dict[str, Any], Dict[str, Any]) -> None
+        super(DataNodeObserver, self).__init__(params, baseline)
+        # The baseline precedes the drain, so it can time the steady writers that only the counters show. After the
+        # change, clients may stay with other nodes.
+        self.has_traffic = not baseline
 
     def parts(self):
         # type: () -> List[Tuple[str, Callable[[], Dict[str, Any]]]]
