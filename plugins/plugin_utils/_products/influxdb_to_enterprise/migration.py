@@ -183,7 +183,9 @@ def _finished_databases(note: Facts) -> Sequence[str]:
     """Return the databases that belong to the cluster's clients. A further copy into one is a merge."""
     if "finished" in note:
         return note["finished"]
-    return note.get("made", ()) if note.get("moved") else ()  # as 0.7.0 and earlier stored it
+    if note.get("moved"):  # as 0.7.0 and earlier stored it
+        return note.get("made", ())
+    return ()
 
 
 def left_databases(move: Migration) -> list[str]:
