@@ -86,9 +86,11 @@ late-writes:
   meaning: "The server was started again after a copy had finished, and clients have written to it."
   action: Accept this finding and `database-exists` to migrate again. Or switch the clients and stop the server, which discards those writes.
 metadata-differs:
-  severity: warning
-  meaning: "Existing metadata in the cluster differs from the server's, or the cluster is older than 1.12 and lacks `FUTURE LIMIT` and `PAST LIMIT`."
-  action: Change it manually if needed.
+  severity: [blocker, warning]
+  meaning: >-
+    The cluster's metadata will differ from the server's. At the finish and in a join, this is a blocker for a default retention policy,
+    a continuous query, a privilege, or a `FUTURE LIMIT` or `PAST LIMIT`, which need 1.12.
+  action: Make both sides agree, or accept the difference.
 name-mismatch:
   severity: blocker
   meaning: "Join: a cluster node resolves the server's name to an address that the server does not have."
@@ -134,9 +136,9 @@ source-unusable:
   meaning: The server's shards cannot be transferred, such as b1 or bz1 shards, or an option of the transfer is invalid.
   action: Fix what the message names.
 subscriptions:
-  severity: warning
-  meaning: "Subscriptions are not copied."
-  action: Create them in the cluster after the migration.
+  severity: [blocker, warning]
+  meaning: The cluster lacks subscriptions of the server, which are not copied. A warning until the finish.
+  action: Create them in the cluster just before the finish. For a join, accept the finding and create them afterwards.
 user-exists:
   severity: [blocker, warning]
   meaning: A user of the server has a namesake in the cluster, who keeps its password and gains the grants. A warning if the cluster requires no login.

@@ -9,6 +9,7 @@ provisioner:
     group_vars:
       all:
         influxdb_to_enterprise_passwords: {admin: of-the-admin, reader: of-the-reader, writer: of-the-writer, we ird: odd}
-        fleet_accept: [access-anonymous, access-network]  # the simulator has no authentication
+        # The simulator has no authentication, and the lab's data has a subscription.
+        fleet_accept: [access-anonymous, access-network, subscriptions]
         influxdb_to_enterprise_watch: 2
         fleet_report_dir: "{{ molecule_ephemeral_directory }}/report"

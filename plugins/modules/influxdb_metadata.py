@@ -94,6 +94,12 @@ different:
   type: list
   elements: str
   sample: [retention policy autogen of database metrics keeps points for 0s and not 720h0m0s]
+incompatible:
+  description: Those of RV(different) that change what clients get, by their subject. A longer retention and another shard duration do not.
+  returned: success
+  type: dict
+  version_added: 0.8.0
+  sample: {user reader: user reader is an administrator}
 without_password:
   description: Users that were not created because O(passwords) lacks them.
   returned: success

@@ -194,7 +194,7 @@ def test_a_rollback_keeps_the_settings_made_since_the_join(fleet: Callable[..., 
     server = simulated(fleet, "debian12")
     prepare(server)
     add_names(server)
-    server.accepted = ()
+    server.accepted = ("subscriptions",)
     for user in ("admin", "reader", "writer", '"we ird"'):
         Influx(server.address("old1")).query(f"DROP USER {user}")
     joined = server.move(fleet_accept=["access-network"])

@@ -33,13 +33,13 @@ class Server(Fleet):
 
     playbook: ClassVar[str] = "influxdb"
     cluster: Fleet | None = None
-    accepted: tuple[str, ...] = ("access-anonymous", "access-network")
+    accepted: tuple[str, ...] = ("access-anonymous", "access-network", "subscriptions")
 
     def move(self, *options: str, playbook: str = "influxdb_to_enterprise", **extra: Any) -> Run:
         """Start a run."""
         assert self.cluster
         settings = {**PASSWORDS, "influxdb_to_enterprise_watch": 2, **extra}
-        # The simulator has no authentication, and a join opens the cluster's port.
+        # The simulator has no authentication, a join opens the cluster's port, and the lab's data has a subscription.
         settings["fleet_accept"] = [*self.accepted, *extra.get("fleet_accept", ())]
         return self.start("-i", str(self.cluster.inventory), *options, playbook=playbook, **settings)
 

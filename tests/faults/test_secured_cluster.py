@@ -164,7 +164,7 @@ def test_a_join_and_its_rollback(fleet: Callable[..., Any]) -> None:
     cluster = secured(fleet, "1.2.0", "--data", "none")
     server: Server = fleet("--version", "1.8.10", "--auth", "--https", "--prefix", "old", kind=Server, **VARIABLES)
     server.cluster = cluster
-    server.accepted = ("access-network", "access-administrators")
+    server.accepted = ("access-network", "access-administrators", "subscriptions")
     server.variables.update(
         fleet_package={"file": str(packages.find(Cache.of_user(), "influxdb-data", "1.2.0", "deb"))},
         fleet_hosts="old1",

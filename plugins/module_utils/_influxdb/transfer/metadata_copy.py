@@ -67,11 +67,13 @@ def copy_metadata(params, client, check_mode, sleep=time.sleep):
     namesakes = {}
     for name, grants in plan.namesakes.items():
         namesakes[to_native(name)] = _native(grants)
+    incompatible = {to_native(subject): to_native(sentence) for subject, sentence in plan.incompatible.items()}
     return {
         "changed": bool(plan.steps),
         "databases": _native(database["name"] for database in existing["databases"]),
         "made": _native(step.description for step in plan.steps),
         "different": _native(plan.different),
+        "incompatible": incompatible,
         "without_password": _native(plan.without_password),
         "namesakes": namesakes,
     }
@@ -191,6 +193,7 @@ class Plan(object):
     """The statements that give the target the source's metadata.
 
     different: the differences that the steps leave.
+    incompatible: by subject, those of them that change what clients get. A longer retention, for example, does not.
     without_password: the users that cannot be created.
     namesakes: the users that the target already has, each with the grants that it gains.
     created_queries: database and name of the continuous queries that the target lacks.
@@ -202,6 +205,7 @@ class Plan(object):
         """existing: the target's metadata; replication: the replication factor, 0 for the source's."""
         self.steps = []  # type: List[Step]
         self.different = []  # type: List[str]
+        self.incompatible = {}  # type: Dict[str, str]
         self.without_password = []  # type: List[str]
         self.namesakes = {}  # type: Dict[str, List[str]]
         self.created_queries = set()  # type: Set[Tuple[str, str]]
@@ -214,6 +218,11 @@ class Plan(object):
     def _add_step(self, description, statement):
         # type: (str, str) -> None
         self.steps.append(Step(description, statement))
+
+    def _add_incompatibility(self, subject, sentence):
+        # type: (str, str) -> None
+        self.different.append(sentence)
+        self.incompatible[subject] = sentence
 
     def add_database(self, wanted):
         # type: (Found) -> None
@@ -252,8 +261,9 @@ class Plan(object):
     def _compare_default(self, database, wanted, existing):
         # type: (str, str, str) -> None
         if wanted != existing:
-            sentence = u"the default retention policy of database {0} is {1} and not {2}"
-            self.different.append(sentence.format(database, existing or u"none", wanted or u"none"))
+            subject = u"the default retention policy of database {0}".format(database)
+            sentence = u"{0} is {1} and not {2}".format(subject, existing or u"none", wanted or u"none")
+            self._add_incompatibility(subject, sentence)
 
     def _clauses(self, policy):
         # type: (Found) -> str
@@ -309,9 +319,10 @@ class Plan(object):
         description = u"{0} of {1}".format(clause, _describe_policy(database, wanted))
         current = self._existing_limit(database, wanted["name"], key)
         if not is_supported:
-            self.different.append(description + u" is not copied: it needs InfluxDB 1.12")
+            self._add_incompatibility(description, description + u" is not copied: it needs InfluxDB 1.12")
         elif current and current != limit:
-            self.different.append(u"{0} is not copied: the target has {1}".format(description, _duration(current)))
+            sentence = u"{0} is not copied: the target has {1}".format(description, _duration(current))
+            self._add_incompatibility(description, sentence)
         elif is_due and not current:
             self._add_step(description, u"ALTER {0} {1}".format(_policy_clause(database, wanted), clause))
 
@@ -337,13 +348,13 @@ class Plan(object):
                 default_policy = _default_policy(wanted["retention_policies"])
                 if not same_query(query["query"], existing[name], database, default_policy):
                     sentence = u"{0} has a different query: {1}, and not {2}"
-                    self.different.append(sentence.format(description, existing[name], query["query"]))
+                    self._add_incompatibility(description, sentence.format(description, existing[name], query["query"]))
                     self.altered_queries.add((database, name))
                 continue
             # A query is stored without optional quotes, so a keyword of another version can make it invalid.
             error = client.parse_error(query["query"]) or rounding(client, query["query"])
             if error:
-                self.different.append(u"{0} is not copied: {1}".format(description, to_text(error)))
+                self._add_incompatibility(description, u"{0} is not copied: {1}".format(description, to_text(error)))
             else:
                 self._add_step(description, query["query"])
                 self.created_queries.add((database, name))
@@ -356,7 +367,8 @@ class Plan(object):
             existing = self._users[name]
             if existing["admin"] != wanted["admin"]:
                 article = u"an" if existing["admin"] else u"not an"
-                self.different.append(u"user {0} is {1} administrator".format(name, article))
+                subject = u"user {0}".format(name)
+                self._add_incompatibility(subject, u"{0} is {1} administrator".format(subject, article))
             self.namesakes[name] = self._grant(wanted, existing["grants"], databases)
         elif name in self._passwords:
             password = literal(to_text(self._passwords[name]))
@@ -385,7 +397,8 @@ class Plan(object):
                 gained.append(u"{0} on {1}".format(wanted, database))
             else:
                 sentence = u"user {0} has {1} on database {2} and not {3}"
-                self.different.append(sentence.format(name, existing, database, wanted))
+                subject = u"user {0} on database {1}".format(name, database)
+                self._add_incompatibility(subject, sentence.format(name, existing, database, wanted))
         return gained
 
 

@@ -14,7 +14,7 @@ metadata_check that of influxdb_metadata in check mode.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from ....module_utils._errors import abridged, error_in, name_list
 from ....module_utils._evidence import not_checked, unknown
@@ -93,8 +93,10 @@ def migration_findings(
         findings += service.cluster_findings(move, metadata_check["databases"], observed)
         findings += service.namesake_findings(metadata_check.get("namesakes", {}), users.get("identical", ()), observed)
     findings += _dropped_database_findings(move, metadata_check, finishes)
-    findings += _subscription_findings(move)
-    findings += metadata_findings(metadata_check["different"])
+    # A server that an interrupted run has already stopped is not observed, and its change must go on.
+    ends_service = finishes and bool(observed)
+    findings += _subscription_findings(move, observed or {}, ends_service)
+    findings += metadata_findings(metadata_check["different"], metadata_check.get("incompatible", {}), ends_service)
     return findings
 
 
@@ -277,18 +279,37 @@ def _dropped_database_findings(move: Migration, metadata_check: Facts, finishes:
     return [finding("database-dropped", "warning", message, "drop them in the cluster if they are unwanted")]
 
 
-def _subscription_findings(move: Migration) -> list[Finding]:
-    names = []
-    for database in move["metadata"]["databases"]:
-        names += [f'"{subscription["name"]}" on {database["name"]}' for subscription in database["subscriptions"]]
-    if not names:
+def _subscription_findings(move: Migration, observed: Facts, ends_service: bool) -> list[Finding]:
+    """Return a finding for the server's subscriptions that the cluster lacks.
+
+    They are not copied, because a destination such as localhost means something else on the data nodes.
+    """
+    missing = _subscriptions(move["metadata"])
+    for data_node in observed.get("data_nodes", ()):
+        missing -= _subscriptions(data_node.get("metadata", {}))
+    if not missing:
         return []
+    names = sorted(missing)
     message = f"These subscriptions are not copied: {some(names)}"
+    if ends_service:
+        remedy = "create them in the cluster, or add subscriptions to fleet_accept to leave their destinations without points"
+        return [finding("subscriptions", "blocker", message, remedy, subjects=names)]
     return [finding("subscriptions", "warning", message, "create them in the cluster after the migration")]
 
 
-def metadata_findings(different: Sequence[str]) -> list[Finding]:
-    """Return the warning for the differences that influxdb_metadata leaves."""
+def _subscriptions(metadata: Facts) -> set[str]:
+    labels = set()
+    for database in metadata.get("databases", ()):
+        labels.update(f'"{subscription["name"]}" on {database["name"]}' for subscription in database["subscriptions"])
+    return labels
+
+
+def metadata_findings(different: Sequence[str], incompatible: Mapping[str, str], ends_service: bool) -> list[Finding]:
+    """Return the finding for the differences that influxdb_metadata leaves. The first two arguments are its results."""
+    if incompatible and ends_service:
+        message = f"The cluster's metadata will differ: {some(incompatible.values())}"
+        remedy = "make both sides agree, or add metadata-differs to fleet_accept"
+        return [finding("metadata-differs", "blocker", message, remedy, subjects=incompatible)]
     if not different:
         return []
     message = f"The cluster's metadata will differ: {some(different)}"

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from ...._node.gates import require_no_blockers
 from ...._records import Facts, Result
 from ...influxdb_enterprise.inventory import addresses
 from ...influxdb_enterprise.rebalancing import meta_nodes
@@ -67,13 +68,16 @@ def user_options(db: ToEnterprise) -> Facts:
 
 
 def create_metadata(db: ToEnterprise, queries: bool = False, limits: bool = False) -> Result:
-    """Create what the cluster lacks, and warn of differences that preflight missed, as in a restored database."""
+    """Create what the cluster lacks, and judge the differences that preflight missed, as in a restored database."""
     result = db.cluster_client.call("influxdb_metadata", **metadata_options(db, queries, limits))
     reported = db.metadata_check.get("different", [])
     unreported = [sentence for sentence in result.get("different", ()) if sentence not in reported]
     if unreported:
-        db.fleet.findings += metadata_findings(unreported)
+        incompatible = {subject: text for subject, text in result["incompatible"].items() if text in unreported}
+        findings = metadata_findings(unreported, incompatible, ends_service=db.finish or db.joins)
+        db.fleet.findings += findings
         db.metadata_check = {**db.metadata_check, "different": [*reported, *unreported]}
+        require_no_blockers(db.fleet, findings)
     return result
 
 

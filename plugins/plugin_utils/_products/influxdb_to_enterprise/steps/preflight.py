@@ -52,7 +52,8 @@ def _check_migration(db: ToEnterprise) -> None:
     move = db.move
     is_serving = db.server["server"] is not None and not db.join
     if move["data_nodes"]:
-        db.metadata_check = db.cluster_client.dry_run.attempt("influxdb_metadata", **modules.metadata_options(db))
+        options = modules.metadata_options(db, queries=True)
+        db.metadata_check = db.cluster_client.dry_run.attempt("influxdb_metadata", **options)
 
     users: Facts = {}
     if db.metadata_check.get("without_password") or db.metadata_check.get("namesakes"):
@@ -89,7 +90,7 @@ def _check_migration(db: ToEnterprise) -> None:
 
 def _observe_services(db: ToEnterprise) -> Facts:
     """Query the service of the server and of every data node, for the comparisons of service.py."""
-    query = {"gather": ["service"], "databases": db.move["metadata"]["databases"]}
+    query = {"gather": ["service", "metadata"], "databases": db.move["metadata"]["databases"]}
     server = db.server_client.attempt("influxdb_info", **db.server_address, **db.server_options, **query)
     data_nodes = []
     for endpoint in db.move["data_nodes"]:

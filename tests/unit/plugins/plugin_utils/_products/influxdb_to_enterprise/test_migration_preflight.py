@@ -146,6 +146,28 @@ def test_subscriptions_are_named() -> None:
     assert findings(node=node) == [("subscriptions", "warning")]
 
 
+SUBSCRIBED = {"databases": [{"name": "app", "subscriptions": [{"name": "sub0"}]}], "users": []}
+LOST_QUERY = {**NOTHING, "different": ["query q is not copied"], "incompatible": {"query q": "query q is not copied"}}
+
+
+@pytest.mark.parametrize(
+    ("finishes", "in_cluster", "trial", "expected"),
+    [
+        (True, {}, LOST_QUERY, [("subscriptions", "blocker"), ("metadata-differs", "blocker")]),
+        (False, {}, LOST_QUERY, [("subscriptions", "warning"), ("metadata-differs", "warning")]),
+        (True, None, LOST_QUERY, [("subscriptions", "warning"), ("metadata-differs", "warning")]),
+        (True, SUBSCRIBED, {**LOST_QUERY, "incompatible": {}}, [("metadata-differs", "warning")]),
+    ],
+    ids=["finish", "copy", "already-stopped", "harmless"],
+)
+def test_a_server_is_not_retired_with_work_that_the_cluster_lacks(monkeypatch, finishes, in_cluster, trial, expected):
+    monkeypatch.setattr(checks.service, "cluster_findings", lambda *_arguments: [])
+    observed = None if in_cluster is None else {"data_nodes": [{"metadata": in_cluster}]}
+    record = move({**NODE, "server": {"metadata": SUBSCRIBED}})
+    found = checks.migration_findings(record, CLUSTER, trial, observed=observed, finishes=finishes)
+    assert [(one["id"], one["severity"]) for one in found] == expected
+
+
 def test_an_unreachable_side_is_an_error() -> None:
     silent = FleetError("No leader", remedy="start one").fields()
     assert findings(node={**NODE, "server": None}) == [("api-unreachable", "error")]

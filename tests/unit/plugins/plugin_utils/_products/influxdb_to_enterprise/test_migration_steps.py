@@ -193,9 +193,17 @@ def test_the_wait_for_dual_writes_ends_without_a_failure(seconds, cluster, waits
 
 
 def test_metadata_that_differs_only_after_preflight_is_reported_once():
-    results = {"influxdb_metadata": {"different": ["seen", "query cq is not copied"]}}
+    results = {"influxdb_metadata": {"different": ["seen", "query cq is not copied"], "incompatible": {}}}
     db, _modules = scope(results, {"metadata_check": {"different": ["seen"]}, "move": {**FACTS["move"], "copies": 2}})
     for _call in range(2):
         copy.create_queries(db)
     [warning] = db.fleet.findings
     assert warning["message"].endswith("differ: query cq is not copied")
+
+
+def test_a_query_that_turns_out_not_to_be_copied_stops_the_finish():
+    results = {"influxdb_metadata": {"different": ["cq is not copied"], "incompatible": {"cq": "cq is not copied"}}}
+    db, _modules = scope(results, {"move": {**FACTS["move"], "copies": 2}}, influxdb_to_enterprise_finish=True)
+    with pytest.raises(FleetError, match="cq is not copied"):
+        copy.create_queries(db)
+    assert db.fleet.acceptable == ["metadata-differs"]
