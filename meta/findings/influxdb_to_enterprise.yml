@@ -144,9 +144,9 @@ user-exists:
   meaning: A user of the server has a namesake in the cluster, who keeps its password and gains the grants. A warning if the cluster requires no login.
   action: Rename one of them, or set the same password on both sides and give it in `influxdb_to_enterprise_passwords`.
 users-since-join:
-  severity: warning
-  meaning: "Rollback of a join: users that exist only in the cluster cannot log in to the server."
-  action: "Create them on the server."
+  severity: [blocker, warning]
+  meaning: "Rollback of a join: users that exist only in the cluster cannot log in to the server. A warning if all of them are administrators."
+  action: Accept the finding, and create them on the server afterwards.
 users-unchecked:
   severity: blocker
   meaning: No data node lists its users, so the rollback of a join may give back rights that were revoked.
@@ -166,6 +166,6 @@ values-unsent:
     and a second value for one timestamp in overlapping shards. If their shard was sent as files earlier, they have arrived, and also count as extra.
   action: Review the file that the message names, then accept it.
 writes-since-join:
-  severity: warning
-  meaning: "After the rollback of a join, later writes and changes to users are in the cluster only."
-  action: Export them if the OSS server needs them.
+  severity: blocker
+  meaning: "Rollback of a join: the server returns without the points written since, or they could not be counted. The cluster keeps them."
+  action: Export what the server needs, then accept the finding.

@@ -100,7 +100,8 @@ def test_production_data_joins_and_rolls_back(fleet: Callable[..., Any]) -> None
         server.cluster.sh(node, "systemctl start influxdb")
 
     with Clients(Influx(others[0].address, telegraf), model, ("write",)):
-        rollback = server.move("-vvv", playbook="rollback")
+        assert server.move(playbook="rollback").wait().is_stopped_by("writes-since-join")
+        rollback = server.move("-vvv", playbook="rollback", fleet_accept=["writes-since-join"])
         verified(rollback)
     node = rollback.nodes["old1"]
     assert (node["moves"], node["to"]) == (False, "1.8.10") and "InfluxDB 1.8.10" in rollback.report["verdict"]

@@ -63,7 +63,7 @@ def _progress(join, state_dir):
     else:
         metastore = meta_file.load(os.path.join(source["meta_dir"], "meta.db"))
 
-    progress = {key: join[key] for key in ("id", "phase", "context")}
+    progress = {key: join[key] for key in ("id", "phase", "began", "context")}
     if join["phase"] in record.INSTALLED and not damaged and os.path.isfile(join["config_path"]):
         progress["configs"] = {
             "saved": record.saved_config(join),

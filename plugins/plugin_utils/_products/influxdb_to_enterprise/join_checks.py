@@ -19,14 +19,17 @@ cluster     the result of influxdb_cluster_info
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from ....module_utils._errors import error_in, name_list
 from ....module_utils._evidence import unknown
 from ....module_utils._influxdb.api.metadata import INTERNAL
+from ....module_utils._influxdb.api.timestamps import parse_time
 from ....module_utils._influxdb.cluster.survival import held_only_by
 from ....module_utils._influxdb.join import record
+from ....module_utils._text import plural
 from ..._node.checks import finding, of_restart, some
 from ..._node.installation import of_installation, of_repositories
 from ..._records import Facts, Finding
@@ -268,8 +271,39 @@ def rollback_findings(join: Facts, cluster: Facts) -> list[Finding]:
         message = f"The node has the only readable replica of these shards: {name_list(sole_replicas)}"
         remedy = "start their other owners, or copy them to another data node with influxdb_cluster_shard"
         return [finding("last-copy", "error", message, remedy)]
-    message = "Data, users, passwords and continuous queries return to before the join. Later changes stay in the cluster only"
-    return [finding("writes-since-join", "warning", message, "export them from the cluster if the server needs them")]
+    return []
+
+
+def newer_write_findings(at_join: Facts, now: Facts) -> list[Finding]:
+    """Return a blocker unless two counts show that the cluster has no points with a time after the join.
+
+    The arguments are results of influxdb_fingerprint, failed or not, that count up to the join and up to now.
+    """
+    remedy = "export what the server needs, then add writes-since-join to fleet_accept. The cluster keeps these points"
+    for result in (at_join, now):
+        if "fingerprint" not in result or result["fingerprint"]["skipped"]:
+            cause = error_in(result, "some shards were left out").problem
+            message = f"The points written since the join could not be counted: {cause}"
+            return [finding("writes-since-join", "blocker", message, remedy, subjects=[], kind="uncounted")]
+
+    join_time = parse_time(at_join["fingerprint"]["until"])
+    newer = _values_by_database(now["fingerprint"], join_time) - _values_by_database(at_join["fingerprint"], join_time)
+    if not newer:
+        return []
+    total = newer.total()
+    message = f"The server returns without {plural(total, 'value')} written since the join, in {some(sorted(newer))}"
+    return [finding("writes-since-join", "blocker", message, remedy, subjects=newer, kind="counted", amount=total)]
+
+
+def _values_by_database(fingerprint: Facts, join_time: int) -> Counter[str]:
+    """Count the values in the shard groups that end after the join."""
+    values: Counter[str] = Counter()
+    for bucket in fingerprint["buckets"]:
+        if parse_time(bucket["end"]) <= join_time:
+            continue
+        for counts in bucket["counts"].values():
+            values[bucket["database"]] += sum(counts.values())
+    return values
 
 
 def _damaged_server_finding(join: Facts) -> Finding:

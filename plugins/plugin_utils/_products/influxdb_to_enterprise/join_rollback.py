@@ -20,7 +20,9 @@ from typing import Any
 
 from ....module_utils._errors import FleetError, name_list
 from ....module_utils._evidence import unknown
+from ....module_utils._influxdb.api.metadata import INTERNAL
 from ....module_utils._influxdb.server.settings import QUERY
+from ....module_utils._influxdb.transfer.metadata_copy import NONE
 from ....module_utils._service import rule
 from ..._node.checks import finding
 from ..._records import Facts, Finding
@@ -238,21 +240,29 @@ def _user_findings(saved: Facts, cluster_users: list[Facts] | None, username: st
         yield unknown("users-unchecked", question, "no data node lists its users", remedy, subjects=[])
         return
     yield from restored_users.wider_access(saved, {"users": cluster_users})
-    if lost := _users_only_in_cluster(saved, cluster_users, username):
-        message = f"These users exist only in the cluster, and cannot log in to the server: {name_list(lost)}"
-        yield finding("users-since-join", "warning", message, "create them on the server after the rollback")
+    yield from _lost_user_findings(saved, cluster_users, username)
 
 
-def _users_only_in_cluster(saved: Facts, cluster_users: list[Facts], username: str) -> list[str]:
-    """Return the users who have access to the server's databases in the cluster, but will not exist on the server."""
+def _lost_user_findings(saved: Facts, cluster_users: list[Facts], username: str) -> Iterator[Finding]:
+    """Yield the finding for the users who have access to the server's databases, but will not exist on the server."""
     server_users = {user["name"] for user in saved["users"]}
     if not server_users:
         server_users = {username}
-    databases = {database["name"] for database in saved["databases"]}
-    names = []
+    databases = {database["name"] for database in saved["databases"]} - {INTERNAL}
+    grantees = []
+    administrators = []
     for user in cluster_users:
         if user["name"] in server_users:
             continue
-        if user["admin"] or databases.intersection(user["grants"]):
-            names.append(user["name"])
-    return names
+        if any(user["grants"].get(database, NONE) != NONE for database in databases):
+            grantees.append(user["name"])
+        elif user["admin"]:
+            administrators.append(user["name"])
+
+    names = name_list(grantees + administrators)
+    message = f"These users exist only in the cluster, and cannot log in to the server: {names}"
+    if grantees:
+        remedy = "add users-since-join to fleet_accept, and create them on the server after the rollback"
+        yield finding("users-since-join", "blocker", message, remedy, subjects=grantees)
+    elif administrators:  # a cluster has its own, who need not be clients of the server
+        yield finding("users-since-join", "warning", message, "create them on the server after the rollback")

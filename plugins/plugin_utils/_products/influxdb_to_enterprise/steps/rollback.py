@@ -15,14 +15,17 @@ cluster. The rollback is marked as verified only if the data and the service hav
 from __future__ import annotations
 
 from .....module_utils._errors import FleetError
+from .....module_utils._influxdb.api.timestamps import BILLION, format_time, parse_time
 from .....module_utils._influxdb.join.record import JOINED
 from .....module_utils._verdict import ACCEPT_PARTIAL, objection
 from ...._node import outage
-from ...._records import Facts, Result
+from ...._plan.unknowns import can_inspect
+from ...._records import Facts, Finding, Result
 from ...._steps.errors import ModuleError
 from ...._steps.host import Host
-from ..join_checks import rollback_findings
+from ..join_checks import newer_write_findings, rollback_findings
 from ..join_facts import is_member
+from ..migration import databases
 from ..scope import ToEnterprise, login
 from . import modules
 from .join import observe_service
@@ -66,7 +69,22 @@ def check_rollback(db: ToEnterprise) -> None:
     # The rollback of an unfinished join returns to the service that clients knew, so it needs no acceptance.
     if is_finished:
         findings += carried["findings"]
+    if is_finished and can_inspect(findings):
+        findings += _check_newer_writes(db)
     fleet.findings = findings
+
+
+def _check_newer_writes(db: ToEnterprise) -> list[Finding]:
+    """Count the points of the server's databases that have a time after the join. Backfilled ones are not seen."""
+    join_time = int(db.join["began"] * BILLION)
+    recent_shards = [shard for shard in db.cluster_info["shards"] if parse_time(shard["end"]) > join_time]
+    names = sorted({shard["database"] for shard in recent_shards}.intersection(databases(db.move)))
+    if not names:
+        return []
+    options = {**db.move["data_nodes"][0], **db.data_options, "databases": names}
+    at_join = db.cluster_client.attempt("influxdb_fingerprint", **options, until=format_time(join_time))
+    now = db.cluster_client.attempt("influxdb_fingerprint", **options)
+    return newer_write_findings(at_join, now)
 
 
 def test_server_start(db: ToEnterprise) -> None:

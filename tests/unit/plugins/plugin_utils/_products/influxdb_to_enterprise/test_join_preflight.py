@@ -129,7 +129,7 @@ def test_data_findings():
 def test_rollback_findings():
     single = CLUSTER | {"shards": [{"id": 3, "database": "a", "owners": [{"address": "old:9088"}]}]}
     found = [ids(join_checks.rollback_findings(JOIN, cluster)) for cluster in (CLUSTER, single, {"msg": "down"})]
-    assert found == [["writes-since-join"], ["last-copy"], ["cluster-unchecked"]]
+    assert found == [[], ["last-copy"], ["cluster-unchecked"]]
     assert join_checks.rollback_findings(JOIN | {"phase": "replacing"}, {"msg": "down"}) == []
     assert ids(join_checks.rollback_findings(JOIN | {"damaged": ["/d"]}, CLUSTER)) == ["rollback-removed"]
     assert ids(join_checks.resume_findings([], JOIN | {"phase": "restoring"}, {}, 0)) == ["join-unfinished"]

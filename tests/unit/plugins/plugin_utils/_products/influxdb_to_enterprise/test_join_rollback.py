@@ -108,6 +108,20 @@ def test_a_variable_that_the_version_ignores_is_named():
     assert "FLUX_LOG" in planned(environment={"INFLUXDB_HTTP_FLUX_LOG_ENABLED": "true"})[1]["config-rollback"]
 
 
+@pytest.mark.parametrize(
+    ("user", "severities"),
+    [
+        ({"admin": False, "grants": {"db": "WRITE"}}, ["blocker"]),
+        ({"admin": True, "grants": {}}, ["warning"]),
+        ({"admin": False, "grants": {"db": "NO PRIVILEGES", "other": "READ"}}, []),
+    ],
+)
+def test_only_a_user_of_the_servers_databases_stops_the_rollback(user, severities):
+    saved = {"users": [ROOT], "databases": [{"name": "db"}]}
+    found = join_rollback._user_findings(saved, [ROOT, {"name": "eve", **user}], "root")
+    assert [one["severity"] for one in found] == severities
+
+
 def test_users_that_changed_in_the_cluster_are_named():
     ann, bob, eve = ({"name": name, "admin": False, "grants": {"db": "READ"}} for name in ("ann", "bob", "eve"))
     found = planned(AUTH, saved=[ROOT, ann, bob], users=[ROOT | {"admin": False}, ann, eve])[1]

@@ -207,3 +207,31 @@ def test_a_query_that_turns_out_not_to_be_copied_stops_the_finish():
     with pytest.raises(FleetError, match="cq is not copied"):
         copy.create_queries(db)
     assert db.fleet.acceptable == ["metadata-differs"]
+
+
+def counted(recent, old=5):
+    buckets = [
+        {"database": "db", "end": "2020-01-06T00:00:00Z", "counts": {"cpu": {"value": old}}},
+        {"database": "db", "end": "2020-01-13T00:00:00Z", "counts": {"cpu": {"value": recent}}},
+    ]
+    return {"fingerprint": {"until": "2020-01-07T00:00:00Z", "buckets": buckets, "skipped": []}}
+
+
+@pytest.mark.parametrize(
+    ("shard_end", "counts", "expected"),
+    [
+        ("2020-01-13T00:00:00Z", [counted(3), counted(10)], [("counted", 7)]),
+        ("2020-01-13T00:00:00Z", [counted(3), FAILED], [("uncounted", None)]),
+        ("2020-01-13T00:00:00Z", [counted(3), counted(3, old=6)], []),
+        ("2020-01-06T00:00:00Z", [], []),
+    ],
+)
+def test_only_newer_points_stop_the_rollback_of_a_join(shard_end, counts, expected):
+    record = {**JOIN, "began": 1578355200.0, "damaged": []}
+    carried = {"join": record, "config_diff": "", "findings": []}
+    results = {"influxdb_info": FAILED, "influxdb_join_rollback": carried, "influxdb_fingerprint": counts}
+    cluster = {**CLUSTER, "shards": [{"id": 1, "database": "db", "end": shard_end, "owners": []}]}
+    move = {**FACTS["move"], "metadata": {"databases": [{"name": "db"}]}}
+    db, _modules = scope(results, {"cluster_info": cluster, "move": move}, fleet_node={"moved": True})
+    rollback.check_rollback(db)
+    assert [(one["kind"], one.get("amount")) for one in db.fleet.findings] == expected
