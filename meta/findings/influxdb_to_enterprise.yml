@@ -31,8 +31,8 @@ cluster-stricter:
   action: "Adapt the clients before they switch."
 data-set-aside:
   severity: warning
-  meaning: "The server has `.tsm.bad` files, which it could not open. Their values are not migrated."
-  action: Keep the files, or check whether they open after all.
+  meaning: "The server has `.tsm.bad` files, which it could not open. Their values are not migrated, and `cleanup` keeps the files."
+  action: Check whether they open after all.
 database-dropped:
   severity: [blocker, warning]
   meaning: "An earlier run copied a database that is now dropped or not selected. A warning until the finish."

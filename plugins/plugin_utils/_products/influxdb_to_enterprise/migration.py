@@ -288,6 +288,16 @@ def acceptable_ids(result: Facts) -> list[str]:
     return [f"values-{kind}" for kind in ("different", "extra", "unsent") if result.get(f"{kind}_values")]
 
 
+def losses(result: Facts, set_aside: Sequence[str]) -> list[str]:
+    """Describe what the cluster may lack, although a result of influxdb_compare has passed."""
+    descriptions = [f"Not compared: {gap}" for gap in result["comparison"].get("skipped", ())]
+    descriptions += [f"Not migrated: {path}" for path in set_aside]
+    for kind in ("different", "unsent"):
+        if count := result.get(f"{kind}_values"):
+            descriptions.append(f"Accepted as values-{kind}: {plural(count, 'value')}")
+    return descriptions
+
+
 def comparison_failure(result: Facts, accept: Any) -> str:
     """Return why a result of influxdb_compare fails, with the remedy for each kind of difference."""
     problem = objection(result["comparison"], accept)

@@ -72,6 +72,8 @@ class ToEnterprise(ProductScope):
     replaced_packages = Fact[list[Facts]]([])
     plan = Fact[Result]({})  # that option of influxdb_join
     notes = Fact[list[str]]([])  # about the rebalance or the rollback
+    set_aside = Fact[list[str]]([])  # the server's corrupt files, which the transfer leaves out
+    losses = Fact[list[str]]([])  # what only the server's directories may hold, after a comparison that has passed
     rollback_downtime = Fact[float | None](None)
 
     @property

@@ -67,6 +67,7 @@ def transfer(db: ToEnterprise) -> None:
     """Send what was written since the last transfer."""
     result = db.host.call("influxdb_transfer", **modules.transfer_options(db))
     db.transfer_summary = migration.transfer_summary(result)
+    db.set_aside = result.get("set_aside", [])
 
 
 def await_dual_writes(db: ToEnterprise) -> None:
@@ -113,6 +114,7 @@ def compare(db: ToEnterprise) -> None:
     if objection(fleet.fingerprint, fleet.accept):
         fleet.acceptable += migration.acceptable_ids(result)
         raise FleetError(migration.comparison_failure(result, fleet.accept))
+    db.losses = migration.losses(result, db.set_aside)
 
 
 def await_switch(db: ToEnterprise) -> None:

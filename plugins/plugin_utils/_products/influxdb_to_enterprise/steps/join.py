@@ -194,6 +194,8 @@ def finish_join(db: ToEnterprise) -> None:
     modules.create_metadata(db, queries=True, limits=True)
     observe_service(db, "compared", is_server=False, restarted=True)
     fail_on(fleet.service["objection"])
+    if db.losses:  # with this record, cleanup keeps the server's directories
+        db.host.write_json(f"{fleet.backup_dir}/accepted.json", {"differences": db.losses})
     verified = db.host.call("influxdb_join", state="verified", state_dir=fleet.state_dir)
     outage.end(fleet, verified["seconds"])
     fleet.swap = {"outcome": "swapped", "downtime": verified["seconds"], "notes": db.notes}

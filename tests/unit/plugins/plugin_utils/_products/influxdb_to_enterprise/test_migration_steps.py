@@ -235,3 +235,24 @@ def test_only_newer_points_stop_the_rollback_of_a_join(shard_end, counts, expect
     db, _modules = scope(results, {"cluster_info": cluster, "move": move}, fleet_node={"moved": True})
     rollback.check_rollback(db)
     assert [(one["kind"], one.get("amount")) for one in db.fleet.findings] == expected
+
+
+@pytest.mark.parametrize(
+    ("counts", "set_aside", "is_recorded"),
+    [({"extra_values": 2}, [], False), ({"different_values": 2}, [], True), ({}, ["1.tsm.bad"], True)],
+)
+def test_a_join_records_what_only_the_saved_directories_hold(counts, set_aside, is_recorded):
+    results = {
+        "influxdb_cluster_info": FAILED,
+        "influxdb_compare": {"behind": False, "comparison": SAME, **counts},
+        "influxdb_metadata": {},
+        "node_service": {"objection": ""},
+        "node_note": {},
+        "influxdb_join": {"seconds": 1.0},
+    }
+    facts = {"set_aside": set_aside, "move": {**FACTS["move"], "copies": 2}}
+    db, modules = scope(results, facts, fleet_plan_node={"backup_id": "j"})
+    copy.compare(db)
+    join.finish_join(db)
+    paths = [call["path"] for call in modules.arguments("node_note")]
+    assert paths == [f"{db.fleet.backup_dir}/accepted.json"] * is_recorded
