@@ -125,7 +125,7 @@ def _mark_last_copies(items, backup):
     snapshots = os.path.join(backup, "snapshots")
     paths = {snapshots}
     # All changes share these directories, so they stay as a whole.
-    paths.update(item.path for item in items if item.path.endswith((SNAPSHOTS_SUFFIX, KEPT)))
+    paths.update(item.path for item in items if item.path.endswith((SNAPSHOTS_SUFFIX, KEPT, SAVED)))
     record = read_json(os.path.join(backup, conversion.RECORD))
     if record.get("phase") == conversion.CONVERTED:
         paths.update(item.path for item in _items_of_conversion(record))

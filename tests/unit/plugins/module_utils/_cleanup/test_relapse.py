@@ -107,6 +107,18 @@ def test_the_snapshot_of_an_accepted_loss_stays_through_every_cleanup(tmpdir, ve
     assert last_copies.isdisjoint(node.files()) and not os.path.exists(node.path(BACKUP))
 
 
+def test_the_directories_of_a_join_with_an_accepted_loss_stay(tmpdir):
+    node = Node(tmpdir)
+    original = "data.dbfleet-oss/db/rp/1/1.tsm"
+    node.write(original)
+    node.write(BACKUP + "/accepted.json", LOSS)
+    node.clean()
+    assert not node.clean()["changed"]
+    assert original in node.files()
+    node.clean(remove_newer_data=True)
+    assert original not in node.files()
+
+
 def test_the_originals_of_a_conversion_with_an_accepted_loss_stay(tmpdir):
     node = converted(tmpdir)
     node.write(BACKUP + "/accepted.json", LOSS)
