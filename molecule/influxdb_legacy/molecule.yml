@@ -15,6 +15,7 @@ provisioner:
         # An administrator whose password occurs in no other text.
         influxdb_legacy_admin_user: fleet
         influxdb_legacy_admin_password: lab-fleet-pw
+        fleet_accept: [shard-space-lengths]  # the tests tell the spaces apart by their durations
         # The other databases get the equivalent of [sharding].
         influxdb_legacy_shard_spaces:
           metrics:

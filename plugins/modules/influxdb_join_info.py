@@ -80,8 +80,8 @@ RETURN = r"""
 join:
   description:
     - Empty if no join has begun since the last rollback.
-    - Otherwise C(id), C(phase), C(context), the current paths of the OSS directories (C(source)), their C(metadata), and the saved paths
-      that are missing or changed (C(damaged)).
+    - Otherwise C(id), C(phase), C(began), C(context), the current paths of the OSS directories (C(source)), their C(metadata), and the
+      saved paths that are missing or changed (C(damaged)).
     - While the data node is installed, also the paths of the C(configs) and of the OSS C(package), and the start C(timeout).
   returned: success
   type: dict

@@ -279,3 +279,14 @@ def test_a_server_does_not_join_during_a_rebalance(fleet: Callable[..., Any]) ->
     assert rebalance.wait().code == 0, rebalance.text
     later = server.move("--check").wait()
     assert (later.code, later.findings("peer-unhealthy")) == (0, []), later.text
+
+
+def test_a_rollback_without_the_newer_points_needs_a_decision(fleet: Callable[..., Any]) -> None:
+    server = simulated(fleet, "debian12")
+    prepare(server)
+    add_names(server)
+    verified(server.move())
+    Influx(server.address("old1")).write("metrics", "autogen", ["orders value=1"])
+    refused = server.move(playbook="rollback").wait()
+    assert refused.is_stopped_by("writes-since-join"), refused.text
+    assert " 1 value " in refused.message("writes-since-join")

@@ -268,7 +268,7 @@ class _Database(object):
         template = "Migrated points of {0} (database {1}) are missing. Unless a client deleted them, a newer shard space hides them"
         raise FleetError(
             template.format(name_list(sorted(self._unexplained_series)), self._name),
-            remedy="set force if they were deleted. Otherwise " + AGAIN,
+            remedy="set force if they were deleted. Otherwise remove the MIGRATED files of their shards and run again",
             reason="shard-spaces",
         )
 

@@ -109,7 +109,7 @@ def rollback_findings(node: LegacyNode, change: Change, evidence: Facts) -> list
         findings.append(finding("old-shards-gone", "error", message, remedy))
     if evidence["first"]:
         findings += _check_new_points(change["source"], evidence["since"])
-        findings += _check_metadata(node, evidence.get("before") or {})
+        findings += _check_metadata(node, evidence.get("before") or {}, evidence["since"])
     return findings
 
 
@@ -138,7 +138,7 @@ def _check_moved_data(node: LegacyNode, saved_config: Facts) -> Iterator[Finding
         yield finding("data-moved", "error", message, "move it back, and restore these paths in the configuration")
 
 
-def _check_metadata(node: LegacyNode, baseline: Facts) -> Iterator[Finding]:
+def _check_metadata(node: LegacyNode, baseline: Facts, count: Facts) -> Iterator[Finding]:
     """Yield the findings about the databases, users and continuous queries, which return with the restored raft log."""
     if "content" not in baseline or not node["server"]:
         yield unknown(
@@ -150,7 +150,9 @@ def _check_metadata(node: LegacyNode, baseline: Facts) -> Iterator[Finding]:
         )
         return
     metadata_before = unpack(dict(baseline))["metadata"]
-    metadata_now = node["server"]["metadata"]
+    # Only the count has the continuous queries. If it has failed, that is a blocker of its own.
+    counted_metadata = count.get("fingerprint", {}).get("metadata", {})
+    metadata_now = {**node["server"]["metadata"], "continuous_queries": counted_metadata.get("continuous_queries", {})}
     created = sorted(metadata_objects(metadata_now) - metadata_objects(metadata_before))
     removed = sorted(_users(metadata_before) - _users(metadata_now))
 

@@ -54,7 +54,7 @@ def failure(running, **changes):
 
 
 def test_a_new_space_comes_first_and_has_the_servers_defaults(running):
-    result = change(running, regex="/^[A-Z].*/", shard_duration="30d")
+    result = change(running, regex="/^[A-Z].*/", shard_duration="30d", force=True)
     assert running.node.spaces == [LONG_TERM, SHORT_TERM]
     [space] = result["spaces"]
     assert (result["changed"], result["before"]) == (True, [])
@@ -64,9 +64,9 @@ def test_a_new_space_comes_first_and_has_the_servers_defaults(running):
 
 
 def test_check_mode_predicts_what_comes_and_sends_nothing(running):
-    predicted = change(running, check_mode=True, regex="/^[A-Z].*/", shard_duration="30d")
+    predicted = change(running, check_mode=True, regex="/^[A-Z].*/")
     assert running.node.changes() == []
-    assert predicted == change(running, regex="/^[A-Z].*/", shard_duration="30d")
+    assert predicted == change(running, regex="/^[A-Z].*/")
 
 
 @pytest.mark.parametrize(

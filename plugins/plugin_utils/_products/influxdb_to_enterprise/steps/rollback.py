@@ -19,7 +19,6 @@ from .....module_utils._influxdb.api.timestamps import BILLION, format_time, par
 from .....module_utils._influxdb.join.record import JOINED
 from .....module_utils._verdict import ACCEPT_PARTIAL, objection
 from ...._node import outage
-from ...._plan.unknowns import can_inspect
 from ...._records import Facts, Finding, Result
 from ...._steps.errors import ModuleError
 from ...._steps.host import Host
@@ -69,7 +68,6 @@ def check_rollback(db: ToEnterprise) -> None:
     # The rollback of an unfinished join returns to the service that clients knew, so it needs no acceptance.
     if is_finished:
         findings += carried["findings"]
-    if is_finished and can_inspect(findings):
         findings += _check_newer_writes(db)
     fleet.findings = findings
 
@@ -77,7 +75,8 @@ def check_rollback(db: ToEnterprise) -> None:
 def _check_newer_writes(db: ToEnterprise) -> list[Finding]:
     """Count the points of the server's databases that have a time after the join. Backfilled ones are not seen."""
     join_time = int(db.join["began"] * BILLION)
-    recent_shards = [shard for shard in db.cluster_info["shards"] if parse_time(shard["end"]) > join_time]
+    shards = db.cluster_info.get("shards", ())  # a failed query has a finding of its own
+    recent_shards = [shard for shard in shards if parse_time(shard["end"]) > join_time]
     names = sorted({shard["database"] for shard in recent_shards}.intersection(databases(db.move)))
     if not names:
         return []

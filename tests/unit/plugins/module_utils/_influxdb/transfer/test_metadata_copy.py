@@ -103,6 +103,7 @@ def test_a_policy_keeps_points_longer_and_never_for_a_shorter_time(carry, here, 
     found = carry(server, metadata={"databases": [wanted], "users": []})
     assert server.done == ([u'ALTER RETENTION POLICY "autogen" ON "metrics" DURATION ' + expected] if expected else [])
     assert bool(found["different"]) is (expected is None)
+    assert found["incompatible"] == {}
 
 
 def test_policies_get_the_requested_replication_factor(carry):
@@ -127,6 +128,7 @@ def test_existing_differences_are_reported_and_kept(carry):
         "user reader is an administrator",
         "user reader has WRITE on database metrics and not READ",
     ]
+    assert sorted(found["incompatible"].values()) == sorted(found["different"])
 
 
 def test_continuous_queries_can_be_left_for_later(carry):

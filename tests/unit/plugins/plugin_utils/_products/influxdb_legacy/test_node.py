@@ -686,7 +686,7 @@ def test_the_first_node_tells_of_the_shard_spaces_of_its_cluster() -> None:
         (1, 1400716800, "inf", []),
         (1, 1400716800, "100d", [("shard-space-expires", "blocker")]),
         (1, 1416355200, "100d", []),
-        (2, 1400716800, "inf", [("shard-space-fewer-copies", "warning")]),
+        (2, 1400716800, "inf", []),
     ],
 )
 def test_the_shard_spaces_are_judged_by_the_oldest_shard_and_the_size_of_the_cluster(
@@ -721,9 +721,9 @@ def test_everything_is_reported_at_once() -> None:
     assert [one["id"] for one in found] == [
         "cluster-members",
         "rollback-none",
+        "disk-data",
         "raft-missing",
         "new-shards-left",
-        "disk-data",
         "pause",
         "shard-space-database",
     ]
@@ -771,7 +771,14 @@ def test_after_the_migration_nothing_is_left() -> None:
 
 LATER = {"id": "influxdb_legacy_later-0.8.3-0.8.8", "source": "0.8.3", "target": "0.8.8"}
 COPIES = {"keep": [{"path": RAFT, "existed": True}, {"path": OLD, "existed": True}]}
-FINGERPRINT = {"content": zlib.compress(json.dumps({"schema": 1, "metadata": METADATA}).encode()).hex()}
+
+
+def fingerprint(**changes: Any) -> dict[str, str]:
+    metadata = {**METADATA, "continuous_queries": {}, **changes}
+    return {"content": zlib.compress(json.dumps({"schema": 1, "metadata": metadata}).encode()).hex()}
+
+
+FINGERPRINT = fingerprint()
 BACKED_UP = {"before": FINGERPRINT, "config": slurped(CONFIG)}
 
 
@@ -814,18 +821,19 @@ def test_a_rollback_that_was_interrupted_after_the_start_loses_nothing_more() ->
 
 
 def test_a_rollback_names_the_users_that_return_and_those_that_are_lost() -> None:
-    metadata = {**METADATA, "cluster_admins": ["root", "former"], "users": {}}
-    before = {"content": zlib.compress(json.dumps({"schema": 1, "metadata": metadata}).encode()).hex()}
+    before = fingerprint(cluster_admins=["root", "former"], users={})
     seen = {**BACKED_UP, "first": True, "copied": COPIES, "closed": False, "old_shards": 2, "since": counted(0)}
     _warning, created, removed = legacy_rollback.rollback_findings(later(), NOTE, {**seen, "before": before})
     assert ids([created, removed]) == [("metadata-since", "blocker"), ("access-users", "blocker")]
     assert '"paul"' in created["message"] and '"former"' in removed["message"]
 
 
-def test_a_database_that_was_created_since_the_upgrade_needs_a_decision() -> None:
-    metadata = {**METADATA, "databases": []}
-    before = {"content": zlib.compress(json.dumps({"schema": 1, "metadata": metadata}).encode()).hex()}
-    assert ids(lost(before=before)) == [("metadata-since", "blocker")]
+def test_a_database_or_query_that_was_created_since_the_upgrade_needs_a_decision() -> None:
+    assert ids(lost(before=fingerprint(databases=[]))) == [("metadata-since", "blocker")]
+    queries = {"continuous_queries": {"metrics": ["select * from cpu into copy"]}}
+    since = {"fingerprint": {"totals": {"rows": 0}, "metadata": queries}}
+    assert ids(lost(since=since)) == [("metadata-since", "blocker")]
+    assert lost(since=since, before=fingerprint(**queries)) == []
 
 
 def test_a_rollback_needs_disk_space_for_the_saved_shards() -> None:

@@ -60,7 +60,9 @@ def test_a_list_that_is_given_counts_and_is_completed() -> None:
 
 @pytest.mark.parametrize(("servers", "replicas"), [(3, 2), (1, 1)])
 def test_a_space_without_a_replication_factor_keeps_the_replicas_of_0_7(servers: int, replicas: int) -> None:
-    planned = planned_spaces(["m"], {"m": [{**CPU, "replicationFactor": 1}, REST]}, sharded(replication_factor=2), servers)
+    planned = planned_spaces(
+        ["m"], {"m": [{**CPU, "replicationFactor": 1}, REST]}, sharded(replication_factor=2), servers
+    )
     assert [space["replicationFactor"] for space in planned["m"]] == [1, replicas]
 
 

@@ -26,7 +26,7 @@ HTTP = {"https": False, "address": "127.0.0.1:8086", "host": "127.0.0.1", "port"
 API = {"host": "a", "port": 8086, "ssl": False}
 SERVER = {"settings": DIRECTORIES, "service": {"name": "influxdb"}, "environment": {}, "config_path": "/c"}
 CONTEXT = {"address": "a:8088", "http": HTTP, "oss_http": HTTP, "api": API, "announced": []}
-JOIN = {"id": "j", "phase": "joined", "context": CONTEXT}
+JOIN = {"id": "j", "phase": "joined", "began": 1578355200.0, "context": CONTEXT}
 CLUSTER = {
     "members": [{"kind": "data", "address": "a:8088", "http_address": "a:8086", "https": False}],
     "meta_nodes": [{"host": "m", "port": 8091, "reached": True}],
@@ -227,7 +227,7 @@ def counted(recent, old=5):
     ],
 )
 def test_only_newer_points_stop_the_rollback_of_a_join(shard_end, counts, expected):
-    record = {**JOIN, "began": 1578355200.0, "damaged": []}
+    record = {**JOIN, "damaged": []}
     carried = {"join": record, "config_diff": "", "findings": []}
     results = {"influxdb_info": FAILED, "influxdb_join_rollback": carried, "influxdb_fingerprint": counts}
     cluster = {**CLUSTER, "shards": [{"id": 1, "database": "db", "end": shard_end, "owners": []}]}
