@@ -298,7 +298,7 @@ def _subscription_findings(move: Migration, observed: Facts, ends_service: bool)
 
 
 def _subscriptions(metadata: Facts) -> set[str]:
-    labels = set()
+    labels: set[str] = set()
     for database in metadata.get("databases", ()):
         labels.update(f'"{subscription["name"]}" on {database["name"]}' for subscription in database["subscriptions"])
     return labels
