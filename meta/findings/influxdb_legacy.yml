@@ -39,7 +39,7 @@ data-moved:
   action: Move the data back before the rollback.
 disk-data:
   severity: error
-  meaning: The migrated shards do not fit beside the old ones.
+  meaning: The migrated shards, or those that a rollback copies back, do not fit beside the current ones. A backup on the same disk counts too.
   action: Free disk space.
 forks-few:
   severity: error
@@ -69,6 +69,10 @@ markers-left:
   severity: error
   meaning: An earlier attempt marked 0.7 shards as migrated, so 0.8 would skip them.
   action: Remove the `MIGRATED` files.
+metadata-since:
+  severity: blocker
+  meaning: A rollback removes the databases, users and continuous queries that were created since the upgrade.
+  action: Accept the finding, and create them again afterwards.
 migration-unchecked:
   severity: blocker
   meaning: The series of 0.7 could not be inspected, so the migration may fail after the switch.
@@ -142,9 +146,9 @@ shard-space-form:
   meaning: A database's entry is not a list of spaces.
   action: Correct `influxdb_legacy_shard_spaces`.
 shard-space-lengths:
-  severity: warning
+  severity: blocker
   meaning: A database's spaces differ in `shardDuration`, so time range queries across them miss shards.
-  action: Use one duration.
+  action: Use one duration, or accept if no query reads series of several spaces.
 shard-space-name:
   severity: error
   meaning: Two spaces share a name, or a space named `default` is not a catch-all.
@@ -173,14 +177,10 @@ split-random:
   severity: warning
   meaning: 0.7 spreads some series randomly over shards, which 0.8 cannot do.
   action: Check that one server can handle the writes to each series.
-ssl-only:
-  severity: warning
-  meaning: The server uses HTTPS only, but the temporary port is unencrypted.
-  action: Block `influxdb_legacy_quiet_port` in the firewall.
 users-restored:
   severity: warning
-  meaning: A rollback restores the users, passwords and permissions from before the upgrade.
-  action: Repeat those changes afterwards.
+  meaning: A rollback restores the passwords and permissions from before the upgrade. Preflight cannot see whether they have changed.
+  action: Repeat any such changes afterwards.
 writes-since:
   severity: blocker
   meaning: A rollback loses points written since the upgrade, or they could not be counted.

@@ -100,7 +100,8 @@ def test_production_data_joins_and_rolls_back(fleet: Callable[..., Any]) -> None
         server.cluster.sh(node, "systemctl start influxdb")
 
     with Clients(Influx(others[0].address, telegraf), model, ("write",)):
-        rollback = server.move("-vvv", playbook="rollback")
+        assert server.move(playbook="rollback").wait().is_stopped_by("writes-since-join")
+        rollback = server.move("-vvv", playbook="rollback", fleet_accept=["writes-since-join"])
         verified(rollback)
     node = rollback.nodes["old1"]
     assert (node["moves"], node["to"]) == (False, "1.8.10") and "InfluxDB 1.8.10" in rollback.report["verdict"]
@@ -194,7 +195,7 @@ def test_a_rollback_keeps_the_settings_made_since_the_join(fleet: Callable[..., 
     server = simulated(fleet, "debian12")
     prepare(server)
     add_names(server)
-    server.accepted = ()
+    server.accepted = ("subscriptions",)
     for user in ("admin", "reader", "writer", '"we ird"'):
         Influx(server.address("old1")).query(f"DROP USER {user}")
     joined = server.move(fleet_accept=["access-network"])
@@ -278,3 +279,14 @@ def test_a_server_does_not_join_during_a_rebalance(fleet: Callable[..., Any]) ->
     assert rebalance.wait().code == 0, rebalance.text
     later = server.move("--check").wait()
     assert (later.code, later.findings("peer-unhealthy")) == (0, []), later.text
+
+
+def test_a_rollback_without_the_newer_points_needs_a_decision(fleet: Callable[..., Any]) -> None:
+    server = simulated(fleet, "debian12")
+    prepare(server)
+    add_names(server)
+    verified(server.move())
+    Influx(server.address("old1")).write("metrics", "autogen", ["orders value=1"])
+    refused = server.move(playbook="rollback").wait()
+    assert refused.is_stopped_by("writes-since-join"), refused.text
+    assert " 1 value " in refused.message("writes-since-join")

@@ -41,6 +41,9 @@
   block:
     - name: Swap the package
       dbfleet.upgrade.fleet_step: {step: influxdb_legacy.swap}
+
+    - name: Require that the new version is running
+      dbfleet.upgrade.fleet_step: {step: influxdb_legacy.require_new_version}
   always:
     - name: Disable automatic rollback within 0.8, if any member serves clients
       dbfleet.upgrade.fleet_step: {step: influxdb_legacy.disable_rollback_if_served}
@@ -67,6 +70,8 @@
         shard_duration: "{{ __influxdb_legacy_space.shardDuration }}"
         replication_factor: "{{ __influxdb_legacy_space.replicationFactor }}"
         split: "{{ __influxdb_legacy_space.split }}"
+        # Preflight has checked the spaces, and the operator may have accepted its findings. No shard has data yet.
+        force: true
         host: "{{ influxdb_legacy_address.host }}"
         port: "{{ influxdb_legacy_address.port }}"
         ssl: "{{ influxdb_legacy_address.ssl }}"

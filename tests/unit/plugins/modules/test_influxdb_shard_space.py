@@ -54,7 +54,7 @@ def failure(running, **changes):
 
 
 def test_a_new_space_comes_first_and_has_the_servers_defaults(running):
-    result = change(running, regex="/^[A-Z].*/", shard_duration="30d")
+    result = change(running, regex="/^[A-Z].*/", shard_duration="30d", force=True)
     assert running.node.spaces == [LONG_TERM, SHORT_TERM]
     [space] = result["spaces"]
     assert (result["changed"], result["before"]) == (True, [])
@@ -64,9 +64,9 @@ def test_a_new_space_comes_first_and_has_the_servers_defaults(running):
 
 
 def test_check_mode_predicts_what_comes_and_sends_nothing(running):
-    predicted = change(running, check_mode=True, regex="/^[A-Z].*/", shard_duration="30d")
+    predicted = change(running, check_mode=True, regex="/^[A-Z].*/")
     assert running.node.changes() == []
-    assert predicted == change(running, regex="/^[A-Z].*/", shard_duration="30d")
+    assert predicted == change(running, regex="/^[A-Z].*/")
 
 
 @pytest.mark.parametrize(
@@ -243,12 +243,19 @@ def test_invalid_options_are_reported(running, database, data_age, reason):
     ("values", "words"),
     [
         ({"regex": "/^[A-Z].*/"}, None),
-        ({"regex": "/^[A-Z].*/", "shard_duration": "30d"}, "misses whole shards"),
         ({"regex": "/.*/"}, "no series ever goes to short_term"),
     ],
 )
 def test_a_space_that_harms_the_others_is_warned_of(running, check_mode, values, words):
     assert [words in text for text in change(running, check_mode, **values)["warnings"]] == ([True] if words else [])
+
+
+@pytest.mark.parametrize("check_mode", [False, True])
+def test_different_shard_durations_need_force(running, check_mode):
+    values = {"regex": "/^[A-Z].*/", "shard_duration": "30d"}
+    with pytest.raises(FleetError, match="misses whole shards"):
+        change(running, check_mode, **values)
+    assert change(running, check_mode, force=True, **values)["changed"]
 
 
 @pytest.fixture
