@@ -201,9 +201,13 @@ hold-unsupported:
 full-backup:
   severity: [error, blocker, warning]
   meaning: >-
-    No full backup can be written. It is a blocker before a one-way upgrade, and if the run relies on a backup that is more than a day old,
+    No full backup can be written. It is a blocker if the run relies on a backup that is more than a day old,
     or older than a damaged one. It is a warning if that backup is fresh, or if the upgrade has begun.
-  action: Follow the message. Accepting the finding also turns off the default backup before a one-way upgrade.
+  action: Follow the message.
+full-backup-none:
+  severity: blocker
+  meaning: The upgrade cannot be rolled back, and its default backup cannot be written.
+  action: Follow the message. Accepting the finding turns that backup off, even where it could be written.
 hook-failed:
   severity: error
   meaning: The [preflight hook](../hooks.md#your-own-preflight-checks) failed, did not finish, or set an invalid finding.

@@ -10,8 +10,8 @@ It also does so if a default backup is impossible, or if it has a deadline and a
 Relying on an old or a damaged backup is a decision, unless the upgrade has begun. A whole one is preferred.
 
 A requested backup that is impossible is an error. The default one precedes a conversion of the files, so going without
-it is a decision. It is left out with a warning once a member has changed, and so is any backup of a cluster with an
-interrupted member, which may be out of service. Only mounts of the same name are known to be shared.
+it is a decision of its own. It is left out with a warning once a member has changed, and so is any backup of a cluster
+with an interrupted member, which may be out of service. Only mounts of the same name are known to be shared.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from collections.abc import Mapping, Sequence
 
 from ...module_utils._errors import FleetError
 from .._node.checks import blocking_findings, finding, some
-from .._node.full_backup import FINDING, error_finding
+from .._node.full_backup import FINDING, NO_BACKUP, error_finding
 from .._records import Finding, HostVars
 from .._records.full_backup import BackupSurvey, FinishedBackup
 from .._records.plan import PlannerNode, PlanRecord
@@ -196,8 +196,8 @@ class BackupPlan:
             reported = error
             if self._surveys[name]["is_default"]:
                 message = f"The upgrade cannot be rolled back, and no full backup can be taken. {error['message']}"
-                remedy = f"{error['remedy']}. To upgrade without a full backup, add {FINDING} to fleet_accept"
-                reported = finding("full-backup", "blocker", message, remedy, subjects=[])
+                remedy = f"{error['remedy']}. To upgrade without a full backup, add {NO_BACKUP} to fleet_accept"
+                reported = finding("full-backup-none", "blocker", message, remedy, subjects=[])
             self._nodes[name]["findings"].append(reported)
 
     def _waive(self, errors: Mapping[str, Finding]) -> None:

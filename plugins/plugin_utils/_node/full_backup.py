@@ -33,6 +33,8 @@ from .gates import fail_on
 from .product import FullBackup, Product
 
 FINDING = "full-backup"
+NO_BACKUP = "full-backup-none"
+"""The blocker of a one-way upgrade without its default backup. Accepting it turns that backup off."""
 
 # The values of fleet_backup_progress.
 DUE = "due"

@@ -16,7 +16,7 @@ from ....module_utils._errors import FleetError
 from ..._inputs.products import lists_other
 from ..._node import full_backup
 from ..._node.fleet import Fleet
-from ..._node.full_backup import COPIED, DUE, FINDING, FINISHED
+from ..._node.full_backup import COPIED, DUE, FINISHED, NO_BACKUP
 from ..._node.gates import fail_on
 from ..._plan.skipping import left_out_with
 from ..._products.registry import BY_ROLE
@@ -38,7 +38,7 @@ def survey_backup(fleet: Fleet) -> None:
     if not BY_ROLE[fleet.role].full_backup and lists_other(fleet.product, fleet.variables):
         return  # fleet_backup_dir is meant for the database beside it
     try:
-        if fleet.full_backup_dir or FINDING not in fleet.accept:
+        if fleet.full_backup_dir or NO_BACKUP not in fleet.accept:
             full_backup.survey(fleet, BY_ROLE[fleet.role])
     except FleetError as error:
         fleet.findings += [full_backup.error_finding(error)]
@@ -69,7 +69,7 @@ def write_backup(fleet: Fleet) -> None:
         if not fleet.backup_survey["is_default"]:
             raise
         # The plan has promised this backup, and the step that follows cannot be undone.
-        remedy = f"{error.remedy or 'fix that'}. To upgrade without a full backup, add {FINDING} to fleet_accept"
+        remedy = f"{error.remedy or 'fix that'}. To upgrade without a full backup, add {NO_BACKUP} to fleet_accept"
         raise FleetError(error.problem, error.expected, remedy) from error
 
 

@@ -62,8 +62,9 @@ class Decided:
         self.plan = make_plan(nodes, {"pause_after": pause_after})
         self.written = backups.written_in(self.plan.to_dict())
         self.reused = {name: reused["name"] for name, reused in backups.reused.items()}
-        self.severities = {found.node: found.severity for found in self.plan.findings if found.id == "full-backup"}
-        self.messages = [found.message for found in self.plan.findings if found.id == "full-backup"]
+        about_backup = [found for found in self.plan.findings if found.id in ("full-backup", "full-backup-none")]
+        self.severities = {found.node: found.severity for found in about_backup}
+        self.messages = [found.message for found in about_backup]
         self.damage = {found.node: found.severity for found in self.plan.findings if found.id == "data-damaged"}
         self.remedies = {found.remedy for found in self.plan.findings if found.id == "format-one-way"}
 
@@ -109,7 +110,8 @@ def test_a_conversion_without_room_for_the_default_backup_is_a_decision(shortage
     run = Decided(**members)
     assert (run.plan.verdict, run.written, run.severities) == ("refused", [], {"b": "blocker"})
     assert run.remedies == {conversion_findings(OLD, NEW)[0]["remedy"]}
-    assert Decided(a=members["a"], b=accepting(members["b"], "full-backup")).plan.verdict == "go"
+    assert Decided(a=members["a"], b=accepting(members["b"], "full-backup")).plan.verdict == "refused"
+    assert Decided(a=members["a"], b=accepting(members["b"], "full-backup-none")).plan.verdict == "go"
 
 
 def test_the_conversion_of_a_first_member_without_the_others_is_a_decision():

@@ -107,13 +107,20 @@ def test_a_node_that_will_not_change_is_left_without_a_backup(changes, calls):
 def test_a_default_backup_whose_proof_has_an_error_is_removed_and_can_be_waived():
     survey = {"directory": "/state/full-backup", "is_default": True, "members": ["a"]}
     fleet, modules = member(is_broken=True, fleet_backup_survey=survey)
-    with pytest.raises(FleetError, match="add full-backup to fleet_accept"):
+    with pytest.raises(FleetError, match="add full-backup-none to fleet_accept"):
         backup.write_backup(fleet)
     assert states(modules) == ["copied", "absent"]
 
-    fleet, modules = member(fleet_backup_dir="", fleet_accept=["full-backup"])
+    fleet, modules = member(fleet_backup_dir="", fleet_accept=["full-backup-none"])
     backup.survey_backup(fleet)
     assert modules.calls == []
+
+
+def test_accepting_an_old_backup_does_not_turn_off_the_default_one():
+    results = {"node_backup": {"failed": True, "msg": "The disk is full"}}
+    fleet, modules = member(results=results, fleet_backup_dir="", fleet_accept=["full-backup"])
+    backup.survey_backup(fleet)
+    assert "inspected" in states(modules)
 
 
 @pytest.mark.parametrize(("target", "is_refused"), [("3.3.1", True), ("3.2.2", False)])
@@ -151,7 +158,7 @@ def test_a_planned_default_backup_that_runs_out_of_space_refuses_the_node():
     survey = {"directory": "/state/full-backup", "is_default": True, "members": ["a", "b"]}
     full = {"failed": True, "msg": "The disk is full", "reason": "space"}
     fleet, _modules = member("due", {"node_backup": full}, fleet_backup_survey=survey)
-    with pytest.raises(FleetError, match="add full-backup to fleet_accept"):
+    with pytest.raises(FleetError, match="add full-backup-none to fleet_accept"):
         backup.write_backup(fleet)
 
 
