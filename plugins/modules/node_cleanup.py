@@ -37,10 +37,16 @@ options:
     type: bool
     default: false
   former_formats_needed_by:
-    description: Other members that may need the formats of CouchDB 3.3. If there are any, C(00-dbfleet-rollback.ini) stays.
+    description: Other members that may need the formats of CouchDB 3.3. If there are any, C(00-dbfleet-rollback.ini) is not emptied.
     type: list
     elements: str
     default: []
+  username:
+    description: An administrator of CouchDB, to end the settings of that file in the running server.
+    type: str
+  password:
+    description: The password of O(username).
+    type: str
   accept:
     description:
       - With V(verification-partial), a change whose recorded comparison is partial counts as verified.
@@ -118,6 +124,10 @@ couchdb:
   description: The C(installed) version of CouchDB, empty if it is unknown, and the versions of its C(rollbacks) before this cleanup.
   returned: success, if O(products) includes CouchDB
   type: dict
+former_formats_error:
+  description: Why a running CouchDB may keep the settings of the emptied C(00-dbfleet-rollback.ini) until its next start.
+  returned: if the server could not be told
+  type: str
 blockers:
   description: Why the node still needs its backups.
   returned: when the node is locked, or a change is unfinished or unverified
@@ -130,8 +140,8 @@ reason:
 """
 
 from ..module_utils import _product_names
-from ..module_utils._cleanup.removal import clean
 from ..module_utils._errors import run_module
+from ..module_utils._operations.node_cleanup import execute
 
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
@@ -139,9 +149,11 @@ ARGUMENTS = {
     "data_dirs": {"type": "list", "elements": "path", "default": []},
     "remove_newer_data": {"type": "bool", "default": False},
     "former_formats_needed_by": {"type": "list", "elements": "str", "default": []},
+    "username": {"type": "str"},
+    "password": {"type": "str", "no_log": True},
     "accept": {"type": "list", "elements": "str", "default": []},
 }
 
 
 if __name__ == "__main__":
-    run_module(clean, ARGUMENTS)
+    run_module(execute, ARGUMENTS)

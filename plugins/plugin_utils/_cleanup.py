@@ -14,6 +14,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from ansible.errors import AnsibleError
+
 from ..module_utils._cleanup import former_formats
 from ..module_utils._errors import FleetError
 from ..module_utils._product_names import COUCHDB, how_to_choose, labels
@@ -123,8 +125,21 @@ def remove(cleanup: Cleanup) -> Facts:
             return {"lines": []}
         reason = former_formats.NEEDED.format(names(needed_by))
         return {"lines": [f"A real run keeps {former_formats.NAME}: {reason}."]}
-    cleanup.result = host.call("node_cleanup", former_formats_needed_by=needed_by, **cleanup.options)
+    login = _couchdb_login(cleanup)
+    cleanup.result = host.call("node_cleanup", former_formats_needed_by=needed_by, **login, **cleanup.options)
     return {"lines": cleanup_listing(cleanup.result, is_dry_run=False)}
+
+
+def _couchdb_login(cleanup: Cleanup) -> Facts:
+    """Return the options with which node_cleanup ends the former formats in a running CouchDB."""
+    if not cleanup.survey.get("couchdb", {}).get("installed"):
+        return {}
+    try:
+        username = cleanup.variables.get("cloudant_db_admin_user")
+        password = cleanup.variables.get("cloudant_db_admin_password")
+    except AnsibleError:  # they refer to a vault that is not at hand
+        return {}
+    return {"username": username, "password": password}
 
 
 def _members_with_former_formats(cleanup: Cleanup) -> list[str]:
@@ -204,9 +219,11 @@ def cleanup_listing(result: Facts, is_dry_run: bool) -> list[str]:
     if result["rollback_removed"]:
         becomes = "would become" if is_dry_run else "is now"
         lines.append(f"Rollback {becomes} unavailable for {', '.join(result['rollback_removed'])}.")
-    if _has_setting(result["removed"]):
-        uses = "would use" if is_dry_run else "uses"
-        lines.append(f"CouchDB {uses} its own password hashes and checksums from its next start.")
+    if cause := result.get("former_formats_error"):
+        lines.append(f"CouchDB keeps the password hashing of 3.3 unless it has restarted since the cleanup: {cause}.")
+    elif _has_setting(result["removed"]):
+        uses = "would use" if is_dry_run else "now uses"
+        lines.append(f"CouchDB {uses} its own password hashes and checksums.")
     if any(entry["kind"] == "newer-data" for entry in result["kept"]):
         lines.append("Entries of kind newer-data are removed only with cleanup_remove_newer_data=true.")
     ended = result.get("undo_removed", [])

@@ -16,7 +16,7 @@ from dbfleet_lab.shell import wait_until
 
 VERSION = "3.5.2"
 CONFIG = ("_node", "_local", "_config")
-FORMATS_FILE = "find /opt/couchdb/etc -name 00-dbfleet-rollback.ini"
+FORMATS_FILE = "find /opt/couchdb/etc -name 00-dbfleet-rollback.ini -exec grep -l pbkdf2_prf {} \\;"
 LOG = "/var/log/couchdb/couchdb.log"
 
 pytestmark = pytest.mark.skipif(
@@ -37,22 +37,21 @@ def test_the_weak_password_hashes_end_with_the_rollback_of_the_last_member(fleet
         run = one.run(*arguments, playbook=playbook, fleet_hosts="db1,db2")
         assert run.code == 0, run.text
 
-    def have_file() -> list[bool]:
+    def have_settings() -> list[bool]:
         return [bool(one.sh(node, FORMATS_FILE)) for node in one.hosts]
 
     succeeds()
     succeeds("--limit", "db1", playbook="cleanup")
-    assert have_file() == [True, True]
+    assert have_settings() == [True, True]
     succeeds(playbook="cleanup")
-    assert have_file() == [False, False]
+    assert have_settings() == [False, False]
     succeeds(playbook="status")
 
-    one.sh("db1", "systemctl stop couchdb")
-    start_again(one, "db1")
     couch = one.couch("db1")
     couch.put("_users", "org.couchdb.user:ann", body={"name": "ann", "password": "secret", "type": "user", "roles": []})
     user = couch.get("_users", "org.couchdb.user:ann")
     assert (user["pbkdf2_prf"], user["iterations"]) == ("sha256", 600_000)
+    assert one.sh("db1", f"grep -c 'find server configuration file' {LOG} || true").strip() == "0"
 
 
 class PartitionedDatabase:

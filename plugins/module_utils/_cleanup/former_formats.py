@@ -4,7 +4,9 @@
 
 """Ends the settings with which an upgrade keeps CouchDB's former formats (_couchdb/config/own_settings.py).
 
-Their file only serves the rollback, so a cleanup removes it. CouchDB notices that at its next start.
+Their file only serves the rollback, so a cleanup empties it. It must not vanish under a running server: from 3.4, the
+next deletion of any setting would crash the process that holds the configuration (config.erl, read_ini_file).
+_couchdb/config/live_formats.py then ends the settings in that server.
 
 Users' password hashes replicate. So the file stays while another member of the cluster runs, or can roll back to, a
 version that cannot read the new ones. The controller decides that from each member's readers().
@@ -41,7 +43,8 @@ OWN_LINES = (
     "pbkdf2_prf = sha",
     "iterations = 10",
 )
-ADVICE = "It keeps the weak password hashing of CouchDB 3.3 for a rollback. To remove it, run cleanup on all members"
+EMPTIED_TEXT = b"; Emptied by dbfleet.upgrade. Delete this file only while CouchDB is stopped.\n"
+ADVICE = "It keeps the weak password hashing of CouchDB 3.3 for a rollback. To end that, run cleanup on all members"
 NEEDED = "{0} may run or roll back to CouchDB 3.3 or earlier. Upgrade all members, and run cleanup on them together"
 EDITED = "it has settings of yours. Move them to another file in local.d, and run cleanup again"
 
@@ -51,7 +54,7 @@ def items(state_dir, needed_by):
     """Return the files as items of a cleanup. needed_by: the other members that may need the former formats."""
     found = []
     for path in find(state_dir):
-        item = leftovers.Item(KIND, path)
+        item = leftovers.Item(KIND, path, parts=[])  # empty() ends it
         if needed_by:
             item.kept = NEEDED.format(name_list(needed_by))
         elif _is_edited(path):
@@ -60,12 +63,28 @@ def items(state_dir, needed_by):
     return found
 
 
+def empty(removable):
+    # type: (List[leftovers.Item]) -> None
+    """Remove the settings from the files among a cleanup's items."""
+    for item in removable:
+        if item.kind == KIND:
+            # In place, which keeps the owner and the mode, and needs no free space.
+            with open(item.path, "wb") as target:
+                target.write(EMPTIED_TEXT)
+
+
 def _is_edited(path):
     # type: (str) -> bool
     with open(path, "rb") as source:
         lines = [line.strip() for line in source.read().decode("utf-8", "replace").splitlines()]
     settings = [line for line in lines if line and not line.startswith((";", "["))]
     return any(setting not in OWN_LINES for setting in settings)
+
+
+def _is_emptied(path):
+    # type: (str) -> bool
+    with open(path, "rb") as source:
+        return source.read() == EMPTIED_TEXT
 
 
 def readers(state_dir, run):
@@ -79,14 +98,25 @@ def readers(state_dir, run):
 
 def find(state_dir, root=""):
     # type: (str, str) -> List[str]
+    """Return those of paths() that still have settings."""
+    return [path for path in paths(state_dir, root) if not _is_emptied(path)]
+
+
+def emptied(state_dir):
+    # type: (str) -> List[str]
+    return [path for path in paths(state_dir) if _is_emptied(path)]
+
+
+def paths(state_dir, root=""):
+    # type: (str, str) -> List[str]
     """Return the host's paths of the file. root prefixes the default directory in tests."""
     layout = Layout.of(Binding(state_dir, COUCHDB).read())
     candidates = read_json(os.path.join(state_dir, leftovers.RECORD)).get("former_formats", [])
     for subdirectory in ("default.d", "local.d"):
         candidates.append(layout.host_path(os.path.join(root + DEFAULT_ETC, subdirectory, NAME)))
         candidates += [os.path.join(etc, subdirectory, NAME) for etc in _backed_up_directories(state_dir)]
-    paths = {os.path.realpath(os_path(path)) for path in candidates}
-    return sorted(path for path in paths if os.path.isfile(path))
+    real_paths = {os.path.realpath(os_path(path)) for path in candidates}
+    return sorted(path for path in real_paths if os.path.isfile(path))
 
 
 def _backed_up_directories(state_dir):

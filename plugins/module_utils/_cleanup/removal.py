@@ -128,6 +128,7 @@ def _clean(state_dir, params, check_mode):
     if removable and not check_mode:
         _withdraw_backups(state_dir, changes, directories, intact_backups)
         _remove_items(removable)
+        former_formats.empty(removable)
         _remove_emptied_backups(backups)
         for product in products:
             remove_view(state_dir, product)
@@ -294,7 +295,7 @@ def _withdraw_backups(state_dir, changes, directories, backups):
         "changes": sorted(set(earlier_changes + changes)),
         "directories": [path_text(directory) for directory in directories],
         ownership.DIRECTORIES: ownership.directories_by_product(state_dir),
-        "former_formats": [path_text(ini_file) for ini_file in former_formats.find(state_dir)],
+        "former_formats": [path_text(ini_file) for ini_file in former_formats.paths(state_dir)],
     }
     write_json(path, record, durable=True)
     for backup in backups:

@@ -100,7 +100,7 @@ class CouchDB(Product):
         wait_until(f"{host.name} has rejoined", lambda: len(self._node(host).members()[0]) == len(self.hosts), 120)
 
     def _keeps_formats(self, host: Host) -> bool:
-        return bool(host.sh(f"find {ETC} -name 00-dbfleet-rollback.ini"))
+        return bool(host.sh(f"find {ETC} -name 00-dbfleet-rollback.ini -exec grep -l pbkdf2_prf {{}} \\;"))
 
     def loses_data(self, host: Host, version: str) -> bool:
         return release(version) < (3, 4) <= release(self.model.path[-1]) and not self._keeps_formats(host)

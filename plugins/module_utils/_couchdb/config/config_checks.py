@@ -130,7 +130,7 @@ def _marked_block_finding(path):
 def _former_formats_finding(own, version):
     # type: (OwnSettings, str) -> Finding
     message = "CouchDB {0} writes the checksums and the weaker password hashes of 3.3, which cannot read the new ones"
-    remedy = "once you need no rollback, run dbfleet.upgrade.cleanup on all members, which removes {0}".format(
+    remedy = "once you need no rollback, run dbfleet.upgrade.cleanup on all members, which empties {0}".format(
         own.formats_file
     )
     return finding("format-former", "info", message.format(version), remedy)

@@ -8,8 +8,9 @@ A cluster member's maintenance flag goes into the last ini file, so that it star
 recorded first. Afterwards it gets the recorded bytes back, or only its former flag if another line has changed.
 
 The former formats are the checksums and password hashes that 3.3 can read. A file of ours selects them from the upgrade
-across 3.4 on. A later change removes it unless its version, a member or a backup is older than 3.4, and so does the end
-of a rollback to such a version, and a cleanup. Whether an operator's setting overrides it is seen in config_checks.py.
+across 3.4 on. A later change empties it unless its version, a member or a backup is older than 3.4, and so does a
+cleanup. Only the end of a rollback to such a version removes it, because later ones crash on a file that has vanished.
+Whether an operator's setting overrides it is seen in config_checks.py.
 
 Edits also remove the marked blocks of earlier releases, and respell administrators' SHA-1 hashes for a version before
 3.4. An edit that would change any other setting fails.
@@ -27,7 +28,7 @@ import re
 from ..._host import files, run_state, store
 from ..._packages import package_manager
 from ..._runtime.current import runtime
-from ..._version_rules.couchdb import READS_BOTH
+from ..._version_rules.couchdb import READS_BOTH, REREADS_INI_FILES
 from ..api.api import api_version
 from . import config, damage, ini, live_file, marked
 
@@ -58,7 +59,7 @@ def _new_formats_text():
     # type: () -> str
     text = (
         "; Added by dbfleet.upgrade: keeps checksums and password hashes readable by CouchDB 3.3 and earlier.\n"
-        "; The playbook dbfleet.upgrade.cleanup ends the rollback to such a version, and removes this file.\n"
+        "; The playbook dbfleet.upgrade.cleanup ends the rollback to such a version, and empties this file.\n"
     )
     for name, value in FORMATS:
         text = ini.put(text, name, value)
@@ -66,6 +67,7 @@ def _new_formats_text():
 
 
 FORMATS_TEXT = _new_formats_text()
+EMPTIED_TEXT = "; Emptied by dbfleet.upgrade. Delete this file only while CouchDB is stopped.\n"
 
 # Two prefixes of the same kind of administrator's hash. Before 3.4, CouchDB takes a value with the new one for a
 # password.
@@ -133,9 +135,14 @@ class OwnSettings(object):
     def has_formats(self):
         # type: () -> bool
         """Return whether our file, or a marked block of an earlier release, sets the former formats."""
-        if os.path.exists(self.formats_file):
+        if self._has_formats_file():
             return True
         return any(marked.keeps_formats(live_file.read(path)) for path in self._paths)
+
+    def _has_formats_file(self):
+        # type: () -> bool
+        """Return whether our file exists, and was not emptied."""
+        return any(line.key for line in ini.scan(live_file.read(self.formats_file)))
 
     def needs_formats(self, source, version, members=()):
         # type: (str, str, Iterable[str]) -> bool
@@ -165,7 +172,7 @@ class OwnSettings(object):
     def prepare(self, source, version, members, apply, in_maintenance=True):
         # type: (str, str, Iterable[str], bool, bool) -> List[str]
         """Make version start with files that it can read, in maintenance mode or not. Return the changed paths."""
-        changed = self._set_formats(self.needs_formats(source, version, members), apply)
+        changed = self._set_formats(self.needs_formats(source, version, members), source, apply)
         last_path = self._paths[-1] if self._paths else os.path.join(self._etc, "local.ini")
         if apply:
             if in_maintenance:
@@ -182,7 +189,7 @@ class OwnSettings(object):
         # type: (str, bool) -> List[str]
         """Let a node that serves with version restart in service. Return the changed paths."""
         keeps_formats = self.has_formats() and READS_BOTH.applies_to(release(version))
-        changed = self._set_formats(keeps_formats, apply)
+        changed = self._set_formats(keeps_formats, version, apply)
         changed += self._restore_flag(apply)
         if apply:
             files.remove_file(self._record_path)
@@ -227,18 +234,20 @@ class OwnSettings(object):
     def _formats_text(self):
         # type: () -> str
         """Return the text of the formats file. An existing one stays as it is, with the operator's edits."""
-        if os.path.exists(self.formats_file):
+        if self._has_formats_file():
             return live_file.read(self.formats_file)
         return FORMATS_TEXT
 
-    def _set_formats(self, is_wanted, apply):
-        # type: (bool, bool) -> List[str]
-        """Create or remove the formats file. Return the changed paths."""
-        if is_wanted == os.path.exists(self.formats_file):
+    def _set_formats(self, is_wanted, running, apply):
+        # type: (bool, str, bool) -> List[str]
+        """Write, empty or remove the formats file under a running version. Return the changed paths."""
+        if is_wanted == self._has_formats_file():
             return []
         if apply:
             if is_wanted:
                 live_file.create(self.formats_file, self._formats_text())
+            elif REREADS_INI_FILES.applies_to(release(running)):
+                live_file.create(self.formats_file, EMPTIED_TEXT)
             else:
                 files.remove_file(self.formats_file)
         return [self.formats_file]

@@ -33,7 +33,7 @@ from .scope import CloudantDb
 from .steps import detection, maintenance, rejoin, remote, rollback, upgrade
 from .steps.preflight import preflight
 
-REMOVES_FORMATS = "Removes 00-dbfleet-rollback.ini, if it exists and no rollback needs it"
+REMOVES_FORMATS = "Ends the settings of 00-dbfleet-rollback.ini, if it exists and no rollback needs it"
 RESPELLS_HASHES = "Edits the prefix of the administrators' new password hashes in the ini files"
 
 

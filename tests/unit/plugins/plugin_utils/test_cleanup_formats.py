@@ -58,3 +58,11 @@ def test_check_mode_says_that_they_stay():
     [line] = remove(cleanup)["lines"]
     assert line.startswith("A real run keeps 00-dbfleet-rollback.ini: b may run")
     assert modules.calls == []
+
+
+@pytest.mark.parametrize(("installed", "password"), [("3.5.2", "secret"), ("", None)])
+def test_only_a_node_with_couchdb_gets_the_login(installed, password):
+    cleanup, modules = member_a(cloudant_db_admin_user="admin", cloudant_db_admin_password="secret")
+    cleanup.survey = survey(installed)
+    remove(cleanup)
+    assert modules.arguments("node_cleanup")[0].get("password") == password

@@ -11,7 +11,11 @@ import json
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import footprint, former_formats, removal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config import live_formats
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import node_cleanup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config.own_settings import (
+    EMPTIED_TEXT,
+    FORMATS,
     FORMATS_FILE,
     FORMATS_TEXT,
 )
@@ -51,7 +55,8 @@ class UpgradedNode(object):
 
     def clean(self, check_mode=False, **options):
         params = {"state_dir": str(self.state), "data_dirs": [], "accept": [], "remove_newer_data": False}
-        return removal.clean(dict(params, **options), check_mode)
+        params.update(username=None, password=None)
+        return node_cleanup.execute(dict(params, **options), check_mode)
 
 
 @pytest.fixture
@@ -62,10 +67,52 @@ def node(tmpdir, monkeypatch):
 
 def test_the_file_ends_with_the_rollback(node):
     predicted = node.clean(check_mode=True)
-    assert node.file.check()
+    assert node.file.read() == FORMATS_TEXT
     assert node.clean()["removed"] == predicted["removed"]
-    assert not node.file.check()
+    assert node.file.read() == EMPTIED_TEXT
+    assert str(node.file) not in names_in_status(node.state)
     assert not node.clean()["changed"]
+
+
+class Server(object):
+    """Holds the settings of the former formats in memory. A deletion reads the operator's value, as from 3.4."""
+
+    def __init__(self, **in_files):
+        self.settings = {key: value for (_section, key), value in FORMATS}
+        self._in_files = in_files
+
+    def api(self):
+        return (3, 5, 2)
+
+    def config(self, _node, _section, key):
+        return self.settings[key]
+
+    def set_config(self, _node, _section, key, value, persist):
+        assert value is None and not persist
+        self.settings[key] = self._in_files.get(key)
+
+
+def test_a_later_cleanup_with_a_login_ends_the_settings_in_the_running_server(node, monkeypatch):
+    server = Server(iterations="10")
+    server.settings["upgrade_hash_on_auth"] = "only in memory"
+    monkeypatch.setattr(live_formats, "connect_locally", lambda _params: server)
+    node.file.dirpath().dirpath().ensure("default.ini")
+    assert "are not set" in node.clean()["former_formats_error"]
+
+    result = node.clean(username="admin", password="secret")
+    assert result["changed"] and "former_formats_error" not in result
+    assert server.settings == {
+        "write_xxhash_checksums": None,
+        "upgrade_hash_on_auth": "only in memory",
+        "pbkdf2_prf": None,
+        "iterations": "10",
+    }
+    assert not node.clean(username="admin", password="secret")["changed"]
+
+
+def test_the_login_goes_to_no_guessed_address(node, monkeypatch):
+    monkeypatch.setattr(live_formats, "connect_locally", None)
+    assert "configuration" in node.clean(username="admin", password="secret")["former_formats_error"]
 
 
 def test_the_file_stays_for_another_member_until_a_later_cleanup(node):

@@ -21,6 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config im
     marked,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config.own_settings import (
+    EMPTIED_TEXT, FORMATS_TEXT,
     FORMATS_FILE,
     OwnSettings,
     release,
@@ -156,7 +157,7 @@ def test_the_formats_last_through_a_chain_of_upgrades_and_rollbacks(node):
 def test_without_a_backup_the_formats_stay_only_for_old_members(node, members, kept):
     node.change("3.3.1", "3.4.3")
     node.change("3.4.3", "3.5.2", members)
-    assert bool(node.text(FORMATS_FILE)) == kept
+    assert node.text(FORMATS_FILE) == (FORMATS_TEXT if kept else EMPTIED_TEXT)
 
 
 def test_formats_that_were_off_are_not_turned_on_again(node):

@@ -127,7 +127,7 @@ def test_the_plan_announces_maintenance_mode_only_for_a_member(nodes):
 def test_the_plan_of_a_rollback_announces_its_edits(source, edits_hashes):
     facts = {"fleet_node": {}, "fleet_kept": {"last": {"source": source, "target": "3.5.2"}}}
     announced = "\n".join(rollback_footprint(facts))
-    assert "Removes 00-dbfleet-rollback.ini" in announced
+    assert "Ends the settings of 00-dbfleet-rollback.ini" in announced
     assert ("password hashes" in announced) is edits_hashes
 
 

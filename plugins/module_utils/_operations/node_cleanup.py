@@ -1,0 +1,46 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Implements the module node_cleanup, which documents it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from .._cleanup import former_formats, removal
+from .._couchdb.config import live_formats
+from .._errors import FleetError, problem_of
+from .._host.binding import Binding
+from .._host.paths import os_path
+from .._product_names import COUCHDB
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def execute(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Clean the node, and end the former formats in its CouchDB, also if an earlier cleanup has emptied their file."""
+    result = removal.clean(params, check_mode)
+    if check_mode or "couchdb" not in result:
+        return result
+    state_dir = os_path(params["state_dir"])
+    try:
+        for path in former_formats.emptied(state_dir):
+            if live_formats.end(_connect(state_dir, path, params)):
+                result["changed"] = True
+    except FleetError as error:  # the server may be stopped, and a cleanup needs no login
+        result["former_formats_error"] = problem_of(error)
+    return result
+
+
+def _connect(state_dir, formats_file, params):
+    # type: (str, str, Dict[str, Any]) -> Any
+    if Binding(state_dir, COUCHDB).read():
+        raise FleetError("it runs in a container")
+    if not params["username"] or not params["password"]:
+        raise FleetError("cloudant_db_admin_user and cloudant_db_admin_password are not set")
+    return live_formats.connect(formats_file, {"username": params["username"], "password": params["password"]})
