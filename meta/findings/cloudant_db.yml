@@ -265,6 +265,10 @@ views-changed:
   severity: blocker
   meaning: A view fails or gives different results on the new version.
   action: Fix the design document and run again, or accept. If you roll back with `recover`, rebuild the index, which the new version may have updated.
+views-unbuilt:
+  severity: blocker
+  meaning: A rebuilt member serves, but could not build some views, so queries with `update=false` can miss rows.
+  action: Fix the cause in the member's log, and repeat the rebuild.
 weatherreport:
   severity: [blocker, warning]
   meaning: weatherreport printed an error or a warning.

@@ -208,7 +208,7 @@ class Call(object):
         if UNDO in backup["manifest"]:
             return Undo(backup, record, host, meter)
         if REBUILD in backup["manifest"]:
-            return Rebuild(backup, record, host, meter, self.options.get("credentials") or {})
+            return Rebuild(backup, record, host, meter, self.options.get("credentials") or {}, self._accept)
         return Restore(backup, record, host, meter)
 
     def _prepare(self, restore, record):

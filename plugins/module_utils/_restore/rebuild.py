@@ -33,7 +33,7 @@ from .serving import landmarks, running_server
 from .states import INDEXED, JOINED, REBUILD_STATES, STARTED, STARTING
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Sequence  # noqa: F401 (read by type comments)
 
     from .._backup.meter import Meter  # noqa: F401
     from .._couchdb.config.shared_settings import Settings  # noqa: F401
@@ -44,10 +44,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 REQUEST_SECONDS = 60
 LOCAL = "_local"
-UNBUILT = (
-    "The member has not built the views of {0}, or they could not be checked."
-    " Query one view of each, or queries with update=false can miss rows"
-)
+VIEWS_UNBUILT = "views-unbuilt"
+UNBUILT = "The member has not built the views of {0}, or they could not be checked. Queries with update=false can miss rows"
 
 
 class Rebuild(Restore):
@@ -55,12 +53,13 @@ class Rebuild(Restore):
 
     subject = "rebuild"
 
-    def __init__(self, backup, record, host, meter, credentials):
-        # type: (Dict[str, Any], Record, Host, Meter, Dict[str, Any]) -> None
+    def __init__(self, backup, record, host, meter, credentials, accept):
+        # type: (Dict[str, Any], Record, Host, Meter, Dict[str, Any], Sequence[str]) -> None
         super(Rebuild, self).__init__(backup, record, host, meter)
         if not credentials.get("username") or not credentials.get("password"):
             raise FleetError("A rebuild needs an administrator", remedy="set credentials", reason="credentials")
         self._credentials = credentials
+        self._accept = accept
         self._version = api_version(self.manifest)
         self._is_closed = False
 
@@ -184,16 +183,32 @@ class Rebuild(Restore):
                 problem.format(self.manifest["version"], name_list(admins)), remedy=remedy, reason="config"
             )
 
+    def _view_builds(self):
+        # type: () -> view_builds.ViewBuilds
+        directories = view_builds.index_dirs(map(os_path, self.manifest["data"].values()))
+        return view_builds.ViewBuilds(self._client(), self.manifest["server"]["node"], directories, self.meter)
+
     def _await_views(self):
         # type: () -> None
-        directories = view_builds.index_dirs(map(os_path, self.manifest["data"].values()))
-        builds = view_builds.ViewBuilds(self._client(), self.manifest["server"]["node"], directories, self.meter)
-        self.record.save(unbuilt=builds.wait(monotonic, self.host.node.sleep))
+        self.record.save(unbuilt=self._view_builds().wait(monotonic, self.host.node.sleep))
+
+    def _build_remaining_views(self):
+        # type: () -> None
+        """Build the views that the indexer has left. Only a member that serves can be made to."""
+        if not self.record.fields.get("unbuilt"):
+            return
+        unbuilt = self._view_builds().build(self.record["unbuilt"], monotonic, self.host.node.sleep)
+        self.record.save(unbuilt=unbuilt)
+        if unbuilt and VIEWS_UNBUILT not in self._accept:
+            remedy = "fix the cause in the member's log, or add {0} to fleet_accept".format(VIEWS_UNBUILT)
+            raise FleetError(UNBUILT.format(name_list(unbuilt)), remedy=remedy, reason="behind")
 
     def _conclude(self):
         # type: () -> None
         record = self.record
         if not record.has(STARTED):
+            self._require_in_service()
+            self._build_remaining_views()
             self._remove_flags()
             if record["taken"]:
                 record.note(
@@ -207,16 +222,18 @@ class Rebuild(Restore):
             record.add(STARTED, downtime=None, process=process, landmarks=landmarks(record))
         self._finish()
 
-    def _remove_flags(self):
+    def _require_in_service(self):
         # type: () -> None
-        client = self._client()
-        status = client.up()["status"]
+        status = self._client().up()["status"]
         if status != "ok" or not states.has_joined(self.record):
             problem = "The member has not been returned to service: /_up reports {0}".format(status)
             raise FleetError(problem, remedy="repeat the rebuild", reason="in-maintenance")
+
+    def _remove_flags(self):
+        # type: () -> None
         self._write(dict.fromkeys(shared_settings.FLAGS))
         section, key = shared_settings.REBUILDING
-        client.set_config(LOCAL, section, key, None, persist=False)
+        self._client().set_config(LOCAL, section, key, None, persist=False)
         # An interrupted upgrade's copy of a file that is gone.
         files.remove_file(os.path.join(os_path(self.record.state_dir), "maintenance_flag.json"))
 

@@ -122,6 +122,14 @@ def test_an_empty_member_gets_limits_and_purges(three):
     assert member.get("/orders/_purged_infos_limit") == 77
 
 
+def builds_of(member):
+    login = {"username": member.user, "password": member.password}
+    address = {"host": couchdb.HOST, "port": member.port, "ssl": False, "validate_certs": True, "ca_path": None}
+    client = connect_locally({**address, **login, "timeout": 60})
+    directories = view_builds.index_dirs([str(member.directory / "data")])
+    return view_builds.ViewBuilds(client, member.name, directories, Meter())
+
+
 def test_the_views_that_the_indexer_has_missed_are_built(three, monkeypatch):
     monkeypatch.setattr(view_builds, "WAKE_INTERVAL", 2)
     peer, second, member = three
@@ -147,11 +155,24 @@ def test_the_views_that_the_indexer_has_missed_are_built(three, monkeypatch):
         return member.get(f"{own}/_design/app/_view/all?update=false&limit=0")["total_rows"]
 
     assert indexed() == 0
-    login = {"username": member.user, "password": member.password}
-    address = {"host": couchdb.HOST, "port": member.port, "ssl": False, "validate_certs": True, "ca_path": None}
-    client = connect_locally({**address, **login, "timeout": 60})
-    directories = view_builds.index_dirs([str(member.directory / "data")])
-    builds = view_builds.ViewBuilds(client, member.name, directories, Meter())
+    builds = builds_of(member)
     assert builds.wait(time.monotonic, time.sleep) == ["orders/_design/manual"]
     assert indexed() == DOCUMENTS
     assert member.get(f"{own}/_changes")["results"] == changes
+
+    member.put(FLAG, "false")
+    assert builds.build(["orders/_design/manual"], time.monotonic, time.sleep) == []
+    assert member.get(f"{own}/_design/manual/_view/all?update=false&limit=0")["total_rows"] == DOCUMENTS
+
+
+def test_a_partitioned_view_is_built_in_each_shard_with_documents(three):
+    peer, _second, member = three
+    peer.put("/orders?partitioned=true&q=4")
+    design = {"_id": "_design/manual", "views": {"all": {"map": "function (doc) { emit(1); }"}}, "autoupdate": False}
+    peer.post("/orders/_bulk_docs", {"docs": [design, {"_id": "shop:1"}]})
+    peer.get("/orders/_partition/shop/_design/manual/_view/all")
+    start_empty(three)
+    member.put(FLAG, "false")
+    builds = builds_of(member)
+    assert builds.wait(time.monotonic, time.sleep) == ["orders/_design/manual"]
+    assert builds.build(["orders/_design/manual"], time.monotonic, time.sleep) == []

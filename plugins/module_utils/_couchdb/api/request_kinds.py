@@ -117,7 +117,7 @@ KINDS = (
     ),
     _kind(
         "index",
-        "The changes that one index lacks, and then a stream. Only a migration sends it.",
+        "The changes that one index lacks, and then a stream. Only a migration and a rebuild send it.",
         BUILDS,
         ["GET {db}{design}/_view/{name}{query}", "GET {db}{design}/(_search|_nouveau)/{name}{limit}"],
     ),

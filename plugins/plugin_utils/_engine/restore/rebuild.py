@@ -177,7 +177,7 @@ def already_rebuilt(node: Restore, how_to_repeat: str) -> str:
 def after_failure(node: Restore) -> list[str]:
     """Return the sentences about a member whose run has failed."""
     if RELEASED in node.steps:
-        return ["The member serves again. Run the same command again to finish its records"]
+        return ["The member serves again. Run the same command again to finish the rebuild"]
     if node.entered or node.found["unfinished"]:
         return ["The rebuild is unfinished. Do not take the member out of maintenance mode: this playbook does that"]
     return []

@@ -204,3 +204,15 @@ def test_killed_at_each_change_it_never_starts_in_service_too_early(tmpdir):
 def test_each_shared_setting_is_that_of_most_peers():
     peers = [{SECRET: "a", ("admins", "only"): "x"}, {SECRET: "b"}, {SECRET: "b", ("log", "level"): "info"}]
     assert shared_settings.of_peers(peers, (3, 5)) == {SECRET: "b"}
+
+
+def test_views_that_stay_unbuilt_fail_the_rebuild_until_that_is_accepted(tmpdir, monkeypatch):
+    member = Member(tmpdir)
+    for method in ("wait", "build"):
+        monkeypatch.setattr(rebuild.view_builds.ViewBuilds, method, lambda *_arguments: ["orders/_design/app"])
+    for state in ("started", "joined", "indexed"):
+        member.rebuild(state)
+    member.memory[FLAG] = "false"
+    with pytest.raises(FleetError, match="orders/_design/app"):
+        member.rebuild("rebuilt")
+    assert not member.rebuild("rebuilt", accept=["views-unbuilt"])["unfinished"]
