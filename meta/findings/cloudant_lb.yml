@@ -9,6 +9,10 @@ config:
   severity: error
   meaning: The installed HAProxy rejects its configuration, and would not restart.
   action: Correct the configuration or the service's environment.
+config-unloaded:
+  severity: error
+  meaning: The configuration has other ports or servers than the running HAProxy, so a restart would fail the verification.
+  action: Reload HAProxy, or undo the edit.
 keepalived-not-running:
   severity: error
   meaning: keepalived is stopped on a balancer that has a virtual address.

@@ -34,7 +34,7 @@ options:
     type: path
     default: /etc/haproxy/haproxy.cfg
   pid:
-    description: ID of the running HAProxy process, used if a script starts it.
+    description: ID of the running HAProxy process, used if a script starts it, and for RV(edited).
     type: int
 """
 
@@ -55,9 +55,16 @@ error:
   description: HAProxy's first alert; empty if the configuration is valid.
   returned: success
   type: str
+edited:
+  description:
+    - Empty unless a configuration file is newer than the running HAProxy.
+    - C(ports) describes those that a restart would open or close. C(servers) has C(BACKEND/SERVER) of each one in the files, if they name all.
+  returned: success
+  type: dict
 """
 
 from ..module_utils._errors import run_module
+from ..module_utils._haproxy.observer import unloaded_edits
 from ..module_utils._haproxy.validation import service_start, validate
 
 try:
@@ -78,7 +85,8 @@ def execute(params, _check_mode):
     """Return whether HAProxy accepts the configuration, and its error if it does not."""
     start = service_start(params["service"], params["program"], params["pid"])
     error = validate(params["program"], start, params["config"])
-    return {"changed": False, "valid": not error, "error": error}
+    edited = unloaded_edits(params["program"], params["pid"]) if params["pid"] else {}
+    return {"changed": False, "valid": not error, "error": error, "edited": edited}
 
 
 if __name__ == "__main__":

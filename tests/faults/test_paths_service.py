@@ -44,6 +44,9 @@ def test_balancer(fleet: Start) -> None:
     )
     config = "/etc/haproxy/haproxy.cfg"
     pair.sh("lb1", f"printf '\\nfrontend unloaded\\n bind *:7000\\n' >> {config}")
+    pair.sh("lb1", f"sleep 3; touch {config}")
+    assert pair.run(playbook="cloudant_lb").is_stopped_by("config-unloaded")
+    pair.sh("lb1", f"touch -d '1 day ago' {config}")  # which hides the edit from preflight
     for _attempt in range(2):
         run = pair.run(playbook="cloudant_lb")
         assert run.code != 0 and re.search(r"7000: \w+ -> 0.0.0.0", run.nodes["lb1"]["outcome"]["reason"]), run.text

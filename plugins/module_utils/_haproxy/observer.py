@@ -12,13 +12,14 @@ import glob
 import os
 
 from .._errors import FleetError, problem_of
-from .._host import procfs
+from .._host import procfs, restart
 from .._http.ready import Probe
 from .._service import listeners
 from .._service.observer import Observer
+from . import unloaded
 
 try:
-    from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -56,6 +57,38 @@ def _config_paths(arguments):
     return [path for option, path in zip(arguments, arguments[1:]) if option == "-f"]
 
 
+def _files_in(paths):
+    # type: (Iterable[str]) -> List[str]
+    """Return the files in HAProxy's order. A directory stands for its .cfg files."""
+    files = []
+    for path in paths:
+        if os.path.isdir(path):
+            files += sorted(glob.glob(path + "/*.cfg"))
+        else:
+            files.append(path)
+    return files
+
+
+def unloaded_edits(program, pid):
+    # type: (str, int) -> Dict[str, List[str]]
+    """Return that result of haproxy_config_info. pid is the main process of the service."""
+    processes = current_processes(procfs.find(os.path.basename(program)), procfs.service_unit(pid))
+    if not processes:
+        return {}
+    # A reload starts a new worker, while the master keeps its time of start.
+    newest = processes[-1]
+    files = _files_in(_config_paths(newest["args"]))
+    if not all(os.path.isabs(path) and os.path.isfile(path) for path in files):
+        return {}
+    if not any(restart.is_newer(path, newest["started"]) for path in files):
+        return {}
+    sections = unloaded.sections_of("\n".join(procfs.read_text(path) for path in files))
+    listening = set()  # type: Set[int]
+    for process in processes:
+        listening.update(socket.port for socket in listeners.sockets_of(process["pid"]) if socket.protocol == "TCP")
+    return {"ports": unloaded.port_differences(sections, listening), "servers": unloaded.servers_of(sections)}
+
+
 class HaproxyObserver(Observer):
     """Observes the current processes of HAProxy. The option url is its statistics page."""
 
@@ -74,17 +107,11 @@ class HaproxyObserver(Observer):
 
     def config_files(self):
         # type: () -> List[str]
-        """Return the option config and the files that the processes name. A directory stands for its .cfg files."""
+        """Return the option config and the files that the processes name."""
         paths = set(super(HaproxyObserver, self).config_files())
         for process in self._current_processes():
             paths.update(_config_paths(process["args"]))
-        files = []
-        for path in paths:
-            if os.path.isdir(path):
-                files += glob.glob(path + "/*.cfg")
-            else:
-                files.append(path)
-        return sorted(files)
+        return sorted(_files_in(paths))
 
     def _current_processes(self):
         # type: () -> List[Dict[str, Any]]

@@ -35,6 +35,7 @@ class LbNode(Node):
     mark: Facts  # the out-of-service record, or {}
     running: str  # the running version, or "" if it is unknown
     config_error: str  # why HAProxy does not accept its configuration, or ""
+    edited: Facts  # that result of haproxy_config_info
 
 
 def detected(info: NodeInfo, keepalived: Facts, mark: Slurped, running: str, valid: Facts) -> LbNode:
@@ -57,6 +58,7 @@ def detected(info: NodeInfo, keepalived: Facts, mark: Slurped, running: str, val
         "mark": out_of_service,
         "running": running,
         "config_error": _config_error(valid),
+        "edited": valid.get("edited", {}),
         "resume": resume,
         "version": version,
     }

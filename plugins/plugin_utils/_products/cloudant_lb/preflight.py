@@ -72,6 +72,7 @@ def upgrade_findings(
     if needs_upgrade:
         findings += last_balancer(states, resuming)
         findings += _config_findings(node, settings)
+        findings += unloaded_findings(node, states)
     else:
         findings += _revision_findings(node, candidate)
     return findings
@@ -213,6 +214,25 @@ def _config_findings(node: LbNode, settings: Facts) -> list[Finding]:
         return []
     message = f"HAProxy does not accept {settings['cloudant_lb_config']}: {node['config_error']}"
     return [finding("config", "error", message, "correct it; the balancer would not restart")]
+
+
+def unloaded_findings(node: LbNode, states: Sequence[BalancerState]) -> list[Finding]:
+    """Return an error if a restart would change ports or servers. It would fail the change, and its rollback too."""
+    edited = node.get("edited")
+    if not edited or not states or node["mark"]:  # the failover of an interrupted run has its baseline
+        return []
+    differences = list(edited["ports"])
+    if edited["servers"]:
+        running = states[0]["servers"]
+        # The statistics may show only some backends.
+        backends = {name.partition("/")[0] for name in running}
+        configured = [name for name in edited["servers"] if name.partition("/")[0] in backends]
+        differences += [f"{name} would be added" for name in configured if name not in running]
+        differences += [f"{name} would be removed" for name in running if name not in configured]
+    if not differences:
+        return []
+    message = f"HAProxy has not loaded its edited configuration. At its restart, {some(differences)}"
+    return [finding("config-unloaded", "error", message, "reload HAProxy and check it, or undo the edit")]
 
 
 def _revision_findings(node: LbNode, candidate: PackageInfo) -> list[Finding]:

@@ -19,7 +19,7 @@ from ...._steps.modules import NODE_PACKAGE, NODE_SERVICE
 from ...cloudant import installer
 from ...cloudant.local import one_way
 from ..detection import cloudant_version, haproxy_version
-from ..preflight import of_packages, rollback_findings
+from ..preflight import of_packages, rollback_findings, unloaded_findings
 from ..records import swaps
 from ..scope import Balancer
 
@@ -69,7 +69,7 @@ class HAProxy(Flavour):
     def rollback_findings(self) -> list[Finding]:
         if not self.fleet.recovery["last"]:  # there is nothing to roll back
             return []
-        return rollback_findings(self.lb.states)
+        return rollback_findings(self.lb.states) + unloaded_findings(self.lb.node, self.lb.states)
 
     def stage(self) -> None:
         """Stage both packages. Unless the change is resumed, the new one must accept the configuration."""

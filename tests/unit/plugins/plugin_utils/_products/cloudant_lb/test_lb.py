@@ -392,3 +392,19 @@ def test_extra_variables_do_not_make_every_host_a_balancer():
     hosts = {name: {"cloudant_lb_stats_url": "u", "fleet_cluster": "east"} for name in ("lb1", "lb2", "db1", "app")}
     hosts["lb3"] = {"cloudant_lb_endpoint": {"stats_url": "from a play variable", "cluster": "east"}}
     assert peers.peer_names(hosts, "lb1", "east", {"cloudant_lb": ["lb1", "lb2", "lb3"]}) == ["lb2", "lb3"]
+
+
+@pytest.mark.parametrize(
+    ("ports", "servers", "expected"),
+    [
+        ([], [*SERVERS, "hidden/one"], []),
+        ([], [], []),
+        (["port 80 would open"], SERVERS, ["config-unloaded"]),
+        ([], SERVERS[:1], ["config-unloaded"]),
+        ([], [*SERVERS, "couchdbs/db3"], ["config-unloaded"]),
+    ],
+)
+def test_an_unloaded_edit_stops_only_a_change(ports: list[str], servers: list[str], expected: list[str]) -> None:
+    edited = {"ports": ports, "servers": servers}
+    assert checked(edited=edited) == expected
+    assert checked(edited=edited, target="2.6.12") == []

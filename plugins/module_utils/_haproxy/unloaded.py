@@ -1,0 +1,98 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Finds the edits of ports and servers that a running HAProxy has not loaded.
+
+Any restart applies them, so both an upgrade and its rollback would fail their verification. HAProxy does not show the
+configuration that it runs. So files that are newer than its process are compared with its sockets and its statistics.
+
+Only what the text settles is reported. Addresses and TLS are not compared, and nothing is if the files have conditions.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import re
+
+try:
+    from typing import Iterable, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+PROXIES = ("frontend", "backend", "listen")
+SECTIONS = PROXIES + ("global", "defaults", "peers", "resolvers", "ring", "log-forward", "userlist", "mailers")
+TCP_ADDRESS = re.compile(r"(?:(?:ipv|tcp)[46]?@)?[\w.:*\[\]-]*:(\d+)$")
+NOT_LITERAL = re.compile(r"\$|fd@|:\d+-\d+")
+"""Matches a variable, an inherited socket or a range of ports."""
+
+Section = collections.namedtuple("Section", ["kind", "name", "lines"])
+"""lines: the words of each line, with that of the header."""
+
+
+def sections_of(text):
+    # type: (str) -> List[Section]
+    """Return the sections of a configuration, or none if it has conditions."""
+    sections = []  # type: List[Section]
+    for line in text.splitlines():
+        words = [word.strip("\"'") for word in line.partition("#")[0].split()]
+        if not words:
+            continue
+        if words[0] == ".if":
+            return []
+        if words[0] in SECTIONS:
+            sections.append(Section(words[0], "".join(words[1:2]), []))
+        if sections:
+            sections[-1].lines.append(words)
+    return sections
+
+
+def port_differences(sections, listening):
+    # type: (List[Section], Set[int]) -> List[str]
+    """Describe the TCP ports that a restart would open or close."""
+    if not sections:
+        return []
+    configured = set()
+    for _proxy, addresses in _arguments(sections, "bind"):
+        for match in filter(None, map(TCP_ADDRESS.match, addresses.split(","))):
+            configured.add(int(match.group(1)))
+    differences = ["port {0} would open".format(port) for port in sorted(configured - listening)]
+
+    # Other lines open ports too, such as those of peers and of the runtime API.
+    mentions = []
+    for section in sections:
+        for words in section.lines:
+            if words[0] in ("bind", "listen", "peer", "stats") or section.kind == "peers":
+                mentions += words
+    if not any(NOT_LITERAL.search(word) for word in mentions):
+        mentioned = {int(port) for port in re.findall(r":(\d+)", " ".join(mentions))}
+        differences += ["port {0} would close".format(port) for port in sorted(listening - mentioned)]
+    return differences
+
+
+def servers_of(sections):
+    # type: (List[Section]) -> List[str]
+    """Return BACKEND/SERVER of each server, or none unless the text names them all."""
+    servers = ["{0}/{1}".format(proxy, name) for proxy, name in _arguments(sections, "server")]
+    if any(_arguments(sections, "server-template")) or any("$" in server for server in servers):
+        return []
+    return servers
+
+
+def _arguments(sections, keyword):
+    # type: (Iterable[Section], str) -> Iterator[Tuple[str, str]]
+    """Yield the proxy and the first argument of each line with a keyword, except in disabled proxies."""
+    is_disabled_by_default = False
+    for section in sections:
+        is_disabled = ["disabled"] in section.lines
+        if section.kind == "defaults":
+            is_disabled_by_default = is_disabled
+        if is_disabled_by_default and ["enabled"] not in section.lines:
+            is_disabled = True
+        if section.kind not in PROXIES or is_disabled:
+            continue
+        for words in section.lines:
+            if words[0] == keyword and len(words) > 1:
+                yield section.name, words[1]
