@@ -6,7 +6,7 @@
 
 The state is set through the socket or the statistics page, and read back. Then the call waits until a ready server is
 up, or until a server in another state has no sessions. A ready server that stays down is an error, unless the wait
-is 0. Sessions that stay open are no error.
+is 0. Sessions that stay open are no error. A state that a reload undoes meanwhile is set again.
 
 The statistics do not show whether a server that is DOWN or NOLB is ready or drained. Only the socket does, from HAProxy
 1.6. Otherwise the state is then always set.
@@ -70,10 +70,7 @@ def ensure(params, check_mode, clock, sleep):
     if params["state"] != "ready" and not params["force"]:
         require_another_server(backend.server, backend.others)
     if changed:
-        if params["socket"]:
-            _set_through_socket(params, backend.server["svname"], check_mode)
-        else:
-            _set_through_page(params, backend.server["svname"], check_mode)
+        _set(params, backend.server["svname"], check_mode)
     if not check_mode:
         backend = _verify_and_wait(params, clock, sleep)
     return {
@@ -105,6 +102,14 @@ def _hidden_state(params, name):
         if fields.get("srv_name") == name:
             return "drain" if int(fields["srv_admin_state"]) & DRAIN_FLAGS else "ready"
     return None
+
+
+def _set(params, name, check_mode):
+    # type: (Dict[str, Any], str, bool) -> None
+    if params["socket"]:
+        _set_through_socket(params, name, check_mode)
+    else:
+        _set_through_page(params, name, check_mode)
 
 
 def _set_through_socket(params, name, check_mode):
@@ -164,6 +169,11 @@ def _verify_and_wait(params, clock, sleep):
     deadline = clock() + params["wait"]
     while True:
         backend = _read_backend(params)
+        if wanted != "ready" and _contradicts(backend.server, wanted):  # a reload makes HAProxy forget the state
+            if not params["force"]:
+                require_another_server(backend.server, backend.others)
+            _set(params, backend.server["svname"], check_mode=False)
+            backend = _read_backend(params)
         if _contradicts(backend.server, wanted):
             remedy = "check haproxy.cfg for overriding settings, such as 'track'"
             raise _unexpected_status(backend.server, wanted, remedy, reason="state")

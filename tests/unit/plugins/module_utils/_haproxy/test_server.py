@@ -237,3 +237,16 @@ def test_state_changes_through_the_socket(ensure, monkeypatch, admin, reason):
     assert ensure(balancer, "drain", True, **socket)["changed"] and balancer.states["data1"] == "ready"
     assert ensure(balancer, "drain", **socket)["server"]["status"] == "DRAIN"
     assert balancer.asked == ["set server influxdb/data1 state ", "set server influxdb/data1 state drain"]
+
+
+def test_a_drain_that_a_reload_undoes_is_set_again(ensure):
+    class Reloading(HAProxy):
+        def csv(self):
+            if self.sessions == [1, 0]:
+                self.states["data1"] = "ready"
+            return super(Reloading, self).csv()
+
+    balancer = Reloading()
+    balancer.sessions = [3, 2, 1, 0]
+    assert ensure(balancer, "drain", wait=10)["server"]["status"] == "DRAIN"
+    assert len(balancer.asked) == 2
