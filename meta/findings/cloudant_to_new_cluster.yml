@@ -92,9 +92,9 @@ replications-own:
   meaning: Your own replications stay in the old cluster.
   action: Move them after the switch.
 replications-twice:
-  severity: warning
+  severity: blocker
   meaning: Both clusters have a replication document of the same name, and run it.
-  action: Delete it in one cluster.
+  action: Delete it in one cluster, or accept if they are different jobs.
 replicator-none:
   severity: error
   meaning: The new cluster has no `_replicator` database.
@@ -113,12 +113,16 @@ security-differs:
   action: Align them, for example with `couchdb_security`.
 sessions-end:
   severity: warning
-  meaning: The new cluster rejects the old one's session cookies, proxy tokens or JSON web tokens.
+  meaning: The new cluster rejects the old one's session cookies, so users must log in again.
   action: Copy the named settings to every new node before the switch.
 settings-differ:
   severity: warning
   meaning: Settings that applications notice differ.
   action: Set those that you need in the new cluster.
+settings-missing:
+  severity: blocker
+  meaning: CORS, JSONP or per-user databases are turned on only in the old cluster.
+  action: Turn them on in the new cluster, or accept if no client needs them.
 settings-unchecked:
   severity: blocker
   meaning: A cluster does not expose its configuration.
@@ -131,6 +135,10 @@ target-changed:
   severity: blocker
   meaning: A finished database was deleted or recreated in the new cluster, or has lost documents there without a purge.
   action: Delete it in the old cluster too, leave it out, or accept to copy it again.
+tokens-rejected:
+  severity: blocker
+  meaning: The old cluster accepts proxy authentication or JSON web tokens, and the new one lacks their handler, secret or keys.
+  action: Copy the named settings to every new node, or accept if the clients get new tokens.
 users-security:
   severity: blocker
   meaning: The security object of `_users` differs and is locked.

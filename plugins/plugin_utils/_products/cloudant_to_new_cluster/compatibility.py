@@ -6,7 +6,8 @@
 
 A database that cannot be partitioned alike on both sides is an error. What would be left behind is a blocker: _local
 documents that cannot be listed, the _security of _users, and search indexes without their service. Settings are not
-migrated, so a difference is a warning, and a cluster that does not expose its settings is a blocker.
+migrated, so a difference is a warning. It is a blocker if a feature that the operator has turned on is off in the new
+cluster, and so is a cluster that does not expose its settings.
 
 old and new are results of couchdb_info, which sees one node of each cluster, and only the settings that applications
 notice. Databases are checked only while they are pending. Whether their views and functions give the same results is
@@ -31,6 +32,8 @@ from .sessions import differing_secrets, is_about_sessions
 DEFAULT_SECURITY = {"admins": {"roles": ["_admin"]}, "members": {"roles": ["_admin"]}}
 """The _security that CouchDB 3 gives a new database."""
 USERS_SECURITY_EDITABLE = "couchdb/users_db_security_editable"
+FEATURES = ("chttpd/enable_cors", "chttpd/allow_jsonp", "couch_peruser/enable")
+"""These are off by default, and their clients stop working without them."""
 NOT_LISTED = (
     USERS_SECURITY_EDITABLE,
     ENGINE,
@@ -151,6 +154,14 @@ def settings_findings(old: Facts, new: Facts) -> Iterator[Finding]:
             f"The JavaScript engine changes from {old_engine} to {new_engine}",
             "test show, list and rewrite functions; the comparison runs the others",
         )
+    turned_off = [name for name in FEATURES if _is_on(old, name) and not _is_on(new, name)]
+    yield from findings_naming(
+        "settings-missing",
+        "blocker",
+        [_label(name) for name in turned_off],
+        "Turned on in the old cluster, and off in the new one",
+        "set them on every new node, or add settings-missing to fleet_accept if no client needs them",
+    )
     if differences := _setting_differences(old, new):
         yield finding(
             "settings-differ",
@@ -158,6 +169,10 @@ def settings_findings(old: Facts, new: Facts) -> Iterator[Finding]:
             f"Settings that applications notice differ (old -> new): {'; '.join(differences)}",
             "set those that applications depend on in the new cluster; settings are not migrated",
         )
+
+
+def _is_on(info: Facts, name: str) -> bool:
+    return settings_of(info).get(name) == "true"
 
 
 def _setting_differences(old: Facts, new: Facts) -> list[str]:

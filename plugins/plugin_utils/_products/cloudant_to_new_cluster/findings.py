@@ -161,10 +161,10 @@ def _replication_findings(old: Facts, new: Facts) -> Iterator[Finding]:
     )
     yield from findings_naming(
         "replications-twice",
-        "warning",
+        "blocker",
         [name for name in replications if name in new["replications"]],
         "Both clusters have these replications, and run them",
-        "delete them in one cluster; an earlier version of this collection copied databases named */_replicator",
+        "delete them in one cluster, or add replications-twice to fleet_accept if they are different jobs",
     )
     yield from findings_naming(
         "replicators-left",

@@ -197,6 +197,33 @@ def test_logins_that_end_with_the_switch(handlers, digests, settings, rejected):
     assert "".join(messages).partition("the old one's ")[2] == rejected
 
 
+@pytest.mark.parametrize(
+    ("handlers", "digests", "expected"),
+    [
+        ("cookie, jwt", {sessions.SECRET: "other"}, {"sessions-end": "warning"}),
+        ("cookie, jwt", {"jwt_keys/hmac:a": "other"}, {"tokens-rejected": "blocker"}),
+        ("cookie", {}, {"tokens-rejected": "blocker"}),
+    ],
+)
+def test_only_rejected_tokens_are_a_decision(handlers, digests, expected):
+    same = {sessions.SECRET: "a", "jwt_keys/hmac:a": "b"}
+    found = sessions.session_findings(with_logins("cookie, jwt", same), with_logins(handlers, same | digests))
+    assert {finding["id"]: finding["severity"] for finding in found} == expected
+
+
+def test_a_feature_that_only_the_old_cluster_has_turned_on_is_a_decision():
+    on, off = (with_logins("default", {}, **{"chttpd/enable_cors": value}) for value in ("true", "false"))
+    assert [finding["id"] for finding in compatibility.settings_findings(off, on)] == ["settings-differ"]
+    blocker, _warning = compatibility.settings_findings(on, off)
+    assert (blocker["severity"], blocker["subjects"]) == ("blocker", ["[chttpd] enable_cors"])
+
+
+def test_a_replication_that_both_clusters_run_is_a_decision():
+    both = {**info(), "replications": ["backup", "dbfleet http://old a a"]}
+    found = {finding["id"]: finding for finding in findings._replication_findings(both, both)}
+    assert (found["replications-twice"]["severity"], found["replications-twice"]["subjects"]) == ("blocker", ["backup"])
+
+
 def test_a_hidden_setting_with_another_value_is_named():
     old, new = (with_logins("default", {"chttpd_auth/x_auth_token": digest}) for digest in "ab")
     (finding,) = compatibility.settings_findings(old, new)
