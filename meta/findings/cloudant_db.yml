@@ -99,7 +99,7 @@ database-unreadable:
   action: Check the server's log.
 default-changed:
   severity: [warning, blocker]
-  meaning: "`default.ini` or `default.d` was edited, and will be replaced. It blocks if the package file shows that settings would change."
+  meaning: "`default.ini` or `default.d` was edited, and will be replaced. It blocks unless the settings are known to stay the same."
   action: Move your settings to `local.d`.
 defaults-differ:
   severity: [warning, info]

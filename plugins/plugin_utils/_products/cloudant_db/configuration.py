@@ -92,18 +92,21 @@ def edited_default_findings(result: Facts, etc: str, files: Sequence[Facts] = ()
     """Return a finding if the upgrade replaces a file of defaults that was edited.
 
     result has the output of dpkg --verify or rpm --verify, and packaged is the new default.ini, or "" if it is unknown.
-    The finding is a blocker if default.ini was edited and the new one changes a setting, and otherwise a warning.
+    The finding is a blocker if a setting would change, or may because the new file is unknown. Otherwise it is a warning.
     """
     directory = etc.rstrip("/")
     replaced_prefixes = tuple(f"{directory}/{name}" for name in PACKAGED)
     edited = [path for path in _paths_with_changed_content(result) if path.startswith(replaced_prefixes)]
     if not edited:
         return []
+    new_contents = dict.fromkeys(edited, "")
     default_ini = f"{directory}/default.ini"
-    changed = _settings_changed_by_replacing(files, default_ini, packaged)
-    if changed and packaged and default_ini in edited:
+    if default_ini in edited:
+        new_contents[default_ini] = packaged
+    if changed := _settings_changed_by_replacing(files, new_contents):
+        verb = "would" if all(new_contents.values()) else "may"
         shown = name_list(changed, SHOWN_SETTINGS)
-        message = f"{default_ini} was edited, and the upgrade replaces it. These settings would change: {shown}"
+        message = f"{some(edited)} was edited, and the upgrade replaces it. These settings {verb} change: {shown}"
         remedy = "copy those that you set to local.ini or local.d; if the rest are the vendor's, add default-changed to fleet_accept"
         return [finding("default-changed", "blocker", message, remedy, subjects=changed)]
     message = f"{some(edited)} is not as packaged, and the upgrade replaces it"
@@ -118,14 +121,11 @@ def _paths_with_changed_content(verification: Facts) -> list[str]:
     return [line.split()[-1] for line in lines if line[2:3] == "5"]
 
 
-def _settings_changed_by_replacing(files: Sequence[Facts], path: str, new_content: str) -> list[str]:
-    """Name the settings that have a value now, and another or none once a file is replaced."""
+def _settings_changed_by_replacing(files: Sequence[Facts], new_contents: dict[str, str]) -> list[str]:
+    """Name the settings that have a value now, and another or none once these files are replaced."""
     new_files: list[Facts] = []
     for file in files:
-        if file["path"] == path:
-            new_files.append({**file, "content": new_content})
-        else:
-            new_files.append(file)
+        new_files.append({**file, "content": new_contents.get(file["path"], file["content"])})
     new_settings = effective_settings(new_files)
     changed = []
     for (section, key), value in effective_settings(files).items():

@@ -123,6 +123,15 @@ missing     /opt/couchdb/etc/default.d/README
     assert configuration.edited_default_findings({"stdout": said}, ETC, files, packaged) == found
 
 
+@pytest.mark.parametrize("name", ["default.ini", "default.d/10-filelog.ini"])
+def test_an_edited_file_whose_replacement_is_unknown_blocks_while_its_settings_count(name: str) -> None:
+    verified = {"stdout": f"??5?????? c {ETC}/{name}"}
+    files = [{"path": f"{ETC}/{name}", "content": "[log]\nlevel = debug\n"}]
+    assert ids(configuration.edited_default_findings(verified, ETC, files)) == [("default-changed", "blocker")]
+    files.append({**files[0], "path": f"{ETC}/local.ini"})
+    assert ids(configuration.edited_default_findings(verified, ETC, files)) == [("default-changed", "warning")]
+
+
 REPORT = """['couchdb@10.0.0.1'] [crit] Bad rpc call executing check weatherreport_check_disk: nodedown
 ['couchdb@10.0.0.1'] [error] Rebuilding this node will leave the following shards with only one live copy: metrics
 ['couchdb@10.0.0.1'] [warning] 2 live shards for Db metrics.
