@@ -194,8 +194,8 @@ package-system:
   meaning: The Cloudant Local installer is for another operating system.
   action: Use the matching installer, or accept.
 package-unproved:
-  severity: warning
-  meaning: The Cloudant Local installer has no checksum.
+  severity: blocker
+  meaning: The Cloudant Local installer has no checksum. A damaged one fails only after the old version is uninstalled.
   action: Set `sha256` in `fleet_package`.
 peruser-stalls:
   severity: blocker

@@ -10,7 +10,7 @@ provisioner:
         fleet_target_version: "1.1.0"
         fleet_package:
           file: "{{ lab_packages }}/cloudant-1.1.0-984-debian12-x86_64.bin"
-        fleet_accept: [one-way]
+        fleet_accept: [one-way, package-unproved]
         cloudant_db_traffic_is_off: true
         fleet_report_dir: "{{ molecule_ephemeral_directory }}/report"
 verifier:

@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import hashlib
+from pathlib import Path
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -42,6 +44,12 @@ class Local(Fleet):
     playbook: ClassVar[str] = "cloudant_db"
     release: ClassVar[tuple[str, str]] = (NEW, "cloudant-1.1.0-984-debian12-x86_64.bin")
     processes: ClassVar[str] = "pgrep -u cloudant"
+
+    def target(self) -> dict[str, Any]:
+        target = super().target()
+        installer = target["fleet_package"]
+        installer["sha256"] = hashlib.sha256(Path(installer["file"]).read_bytes()).hexdigest()
+        return target
 
     def couch(self, node: str) -> Couch:
         return Couch(self.address(node), ADMIN)

@@ -188,7 +188,7 @@ def test_cloudant_local(fleet: Start) -> None:
         *("--product", "cloudant", "--image", "rhel8", "--nodes", "2", "--balancers", "2"),
         kind=cloudant.Local,
         fleet_package={"file": str(packages("cloudant-rpm") / "cloudant-1.1.0-984-el8-x86_64.bin")},
-        fleet_accept=["one-way", "weatherreport"],
+        fleet_accept=["one-way", "package-unproved", "weatherreport"],
         cloudant_db_traffic_is_off=True,
     )
     before = one.documents()

@@ -194,9 +194,10 @@ def of_installer(installer: PackageInfo, package: Facts, system: Facts) -> list[
         findings.append(
             finding(
                 "package-unproved",
-                "warning",
+                "blocker",
                 "The installer has no checksum, and runs only after the old version is uninstalled",
-                "give the sha256 in fleet_package",
+                "give the sha256 in fleet_package, or add package-unproved to fleet_accept",
+                subjects=[],
             )
         )
     return findings

@@ -79,7 +79,7 @@ def test_an_upgrade_under_traffic_is_refused() -> None:
     ("offer", "package", "system", "expected"),
     [
         (OFFER, {"sha256": "ab"}, EL6, []),
-        (OFFER, {}, EL6, [("package-unproved", "warning")]),
+        (OFFER, {}, EL6, [("package-unproved", "blocker")]),
         (OFFER, {"sha256": "ab"}, {**EL6, "ansible_distribution_major_version": "7"}, [("package-system", "blocker")]),
         (
             {**OFFER, "system": "ubuntu14.04"},
