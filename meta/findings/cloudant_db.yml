@@ -133,6 +133,10 @@ javascript-engine:
   severity: [warning, info]
   meaning: The JavaScript engine changes, or cannot be determined. It is a release note unless design documents have code that the run does not test in time.
   action: Test the named design documents on the new version.
+javascript-unsupported:
+  severity: blocker
+  meaning: Design documents have the loop `for each`, which the new JavaScript engine rejects.
+  action: Rewrite those loops, or accept if nothing uses the functions.
 logins-failing:
   severity: warning
   meaning: The log shows repeated wrong passwords for a user, and the target version has an authentication lockout.

@@ -8,6 +8,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import re
+
 from ..._errors import name_list
 
 try:
@@ -19,6 +21,10 @@ BUILT_IN = ("_design/_auth", "_design/_replicator")
 """The server writes these itself."""
 FUNCTIONS = ("validate_doc_update", "filters", "updates", "shows", "lists", "indexes", "nouveau")
 NAMED = 3
+NOT_CODE = re.compile(r"""/\*.*?\*/|//[^\n]*|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`[^`]*`""", re.DOTALL)
+"""Matches a comment or a string."""
+FOR_EACH = re.compile(r"\bfor\s+each\s*\(")
+"""Only SpiderMonkey 1.8.5 has this loop. It is a syntax error in the later engines."""
 
 
 class Survey(object):
@@ -28,6 +34,7 @@ class Survey(object):
         # type: () -> None
         self._with_views = []  # type: List[str]
         self._with_functions = []  # type: List[str]
+        self._with_legacy_syntax = []  # type: List[str]
 
     def add(self, database, designs):
         # type: (str, Dict[str, Dict[str, Any]]) -> None
@@ -41,11 +48,25 @@ class Survey(object):
                 self._with_views.append(name)
             if _has_functions(design):
                 self._with_functions.append(name)
+            if any(_has_legacy_syntax(design.get(member)) for member in FUNCTIONS + ("views", "rewrites")):
+                self._with_legacy_syntax.append(name)
 
     def result(self):
-        # type: () -> Dict[str, str]
-        """Return a text that names those with views, and one for those with other functions."""
-        return {"views": name_list(self._with_views, NAMED), "functions": name_list(self._with_functions, NAMED)}
+        # type: () -> Dict[str, Any]
+        """Return a text that names those with views, one for those with other functions, and all with legacy syntax."""
+        return {
+            "views": name_list(self._with_views, NAMED),
+            "functions": name_list(self._with_functions, NAMED),
+            "legacy": self._with_legacy_syntax,
+        }
+
+
+def _has_legacy_syntax(code):
+    # type: (Any) -> bool
+    """code: a function, or an object of them."""
+    if isinstance(code, dict):
+        return any(_has_legacy_syntax(member) for member in code.values())
+    return bool(FOR_EACH.search(NOT_CODE.sub(" ", u"{0}".format(code))))
 
 
 def _has_functions(design):

@@ -5,7 +5,8 @@
 """Findings about behavior that changes between CouchDB versions.
 
 The versions are in _version_rules/couchdb.py. Settings with which the target would not start are errors. A repeated key
-whose value would change is a blocker. Changed defaults, removed APIs and another JavaScript engine never stop a run.
+whose value would change is a blocker. So is syntax that the new JavaScript engine rejects. Changed defaults and removed
+APIs never stop a run.
 
 The rules read the node's ini files and vm.args, and the new package's dependencies and file names. They do not see
 whether a client depends on the old behavior (clients.py looks at that), nor any change that has no rule.
@@ -173,6 +174,11 @@ def engine_findings(
     remedy = "test your design documents on the new version"
     if designs is None:
         return [finding("javascript-engine", severity, change, remedy)]
+
+    if old_engine == LEGACY_ENGINE and is_certain and designs.get("legacy"):
+        message = f"{change}, which rejects the loop 'for each' in {some(designs['legacy'])}"
+        remedy = "rewrite those loops, or add javascript-unsupported to fleet_accept if nothing uses these functions"
+        return [finding("javascript-unsupported", "blocker", message, remedy, subjects=designs["legacy"])]
 
     at_risk = []
     if designs["functions"]:

@@ -70,3 +70,19 @@ def test_a_build_without_a_working_weatherreport_is_a_release_note(stream):
     output = "Runtime terminating during boot ({'cannot get bootfile','no_dot_erlang.boot'})"
     (note,) = weatherreport.weatherreport_gaps({"rc": 1, stream: output})
     assert is_gap(note) and noted_difference(note)
+
+
+@pytest.mark.parametrize(
+    ("code", "expected"),
+    [
+        ("for each (var tag in doc.tags) {}", "javascript-unsupported"),
+        ("// for each (old) tag\nlog('for each (x)'); /* for each (y) */", "javascript-engine"),
+    ],
+)
+def test_syntax_that_the_new_engine_rejects_is_a_decision(code, expected):
+    survey = Survey()
+    survey.add("shop", {"_design/app": {"filters": {"tagged": f"function (doc) {{ {code} }}"}}})
+    server = {"javascript_engine": compatibility.LEGACY_ENGINE}
+    package = {"relations": {"depends": "libmozjs-78-0"}}
+    (found,) = compatibility.engine_findings(server, [], package, "3.5.2", survey.result())
+    assert found["id"] == expected
