@@ -226,12 +226,12 @@ service-unknown:
   meaning: The service does not exist.
   action: Set `cloudant_db_service`.
 settings-lost:
-  severity: warning
-  meaning: A backup has settings that an earlier release of this collection removed with its marked lines.
+  severity: [blocker, warning]
+  meaning: A backup has settings that an earlier release of this collection removed with its marked lines. It blocks an upgrade.
   action: Set them again.
 settings-misplaced:
-  severity: warning
-  meaning: Settings fell into another section when marked lines of an earlier release of this collection were removed.
+  severity: [blocker, warning]
+  meaning: Settings fell into another section when marked lines of an earlier release of this collection were removed. It blocks an upgrade.
   action: Move them back.
 settings-unsupported:
   severity: blocker

@@ -46,7 +46,8 @@ def check(params, scripts, arguments=()):
     version = params["version"]
     target = params["target"]
     own = OwnSettings(etc, state_dir)
-    findings = _damage_findings(etc, state_dir)
+    is_upgrade = version != target and release(version) < release(target)
+    findings = _damage_findings(etc, state_dir, is_upgrade)
     if version == target or not os.path.isdir(etc):
         return findings + _kept_formats_findings(etc, own, version)
 
@@ -66,8 +67,10 @@ def _subjects(names):
     return ["/".join(name) for name in names]
 
 
-def _damage_findings(etc, state_dir):
-    # type: (str, str) -> List[Finding]
+def _damage_findings(etc, state_dir, is_upgrade):
+    # type: (str, str, bool) -> List[Finding]
+    # Settings without effect do not hold up a rollback, or a run that has nothing to do.
+    severity = "blocker" if is_upgrade else "warning"
     moved, backup_by_lost_name = damage.find(etc, state_dir)
     findings = []
 
@@ -86,13 +89,14 @@ def _damage_findings(etc, state_dir):
         message = "Settings fell into another section, where they have no effect, {0}: {1}"
         message = message.format(DAMAGE_CAUSE, ini.labels(misplaced))
         remedy = "move them to [chttpd_auth] or [couchdb], and restart"
-        findings.append(finding("settings-misplaced", "warning", message, remedy))
+        findings.append(finding("settings-misplaced", severity, message, remedy, subjects=_subjects(misplaced)))
 
     if backup_by_lost_name:
         backups = sorted(set(backup_by_lost_name.values()))
         message = "Settings were lost {0}: {1}".format(DAMAGE_CAUSE, ini.labels(sorted(backup_by_lost_name)))
         remedy = "set them again through /_node/_local/_config; their values are in {0}".format(name_list(backups))
-        findings.append(finding("settings-lost", "warning", message, remedy))
+        subjects = _subjects(sorted(backup_by_lost_name))
+        findings.append(finding("settings-lost", severity, message, remedy, subjects=subjects))
     return findings
 
 

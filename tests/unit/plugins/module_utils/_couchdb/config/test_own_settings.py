@@ -221,6 +221,15 @@ def test_the_harm_of_an_earlier_release_is_named(node):
     assert node.findings("3.5.2", "3.5.2") == {}
 
 
+@pytest.mark.parametrize(("target", "severity"), [("3.5.3", "blocker"), ("3.5.2", "warning"), ("3.4.3", "warning")])
+def test_lost_settings_stop_only_an_upgrade(node, target, severity):
+    node.back_up("3.4.3-3.5.2", LAST, WRITTEN_INTO)
+    node.write(LAST, marked.cut_out(WRITTEN_INTO))
+    params = {"etc_dir": node.etc, "state_dir": node.state, "version": "3.5.2", "target": target, "members": []}
+    severities = {found["id"]: found["severity"] for found in config_checks.check(params, [])}
+    assert severities["settings-lost"] == severity
+
+
 def test_a_removal_by_hand_is_recognized_without_a_backup(node):
     others = "[log]\nlevel = info\niterations = 5\n[couch_httpd_auth]\ntimeout = 5\n"
     node.write(LAST, "max_document_size = 9\n" + ADMINS + "timeout = 1\n" + others)
