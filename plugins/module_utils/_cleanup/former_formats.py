@@ -16,10 +16,11 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import io
 import os
 
 from .._errors import name_list
-from .._host import run_state
+from .._host import files, run_state
 from .._host.binding import Binding
 from .._host.paths import os_path
 from .._host.store import read_json
@@ -68,9 +69,8 @@ def empty(removable):
     """Remove the settings from the files among a cleanup's items."""
     for item in removable:
         if item.kind == KIND:
-            # In place, which keeps the owner and the mode, and needs no free space.
-            with open(item.path, "wb") as target:
-                target.write(EMPTIED_TEXT)
+            owner = files.ownership(item.path)
+            files.write_file(io.BytesIO(EMPTIED_TEXT), item.path, (owner["uid"], owner["gid"], owner["mode"]))
 
 
 def _is_edited(path):

@@ -43,7 +43,7 @@ SETTLE = 0.1
 ATTEMPTS = 20
 CANNOT_REPLACE = (errno.EBUSY, errno.EROFS, errno.EACCES)
 """The file is a mount point, or its directory is read-only."""
-WORLD_READABLE = (-1, -1, 0o644)
+WORLD_READABLE = 0o644
 """The uid, gid and mode of a new file. -1 leaves an id as it is."""
 
 MissedWrite = collections.namedtuple("MissedWrite", ["old_values", "new_values"])
@@ -187,5 +187,7 @@ def create(path, text):
     """Write a file without secrets, readable by the server's user whatever the umask."""
     directory = os.path.dirname(path)
     links.make_dirs(directory, 0o755)
-    files.write_file(io.BytesIO(encode(text)), path, WORLD_READABLE)
+    # The Debian package gives the directory and its files to the server's user. A swap would report that as an edit.
+    owner = files.ownership(directory)
+    files.write_file(io.BytesIO(encode(text)), path, (owner["uid"], owner["gid"], WORLD_READABLE))
     files.sync_path(directory)

@@ -315,3 +315,12 @@ def test_a_file_on_which_a_package_script_fails_is_named_in_both_directions(node
     node.write(name, text)
     for version, target in [("3.2.2", "3.3.1"), ("3.3.1", "3.2.2")]:
         assert ("package-script-fails" in node.findings(version, target, [script])) == fails
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can give a file away")
+def test_the_formats_file_already_has_the_owner_that_the_package_gives_it(node):
+    path = os.path.join(node.etc, FORMATS_FILE)
+    node.write("default.d/README", "")
+    os.chown(os.path.dirname(path), 5984, 5984)
+    OwnSettings(node.etc, node.state).prepare("3.3.1", "3.5.2", [], apply=True)
+    assert (os.stat(path).st_uid, os.stat(path).st_gid) == (5984, 5984)
