@@ -35,8 +35,7 @@ It may also have errors, for the kinds that could not be observed; unchecked, wi
 state is unknown; and deferred, if the node is out of service and a later comparison observes the rest. A kind that is
 unknown on either side is never the same: it is listed as not compared, and after an error the operator must decide.
 
-A predicted observation may also have findings; effects: by setting, which requests its new default refuses; and
-checked_effects: those of these settings for which another check names the affected clients.
+A predicted observation may also have findings, and effects: by setting, which requests its new default refuses.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -477,7 +476,6 @@ def _changed_defaults(defaults, consequences, predicted):
     # type: (List[Difference], List[Difference], Observation) -> List[Dict[str, str]]
     """Return one warning for the changes that can refuse this server's clients, and a release note for each other."""
     effects = predicted.get("effects", {})
-    refusing = set(effects).difference(predicted.get("checked_effects", ()))
     warned = []
     notes = []
     for change in defaults:
@@ -485,7 +483,7 @@ def _changed_defaults(defaults, consequences, predicted):
         if change.name in effects:
             text += " ({0})".format(effects[change.name])
         # An observer that reports no effects has not ruled any out.
-        if change.name in refusing or "effects" not in predicted:
+        if change.name in effects or "effects" not in predicted:
             warned.append(text)
         else:
             remedy = "set the old value in the configuration"
@@ -494,7 +492,7 @@ def _changed_defaults(defaults, consequences, predicted):
     if not warned:
         return notes
     problem = "Defaults change"
-    if any(change.name in refusing for change in defaults):
+    if any(change.name in effects for change in defaults):
         problem = "New defaults can refuse requests that work today"
     remedy = "to keep the old values, set them in the configuration"
     return [_finding("defaults-differ", "warning", problem, warned, remedy)] + notes

@@ -324,7 +324,6 @@ class CouchdbObserver(CloudantObserver):
         prediction = _described(_with_deletions(next_settings, texts.others, target), default_ini, target)
         prediction["settings"].update(self._next_erlang_settings(now))
         prediction["effects"] = defaults.effects(now["defaults"], prediction["defaults"])
-        prediction["checked_effects"] = ["[chttpd_auth_lockout] mode"]  # by cloudant_db/lockout.py
         if "features" in now:
             prediction.update(self._next_features(now, target))
         if "anonymous" in now:

@@ -78,6 +78,7 @@ def test_a_harmful_difference_that_is_not_ruled_out_is_no_release_note(name, is_
 @pytest.mark.parametrize(
     ("name", "old", "new"),
     [
+        ("[chttpd_auth_lockout] mode", "off", "enforce"),
         ("[jwt_auth] required_claims", "", "exp"),
         ("[couchdb] max_document_size", "4294967296", "8000000"),
         ("[couchdb] default_security", "admin_local", "admin_only"),
