@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import glob
 import os
+import re
 
 from .._errors import FleetError, problem_of
 from .._host import procfs, restart
@@ -86,6 +87,8 @@ def unloaded_edits(program, pid):
     listening = set()  # type: Set[int]
     for process in processes:
         listening.update(socket.port for socket in listeners.sockets_of(process["pid"]) if socket.protocol == "TCP")
+    # The option -S opens the port of the master's command line.
+    listening -= {int(port) for port in re.findall(r":(\d+)", " ".join(newest["args"]))}
     return {"ports": unloaded.port_differences(sections, listening), "servers": unloaded.servers_of(sections)}
 
 

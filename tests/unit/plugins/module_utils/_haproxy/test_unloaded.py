@@ -8,9 +8,11 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import time
+
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy import unloaded
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy import observer, unloaded
 
 RUNNING = """
 global
@@ -51,3 +53,16 @@ def test_ports(text, differences):
 )
 def test_servers(more, servers):
     assert unloaded.servers_of(unloaded.sections_of(RUNNING + more)) == servers
+
+
+@pytest.mark.parametrize(("age", "edited"), [(60, {"ports": [], "servers": ["couchdbs/db1"]}), (0, {})])
+def test_only_files_that_are_newer_than_the_worker_are_compared(tmpdir, monkeypatch, age, edited):
+    tmpdir.join("haproxy.cfg").write(RUNNING)
+    arguments = ["haproxy", "-f", str(tmpdir), "-S", "127.0.0.1:1234"]
+    master = {"pid": 1, "args": arguments, "started": 0}
+    worker = {"pid": 2, "args": arguments, "started": time.time() - age}
+    sockets = {observer.listeners.Socket("TCP", "0.0.0.0", port) for port in (1234, 5984, 9999)}
+    monkeypatch.setattr(observer.procfs, "find", lambda _name: [master, worker])
+    monkeypatch.setattr(observer, "current_processes", lambda processes, _unit: processes)
+    monkeypatch.setattr(observer.listeners, "sockets_of", lambda _pid: sockets)
+    assert observer.unloaded_edits("/usr/sbin/haproxy", 1) == edited
