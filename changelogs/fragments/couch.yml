@@ -6,6 +6,7 @@ breaking_changes:
   - cloudant_db, cloudant_lb - an installer without a checksum is the blocker ``package-unproved``.
   - couchdb_to_new_cluster - stops for ``tokens-rejected``, ``settings-missing`` and ``replications-twice``.
   - restore - the rebuild of a CouchDB member also builds its views without ``autoupdate``, and fails if a view stays unbuilt (``views-unbuilt``).
+  - couchdb_replication - ``state=restarted`` fails unless ``force`` is set, if a job has no document or its documents were rejected.
 bugfixes:
   - haproxy - preflight refuses edited ports and servers that HAProxy has not loaded (``config-unloaded``). They failed both the upgrade and its rollback.
   - haproxy_server - sets ``drain`` or ``maint`` again if a reload undoes it during the wait.

@@ -73,7 +73,7 @@ def _files_in(paths):
 def unloaded_edits(program, pid):
     # type: (str, int) -> Dict[str, List[str]]
     """Return that result of haproxy_config_info. pid is the main process of the service."""
-    processes = current_processes(procfs.find(os.path.basename(program)), procfs.service_unit(pid))
+    processes = current_processes(procfs.find(os.path.basename(program)), procfs.service_unit(pid) or "")
     if not processes:
         return {}
     # A reload starts a new worker, while the master keeps its time of start.

@@ -45,7 +45,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 REQUEST_SECONDS = 60
 LOCAL = "_local"
 VIEWS_UNBUILT = "views-unbuilt"
-UNBUILT = "The member has not built the views of {0}, or they could not be checked. Queries with update=false can miss rows"
+UNBUILT = (
+    "The member has not built the views of {0}, or they could not be checked. Queries with update=false can miss rows"
+)
 
 
 class Rebuild(Restore):

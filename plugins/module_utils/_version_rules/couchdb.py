@@ -94,7 +94,9 @@ REPLICATE_NEEDS_LOGIN = V3_3.begins("A request to /_replicate needs a login of i
 
 V3_4 = TABLE.row((3, 4), new_disk_format=False, new_password_hash=True)
 READS_BOTH = V3_4.begins("The server reads the former checksums and password hashes, and those that 3.4 and 3.5 write.")
-REREADS_INI_FILES = V3_4.begins("Deleting a setting reads the ini files of the start again, and crashes if one is gone.")
+REREADS_INI_FILES = V3_4.begins(
+    "Deleting a setting reads the ini files of the start again, and crashes if one is gone."
+)
 NEW_HASHES = V3_4.begins("pbkdf2_prf and the scheme simple+pbkdf2 exist.")
 NO_DELETION = V3_4.begins("An ini key without a value is skipped. Before, it unsets that of earlier files.")
 QUICKJS = V3_4.begins("[couchdb] js_engine can select QuickJS.")

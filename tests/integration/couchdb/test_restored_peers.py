@@ -411,7 +411,8 @@ def test_only_the_jobs_with_the_restored_server_are_restarted(site, peer):
     job = peer.get("/_replicator/in")
     transient = {"source": job["source"], "target": job["target"], "continuous": True, "doc_ids": ["old0"]}
     transient_id = peer.post("/_replicate", transient)["_local_id"]
-    (warning,) = restart(former_sources=[site.server.url])["warnings"]
+    assert transient_id in restart(former_sources=[site.server.url])["msg"]
+    (warning,) = restart(former_sources=[site.server.url], force=True)["warnings"]
     assert transient_id in warning
     assert peer.password not in warning
 

@@ -206,7 +206,11 @@ def test_the_prediction_names_the_design_documents_with_javascript(new, tmp_path
     new.post("/shop/_index", {"index": {"fields": ["name"]}})
     target = {"version": NEW, "defaults": None, "package": None}
     params = Service(new, tmp_path).params | {"target": target, "clients": {"period": 60}}
-    assert baseline.predict(Observer, params, False)["javascript"] == {"legacy": [], "views": "", "functions": "shop/_design/rules"}
+    assert baseline.predict(Observer, params, False)["javascript"] == {
+        "legacy": [],
+        "views": "",
+        "functions": "shop/_design/rules",
+    }
 
 
 def test_ports_and_keys_that_only_a_restart_reads_are_predicted(start_couchdb, tmp_path):

@@ -51,13 +51,14 @@ def restart(client, origins, params, check_mode, pause):
             selected.append(job)
         else:
             other_servers.update(end.origin for end in job.endpoints if end.origin not in origins)
-    warnings = []
+    losses = []
     for entry in _without_document(client):
         if matches(entry["id"], [jobs.Endpoint(entry[side]) for side in jobs.SIDES]):
-            warnings.append(WITHOUT_DOCUMENT.format(entry["id"], jobs.HEADER, mark))
-    if not selected and not warnings:
+            losses.append(WITHOUT_DOCUMENT.format(entry["id"], jobs.HEADER, mark))
+    if not selected and not losses:
         raise _no_job(client, origins, sorted(other_servers))
 
+    warnings = []  # type: List[str]
     due = [job for job in selected if not job.has_mark(mark)]
     result = {
         "changed": bool(due),
@@ -66,21 +67,32 @@ def restart(client, origins, params, check_mode, pause):
         "warnings": warnings,
     }  # type: Json
     if check_mode:
-        return result
+        return _judged(result, losses, params["force"])
     for job in due:
         job.restart(client, mark)
     behind = []
     for outcome in job_progress.wait(client, selected, True, pause):
         description = u"{name} {problem}".format(**outcome)
-        if outcome["is_done"]:
-            warnings.append(description)
-        else:
+        if not outcome["is_done"]:
             behind.append(description)
+        elif outcome["has_rejections"]:
+            losses.append(description)
+        else:
+            warnings.append(description)
     if behind:
         problem = u"The jobs of {0} were restarted, but {1}".format(client.url, name_list(behind))
         remedy = "see /_scheduler/docs there. For db_not_found, create the missing database. Then repeat this command"
         raise FleetError(problem, remedy=remedy, reason="job", **result)
-    return result
+    return _judged(result, losses, params["force"])
+
+
+def _judged(result, losses, force):
+    # type: (Json, List[str], bool) -> Json
+    """Fail if a job is known to leave out documents. With force, only add warnings."""
+    if losses and not force:
+        remedy = "once you have dealt with these jobs, set force=true"
+        raise FleetError(u". ".join(losses), remedy=remedy, reason="job", **result)
+    return dict(result, warnings=losses + result["warnings"])
 
 
 def _without_document(client):

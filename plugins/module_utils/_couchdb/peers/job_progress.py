@@ -161,6 +161,8 @@ def _outcome(entry, progress):
             return {"problem": "is still catching up", "error": "", "is_done": False}
         may_lag = True
         problems.append("has a filter, and may still be catching up")
-    if info.get("doc_write_failures"):
+    has_rejections = bool(info.get("doc_write_failures"))
+    if has_rejections:
         problems.append("had {0} of its documents rejected by the target".format(info["doc_write_failures"]))
-    return {"problem": ", and ".join(problems), "error": "", "is_done": True, "may_lag": may_lag}
+    problem = ", and ".join(problems)
+    return {"problem": problem, "error": "", "is_done": True, "may_lag": may_lag, "has_rejections": has_rejections}

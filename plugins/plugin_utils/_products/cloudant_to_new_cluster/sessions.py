@@ -78,7 +78,9 @@ def _token_findings(old: Facts, new: Facts) -> list[Finding]:
             rejected[TOKENS[handler]] = causes
     if not rejected:
         return []
-    remedy = "copy these settings to every new node, or add tokens-rejected to fleet_accept if the clients get new tokens"
+    remedy = (
+        "copy these settings to every new node, or add tokens-rejected to fleet_accept if the clients get new tokens"
+    )
     return [finding("tokens-rejected", "blocker", _rejection(rejected), remedy, subjects=rejected)]
 
 

@@ -21,7 +21,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config im
     marked,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config.own_settings import (
-    EMPTIED_TEXT, FORMATS_TEXT,
+    EMPTIED_TEXT,
+    FORMATS_TEXT,
     FORMATS_FILE,
     OwnSettings,
     release,
