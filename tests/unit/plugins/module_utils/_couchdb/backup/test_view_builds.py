@@ -10,6 +10,8 @@ __metaclass__ = type
 
 import struct
 
+import pytest
+
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.backup import view_builds
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
@@ -107,3 +109,44 @@ def test_a_design_document_whose_index_cannot_be_queried_is_named(tmpdir):
 
 def test_the_index_directory_may_be_the_parent_of_the_data(tmpdir):
     assert view_builds.index_dirs([str(tmpdir.join(".shards"))]) == [str(tmpdir)]
+
+
+class ServingMember(Member):
+    """Builds a view without autoupdate, once a query reaches its shard."""
+
+    def __init__(self, tmpdir, ids, is_partitioned):
+        Member.__init__(self, tmpdir)
+        self.design_documents["_design/app"]["autoupdate"] = False
+        self.ids = ids
+        self.is_partitioned = is_partitioned
+        self.queries = set()
+
+    def build(self):
+        builds = view_builds.ViewBuilds(self, "member", self.directories, Meter())
+        return builds.build(self.wait(), lambda: self.now, self.sleep)
+
+    def database(self, _database):
+        return {"props": {"partitioned": self.is_partitioned}}
+
+    def node_local(self, _method, _node, _segments, body):
+        return {"results": [{"id": name} for name in self.ids]}
+
+    def request(self, method, path):
+        if "/_view/" in path:
+            self.queries.add(path.partition("?")[0])
+            self.seconds_per_change = 1
+        return Member.request(self, method, path)
+
+
+@pytest.mark.parametrize(
+    ("ids", "is_partitioned", "queries"),
+    [
+        (["a"], False, {"/orders/_design/app/_view/all"}),
+        (["_design/app", "shop:1"], True, {"/orders/_partition/shop/_design/app/_view/all"}),
+        (["_design/app"], True, set()),
+    ],
+)
+def test_a_member_that_serves_builds_what_the_indexer_has_left(tmpdir, ids, is_partitioned, queries):
+    member = ServingMember(tmpdir, ids, is_partitioned)
+    assert member.build() == []
+    assert member.queries == queries
