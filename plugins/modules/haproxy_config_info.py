@@ -58,7 +58,8 @@ error:
 edited:
   description:
     - Empty unless a configuration file is newer than the running HAProxy.
-    - C(ports) describes those that a restart would open or close. C(servers) has C(BACKEND/SERVER) of each one in the files, if they name all.
+    - C(ports) describes those that a restart would open or close.
+    - C(servers) has C(BACKEND/SERVER) of each one in the files, if they name all.
   returned: success
   type: dict
 """

@@ -12,7 +12,6 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import footprint, former_formats, removal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config import live_formats
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import node_cleanup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config.own_settings import (
     EMPTIED_TEXT,
     FORMATS,
@@ -20,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config.ow
     FORMATS_TEXT,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations import node_cleanup
 
 
 def names_in_status(state, root=""):

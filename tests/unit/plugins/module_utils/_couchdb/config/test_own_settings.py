@@ -22,8 +22,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config im
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config.own_settings import (
     EMPTIED_TEXT,
-    FORMATS_TEXT,
     FORMATS_FILE,
+    FORMATS_TEXT,
     OwnSettings,
     release,
 )
