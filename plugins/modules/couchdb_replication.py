@@ -85,7 +85,7 @@ options:
       - Whether to write to a database whose migration from O(source) has finished, although a job also deletes what was deleted in
         O(source) since.
       - Also lets the task succeed if a completed job has left out documents that O(target) rejected.
-      - With O(state=restarted), lets it succeed if a job's documents were rejected, or a job cannot be restarted because it has no document.
+      - With O(state=restarted), lets it succeed despite rejected documents, or a job that has no document and is not restarted.
     type: bool
     default: false
     version_added: 0.8.0
