@@ -21,7 +21,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config im
     marked,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config.own_settings import (
+    EMPTIED_TEXT,
     FORMATS_FILE,
+    FORMATS_TEXT,
     OwnSettings,
     release,
 )
@@ -156,7 +158,7 @@ def test_the_formats_last_through_a_chain_of_upgrades_and_rollbacks(node):
 def test_without_a_backup_the_formats_stay_only_for_old_members(node, members, kept):
     node.change("3.3.1", "3.4.3")
     node.change("3.4.3", "3.5.2", members)
-    assert bool(node.text(FORMATS_FILE)) == kept
+    assert node.text(FORMATS_FILE) == (FORMATS_TEXT if kept else EMPTIED_TEXT)
 
 
 def test_formats_that_were_off_are_not_turned_on_again(node):
@@ -218,6 +220,15 @@ def test_the_harm_of_an_earlier_release_is_named(node):
     assert "3600" not in str(found.values()).replace(node.state, "")
     node.write(LAST, ADMINS + "[couchdb]\nmax_document_size = 9\n[chttpd_auth]\ntimeout = 1\n")
     assert node.findings("3.5.2", "3.5.2") == {}
+
+
+@pytest.mark.parametrize(("target", "severity"), [("3.5.3", "blocker"), ("3.5.2", "warning"), ("3.4.3", "warning")])
+def test_lost_settings_stop_only_an_upgrade(node, target, severity):
+    node.back_up("3.4.3-3.5.2", LAST, WRITTEN_INTO)
+    node.write(LAST, marked.cut_out(WRITTEN_INTO))
+    params = {"etc_dir": node.etc, "state_dir": node.state, "version": "3.5.2", "target": target, "members": []}
+    severities = {found["id"]: found["severity"] for found in config_checks.check(params, [])}
+    assert severities["settings-lost"] == severity
 
 
 def test_a_removal_by_hand_is_recognized_without_a_backup(node):
@@ -305,3 +316,12 @@ def test_a_file_on_which_a_package_script_fails_is_named_in_both_directions(node
     node.write(name, text)
     for version, target in [("3.2.2", "3.3.1"), ("3.3.1", "3.2.2")]:
         assert ("package-script-fails" in node.findings(version, target, [script])) == fails
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can give a file away")
+def test_the_formats_file_already_has_the_owner_that_the_package_gives_it(node):
+    path = os.path.join(node.etc, FORMATS_FILE)
+    node.write("default.d/README", "")
+    os.chown(os.path.dirname(path), 5984, 5984)
+    OwnSettings(node.etc, node.state).prepare("3.3.1", "3.5.2", [], apply=True)
+    assert (os.stat(path).st_uid, os.stat(path).st_gid) == (5984, 5984)
