@@ -68,6 +68,11 @@ class DataChange(object):
         """Return whether the old version cannot read the data, so that the backup must be restored."""
         return False
 
+    def has_later_changes(self):
+        # type: () -> bool
+        """Return whether a rollback would undo changes that clients have made since perform()."""
+        return False
+
     def replaced_data(self):
         # type: () -> bool
         """Return whether undo() has replaced all data with the old version's, so that no new files are left."""

@@ -4,8 +4,9 @@
 
 """Runs a swap in the requested direction, reverses it on failure, and records the outcome.
 
-A failed upgrade is rolled back, unless the request says rollback=manual. A requested rollback that fails is reversed
-only with roll_forward, and only if the new version was serving and still has its data. The outcome is one of:
+A failed upgrade is rolled back, unless the request says rollback=manual, or that would undo changes by clients. A
+requested rollback that fails is reversed only with roll_forward, and only if the new version was serving and still has
+its data. The outcome is one of:
 
 swapped   the new version serves; with an error, because a failed rollback was reversed
 restored  the old version serves; with an error, because the upgrade failed
@@ -78,6 +79,8 @@ class Swap(object):
             upgrade_error = self._record_error(error)
             if self.context.request.rollback == MANUAL_ROLLBACK:
                 self._fail(upgrade_error)
+            elif any(change.has_later_changes() for change in self.context.data_changes):
+                self._fail(_prefixed("The upgrade failed after clients had changed the metadata", upgrade_error))
             else:
                 self._roll_back(upgrade_error, forward)
         else:

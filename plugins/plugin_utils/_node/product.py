@@ -100,6 +100,8 @@ class Product(Role[S]):
 
     The engine calls it without the role's defaults, so it may read only facts.
     """
+    rollback_objection: Callable[[S], str] = lambda _scope: ""
+    """Returns why a failed upgrade must not be rolled back without a decision, or "". It too may read only facts."""
     login_variables: Mapping[str, str] = field(default_factory=dict)
     """The variables with which node_health_info reads the server's clients, by option. Empty if it cannot."""
     kept_paths: Callable[[S], StartNeeds] = lambda _scope: {}

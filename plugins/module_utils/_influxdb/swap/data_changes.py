@@ -17,12 +17,14 @@ __metaclass__ = type
 
 import os
 
+from ..._errors import FleetError
 from ..._host.paths import move_aside, os_path, path_text
 from ..._swap.data import DataChange
 from ..._text import plural
-from ..formats.meta_file import load, shards_of
+from ..formats.meta_file import content_of, load, metastore_in, parse_metastore, shards_of
 from ..metastore.backup import META_DB, RAFT
 from ..metastore.completeness import shards_on_disk
+from ..metastore.effects import Disk, Effects, is_blank, is_foreign
 from ..metastore.restore import Restore, refuse_cluster, refuse_stale
 from ..metastore.source import Source
 from ..storage.shard_conversion import Conversion
@@ -136,6 +138,22 @@ class Metastore(DataChange):
         # type: () -> bool
         return self._is_migrated()
 
+    def has_later_changes(self):
+        # type: () -> bool
+        try:
+            current = content_of(os.path.join(self.meta_dir, META_DB))
+            backup = metastore_in(content_of(os_path(self.params["backup"])))
+            if is_foreign(current, backup) and is_blank(parse_metastore(current)):  # it started without its metadata
+                return False
+            disk = Disk(shards_on_disk(self._shard_dirs()), is_guessed=False, dropped=set())
+            return not Effects(current, backup, disk, self.clock()).are_none()
+        except (FleetError, EnvironmentError):  # no version serves from such a file, and a rollback sets it aside
+            return False
+
+    def _shard_dirs(self):
+        # type: () -> List[str]
+        return [os_path(self.params["data_dir"]), os_path(self.params["wal_dir"])]
+
     def refuse(self):
         # type: () -> None
         # The cluster may have formed since preflight.
@@ -166,7 +184,7 @@ class Metastore(DataChange):
         """
         if not self._is_migrated():
             return False
-        directories = [os_path(self.params["data_dir"]), os_path(self.params["wal_dir"])]
+        directories = self._shard_dirs()
         unknown_shards = shards_on_disk(directories) - shards_of(self._old_metastore(), deleted=True)
         moved = []
         for directory in directories:

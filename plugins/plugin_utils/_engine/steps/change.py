@@ -162,6 +162,7 @@ def record_failure(fleet: Fleet) -> None:
 
 
 def _is_rollback_due(fleet: Fleet, failed: Outcome) -> bool:
+    """Return whether the node is rolled back now. If its product objects, set fleet_safe_state to the reason."""
     if failed["status"] != "failed":  # an incomplete comparison is no reason for a second restart
         return False
     if fleet.lock_lost:
@@ -170,7 +171,11 @@ def _is_rollback_due(fleet: Fleet, failed: Outcome) -> bool:
         return False
     if fleet.plan_node.get("one_way"):  # the attempt would only take it out of service
         return False
-    return fleet.rollback == "auto" and not fleet.safe_state
+    if fleet.rollback != "auto" or fleet.safe_state:
+        return False
+    product = BY_ROLE[fleet.role]
+    fleet.safe_state = product.rollback_objection(product.scope(fleet.host))
+    return not fleet.safe_state
 
 
 def _add_downtime(fleet: Fleet) -> None:

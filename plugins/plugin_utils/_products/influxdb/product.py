@@ -12,7 +12,7 @@ from ..._records import Facts
 from . import arguments, footprint, full_backup
 from .scope import InfluxDB
 from .start import start_needs
-from .steps import catch_up, detection, preflight, rollback, service, stage, trial, upgrade
+from .steps import catch_up, detection, lost_metadata, preflight, rollback, service, stage, trial, upgrade
 
 
 def next_start_needs(db: InfluxDB) -> StartNeeds:
@@ -59,6 +59,7 @@ PRODUCT = Product(
     start_needs=next_start_needs,
     kept_paths=lambda db: start_needs(db.node),
     ready_probe=ready_probe,
+    rollback_objection=lost_metadata.rollback_objection,
     login_variables={"username": "influxdb_admin_user", "password": "influxdb_admin_password"},
     full_backup=FullBackup(full_backup.contents, full_backup.prove),
     installations=[Installation(label="influxdb", package="influxdb", program="influxd", service="influxdb")],

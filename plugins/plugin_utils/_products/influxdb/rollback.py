@@ -7,8 +7,8 @@
 The node's state directory lists its backups, and the changes that never got a verdict. Such a change is not forgotten:
 a later run compares the data with its baseline, unless that run resumes or undoes a change, or the server is down.
 
-A rollback to 0.10 or 0.11 restores the metadata from before the upgrade, so what was created or removed since is a
-blocker. Objects are compared by name: a retention policy or continuous query that was only altered is not noticed.
+A rollback to 0.10 or 0.11 restores the metadata from before the upgrade, so what was created, altered or removed
+since is a blocker. An earlier, shorter retention would even delete points.
 """
 
 from __future__ import annotations
@@ -31,6 +31,7 @@ GUARDS_ACCESS = re.compile(r"auth|https|secret|bind", re.IGNORECASE)
 """Matches the settings that decide who can reach the server."""
 
 OBJECTS_SHOWN = 5
+POLICY_PROPERTIES = ("duration_ns", "shard_group_duration_ns", "replica_n")
 
 
 def rollback_state(node: InfluxNode, restores: bool = False, ids: re.Pattern[str] = SWAP_ID) -> Recovery:
@@ -113,6 +114,7 @@ def metadata_loss_findings(before: Facts, now: Facts, source: str, requires_logi
     created = [name for name in new_objects if name not in old_objects]
     old_shards = _policy_by_shard(before)
     removed = [name for name in old_objects if name not in new_objects and name not in old_shards]
+    altered = _altered_objects(before, now)
     new_passwords = _users_with_new_password(before, now)
 
     sentences = []
@@ -120,6 +122,8 @@ def metadata_loss_findings(before: Facts, now: Facts, source: str, requires_logi
         sentences.append(f"Created since the upgrade: {name_list(created, OBJECTS_SHOWN)}")
     if removed:
         sentences.append(f"Removed since the upgrade: {name_list(removed, OBJECTS_SHOWN)}")
+    if altered:
+        sentences.append(f"Altered since the upgrade: {name_list(altered, OBJECTS_SHOWN)}")
     if new_passwords:
         sentences.append(f"Passwords set since the upgrade: {name_list(new_passwords, OBJECTS_SHOWN)}")
     if not sentences:
@@ -133,6 +137,7 @@ def metadata_loss_findings(before: Facts, now: Facts, source: str, requires_logi
     policy_by_shard = _policy_by_shard(now)  # a policy gets further shards as time passes
     subjects = [f"created|{policy_by_shard.get(name, name)}" for name in created]
     subjects += [f"removed|{name}" for name in removed]
+    subjects += [f"altered|{name}" for name in altered]
     subjects += [f"password|{name}" for name in new_passwords]
     new_shards = [name for name in created if name in policy_by_shard]
     findings = [finding("metadata-since", "blocker", message, remedy, subjects=subjects, amount=len(new_shards))]
@@ -147,6 +152,30 @@ def _users_with_new_password(before: Facts, now: Facts) -> list[str]:
     old_digests = before.get("password_digests", {})
     new_digests = now.get("password_digests", {})
     return [user for user, digest in new_digests.items() if user in old_digests and old_digests[user] != digest]
+
+
+def _altered_objects(before: Facts, now: Facts) -> list[str]:
+    """Name the objects of both sides whose definition has changed."""
+    old = _definitions(before)
+    return [name for name, definition in _definitions(now).items() if name in old and old[name] != definition]
+
+
+def _definitions(metadata: Facts) -> dict[str, Any]:
+    """Return the properties of the objects that can change under the same name."""
+    definitions: dict[str, Any] = {}
+    for database in metadata["databases"]:
+        name = database["name"]
+        if name == INTERNAL:
+            continue
+        definitions[f"default retention policy of {name}"] = database.get("default_policy")
+        for query in database["continuous_queries"]:
+            definitions[f"continuous query {name}.{query['name']}"] = query
+        for policy in database["retention_policies"]:
+            policy_name = f"{name}.{policy['name']}"
+            definitions[f"retention policy {policy_name}"] = [policy.get(key) for key in POLICY_PROPERTIES]
+            for subscription in policy["subscriptions"]:
+                definitions[f"subscription {policy_name}.{subscription['name']}"] = subscription
+    return definitions
 
 
 def _objects(metadata: Facts) -> list[str]:

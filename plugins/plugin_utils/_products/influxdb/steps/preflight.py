@@ -18,7 +18,6 @@ import posixpath
 from collections.abc import Callable
 from functools import partial
 
-from .....module_utils._evidence import unknown
 from ...._node import packages
 from ...._node.checks import finding
 from ...._plan.unknowns import can_inspect
@@ -28,12 +27,11 @@ from ...._records.packages import PackageInfo, StagedPackage
 from ..indexes import rollback_index_findings
 from ..node import has_raft
 from ..preflight import METASTORE_LOST, node_findings, with_copies
-from ..rollback import metadata_loss_findings
 from ..scope import InfluxDB
 from ..summaries import config_summary
 from ..trial import trial_outcome
 from ..verification import restore_findings
-from . import data, preview
+from . import data, lost_metadata, preview
 from .clients import check_clients
 from .restart import compare_edited_config
 from .service import carry_back_config, compare_unverified_change
@@ -156,7 +154,9 @@ def _check_rollback(db: InfluxDB) -> None:
     """Add the findings for a rollback or a recovery."""
     fleet = db.fleet
     last = fleet.recovery["last"]
-    # An unfinished change is rolled back without a check of its data and metadata: its node may be down.
+    if unfinished := fleet.recovery["unfinished"]:
+        lost_metadata.check_unfinished(db, unfinished)
+    # An unfinished change is rolled back without a check of its data: its node may be down.
     finished = last if db.rollback_is_staged else None
     if finished:
         _check_data_for_rollback(db, finished)
@@ -177,7 +177,7 @@ def _check_data_for_rollback(db: InfluxDB, change: Change) -> None:
     """Check the metadata and the data, and plan the trial of the old version or say why there is none."""
     old_version = change["source"]
     if has_raft(old_version):
-        _check_lost_metadata(db, change)
+        lost_metadata.check_finished(db, change)
     if db.node["server"] and not db.restores:
         check_data_and_plan_trial(db, old_version, partial(data.check_data, db))
         return
@@ -199,25 +199,3 @@ def _preview_staging(db: InfluxDB, change: Change, merged: Facts) -> None:
     if not has_raft(version) and not preview.starts(db, version, package, config, db.unit_options):
         return
     preview.service(db, change, {"version": version, "package": package, "config": config}, merged["announced"])
-
-
-def _check_lost_metadata(db: InfluxDB, change: Change) -> None:
-    """Add what a rollback to 0.10 or 0.11 loses, because they continue with the metadata from before the upgrade."""
-    settings = db.node["settings"]
-    current_path = f"{settings['meta_dir']}/meta.db"
-    if not db.host.stat(current_path)["stat"]["exists"]:
-        db.fleet.findings += [
-            unknown(
-                "metastore-unchecked",
-                f"which databases, users and shards a rollback to {change['source']} discards",
-                f"{current_path} does not exist",
-                "export what was created since the upgrade, then add metastore-unchecked to fleet_accept",
-                subjects=[current_path],
-            )
-        ]
-        return
-    directory = f"{db.fleet.backup_dir_of(change['id'])}/metastore"
-    note = db.host.read_json(f"{directory}/verified.json")
-    before = db.host.call("influxdb_metastore_info", path=f"{directory}/{note['attempt']}/{note['file']}")
-    now = db.host.call("influxdb_metastore_info", path=current_path)
-    db.fleet.findings += metadata_loss_findings(before, now, change["source"], settings["requires_login"])

@@ -19,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.meta_file import metastore_in
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap.data_changes import data_changes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward import Forward
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import metastore_files as files
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._swap import test_forward as swaps
 
@@ -228,3 +229,20 @@ def test_a_metastore_that_was_created_after_a_kill_is_not_overwritten(host):
         stream.write(files.metastore((5, files.database(b"new"))))
     with pytest.raises(FleetError, match="not restored from this backup"):
         migration.perform(print)
+
+
+@pytest.mark.parametrize(("is_changed", "outcome"), [(False, "restored"), (True, "failed")])
+def test_a_failed_upgrade_is_rolled_back_only_if_no_client_has_changed_the_metadata(
+    host, monkeypatch, is_changed, outcome
+):
+    def serve_and_crash(_forward):
+        if is_changed:
+            with open(host.path("meta", "meta.db"), "ab") as stream:
+                stream.write(files.message((5, files.database(b"since"))))
+        raise FleetError("the service failed")
+
+    monkeypatch.setattr(Forward, "check_stable", serve_and_crash)
+    assert swap(host)["outcome"] == outcome
+    assert ("meta.db" in host.meta()) == is_changed
+    swap(host, state="restored")
+    assert_old(host)
