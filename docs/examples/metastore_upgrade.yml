@@ -18,6 +18,11 @@
         dest: /var/backups/influxdb-metastore
       when: raft.stat.exists
 
+    - name: Check for the backup, which a server that never ran 0.11 lacks
+      ansible.builtin.stat:
+        path: /var/backups/influxdb-metastore
+      register: backup
+
     - name: Check that the package is complete, before the server stops
       ansible.builtin.command:
         argv: [dpkg-deb, --contents, "{{ package }}"]
@@ -37,6 +42,7 @@
         backup: /var/backups/influxdb-metastore
       check_mode: true
       changed_when: false
+      when: raft.stat.exists or backup.stat.exists
 
     - name: Stop the old version, unless a new shard or user has outdated the backup
       when: raft.stat.exists
@@ -68,6 +74,7 @@
     - name: Replace raft.db with meta.db
       dbfleet.upgrade.influxdb_metastore_restore:
         backup: /var/backups/influxdb-metastore
+      when: raft.stat.exists or backup.stat.exists
 
     - name: Update the configuration
       ansible.builtin.copy:

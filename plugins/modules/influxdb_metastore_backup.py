@@ -45,6 +45,13 @@ options:
     type: bool
     default: true
     version_added: 0.6.0
+  force:
+    description:
+      - Whether to succeed if the server's file was deleted. The backup is taken from its memory in any case.
+      - By default the module then fails, because the server loses its metastore at the next start. Stop it, and restore the backup.
+    type: bool
+    default: false
+    version_added: 0.8.0
   expect:
     description: The server's current RV(dbfleet.upgrade.influxdb_info#module:metadata), to compare the backup with.
     type: dict
@@ -118,6 +125,11 @@ counts:
   returned: success
   type: dict
   sample: {databases: 4, retention_policies: 7, continuous_queries: 1, subscriptions: 1, shards: 21, users: 4}
+reason:
+  description: V(metastore-gone) means that the server's file was deleted. The other results describe the backup of its memory.
+  returned: that failure
+  type: str
+  version_added: 0.8.0
 differences:
   description: The differences between the backup and the server.
   returned: failure, if the backup is not the metadata of this server
@@ -146,6 +158,7 @@ ARGUMENTS = dict(
     DIRECTORY_OPTIONS,
     dest={"type": "path", "required": True},
     any_version={"type": "bool", "default": True},
+    force={"type": "bool", "default": False},
     expect={"type": "dict"},
     shards={"type": "list", "elements": "dict"},
     program={"type": "path", "default": "/usr/bin/influxd"},

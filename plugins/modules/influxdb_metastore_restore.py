@@ -22,8 +22,10 @@ description:
   - If the metastore is lost, it is restored, also after the server has started with a blank one.
   - If there is a live C(meta.db) that differs from the backup, the module fails and names the users and shards that a restore would drop.
     Replacing it needs O(force), and O(drop_shards) for any points that would be lost.
-  - Without O(force), a server that is already migrated stays as it is if O(backup) is of its 0.10 or 0.11, or does not exist.
+  - Without O(force), a server that is already migrated stays as it is if O(backup) is of its 0.10 or 0.11.
     The module warns, unless it made that migration itself.
+  - The backup that was restored last is not restored again, even with O(force), unless the metastore is lost or damaged.
+    So a repeated task keeps later users and shards. To restore it again, remove the file that the warning names.
 attributes:
   check_mode:
     support: full

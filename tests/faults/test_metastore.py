@@ -274,5 +274,6 @@ def test_the_example_restores_a_dropped_user_and_stops_the_server_only_for_that(
     again = one.run(**example)
     assert (again.code, again.recap("changed")) == (0, {})
     one.sh("influx1", "curl -sf http://127.0.0.1:8086/write?db=db -d 'cpu value=1'")
-    assert one.run(**example).recap("failures") == {"influx1": 1}
+    again = one.run(**example)
+    assert (again.code, again.recap("changed")) == (0, {})
     assert one.sh("influx1", "pidof influxd") == process

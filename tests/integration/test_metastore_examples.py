@@ -210,7 +210,10 @@ def test_a_deleted_metastore_is_saved_from_memory(request, tmp_path, version):
     node = Node(request, tmp_path, version)
     before = node.definitions()
     (node.server.meta_dir / "meta.db").unlink()
-    assert [result["changed"] for result in node.backup.run(REPLACE, REPLACE)] == [True, False]
+    [result] = node.backup.run(REPLACE, fails=True)
+    assert (result["changed"], result["reason"]) == (True, "metastore-gone")
+    node.backup.examples[REPLACE][node.backup.module]["force"] = True
+    assert not node.backup.run(REPLACE)[0]["changed"]
     assert "memory" in node.backup.output
     node.replace_with(force=False)
     assert (node.definitions(), node.values()) == (before, [7])

@@ -28,8 +28,9 @@ def tasks_of(example, directory, **arguments):
         for name in task
         if name.rpartition(".")[2] in arguments and task.get("register") != "new_config"
     ]
+    text = yaml.safe_dump([play]).replace("/var/backups/influxdb-metastore", str(directory / "backup"))
     path = directory / f"{'-'.join(arguments)}.yml"
-    path.write_text(yaml.safe_dump([play]))
+    path.write_text(text.replace("/var/lib/influxdb", str(directory / "server")))
     return path
 
 
@@ -42,10 +43,9 @@ def test_metastore_backup_and_restore(binary, tmp_path):
     server.config = {"meta": {"bind-address": rpc}}
     directories = {name: str(getattr(server, name)) for name in ("meta_dir", "data_dir", "wal_dir")}
     options = {"dest": dest, "host": rpc, "program": str(old_binary), **directories}
-    raft = {"path": str(server.meta_dir / "raft.db")}
-    backup = tasks_of("metastore_upgrade", tmp_path, stat=raft, influxdb_metastore_backup=options)
+    backup = tasks_of("metastore_upgrade", tmp_path, stat={}, influxdb_metastore_backup=options)
     options = {"backup": dest, "meta_dir": directories["meta_dir"], "program": str(binary)}
-    restore = tasks_of("metastore_upgrade", tmp_path, influxdb_metastore_restore=options)
+    restore = tasks_of("metastore_upgrade", tmp_path, stat={}, influxdb_metastore_restore=options)
     with server:
         server.query("CREATE DATABASE db")
         server.write("db", "cpu value=7 1")

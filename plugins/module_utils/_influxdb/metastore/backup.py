@@ -61,9 +61,9 @@ ATTEMPT = re.compile(r"^attempt-(\d+)$")
 LOST = ", or restore a backup with influxdb_metastore_restore. No other file holds the users, durations and queries"
 STILL_RUNNING = ". If the file was deleted, do not stop the server: run influxdb_metastore_backup without any_version"
 FROM_MEMORY = (
-    "{0} has no metastore, so the backup is of the server's memory. Unless meta_dir is wrong, the server would restart empty:"
-    " stop it, and run influxdb_metastore_restore before it starts"
+    "{0} has no metastore, so the backup is of the server's memory. Unless meta_dir is wrong, the server would restart empty"
 )
+RESTORE_IT = "stop the server, and run influxdb_metastore_restore before it starts"
 NOT_SERVING = (
     "check host and program. 0.10 or 0.11 must be running; if a later version is installed, reinstall the old one first"
 )
@@ -102,7 +102,11 @@ def _back_up_memory(destination, check_mode):
         _refuse_closed_port(destination.params["host"])
         result = destination.take_from_memory()
     migrated = NODE_JSON not in list_dir(meta_dir)
-    return dict(result, migrated=migrated, warnings=[FROM_MEMORY.format(path_text(meta_dir))])
+    result = dict(result, migrated=migrated)
+    lost = FleetError(FROM_MEMORY.format(path_text(meta_dir)), remedy=RESTORE_IT, reason="metastore-gone", **result)
+    if not destination.params["force"]:  # nothing else tells a nightly job that the next start loses the metadata
+        raise lost
+    return dict(result, warnings=[str(lost)])
 
 
 def _back_up_file(destination, check_mode):

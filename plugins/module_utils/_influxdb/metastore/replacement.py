@@ -9,6 +9,8 @@ failure or a kill leaves the old metastore or the new one. The old directory is 
 
 No shard is moved or deleted. Instead, the new metastore continues after the highest id in use. With the backup's own
 counter, the server would write a new shard's points into the files of a dropped one.
+
+A finished restore stays finished while the server keeps that metastore, so a repeated call drops no later user or shard.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -24,9 +26,9 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._errors import FleetError, name_list
 from ..._host import files, links
 from ..._host.paths import os_path, path_text
-from ..._host.store import read_json, write_json
+from ..._host.store import make_dir, read_json, write_json
 from ..api.metadata import INTERNAL
-from ..formats.meta_file import content_of, parse_metastore, shards_of, with_highest_ids
+from ..formats.meta_file import content_of, load, parse_metastore, shards_of, with_highest_ids
 from .backup import META_DB, RAFT
 from .completeness import shard_name, shard_paths
 from .effects import Disk, Effects, colliding, is_blank, is_foreign, misplaced
@@ -46,6 +48,8 @@ NEW_FILE_MODE = 0o644
 """As the server creates meta.db."""
 HIDDEN_FILE = "hidden.json"
 """Beside the copies: the shards that the last replacement left hidden, for a time when the metastore is lost."""
+FINISHED_FILE = "finished.json"
+"""Beside the copies: the backup of the last restore, and the index of the metastore that it made."""
 SET_DATA_DIR = "check meta_dir, and set data_dir to the server's data directory. It must exist, but may be empty"
 NOTES = "see the notes in ansible-doc dbfleet.upgrade.influxdb_metastore_restore"
 KEEP_POINTS = (
@@ -75,6 +79,7 @@ class Replacement(object):
             self._classify(self.found)
         self.on_disk = shard_paths([os_path(params["data_dir"]), os_path(params["wal_dir"])])
         self.keep = links.resolve(os_path(params["keep"] or self.meta + KEEP_SUFFIX))
+        self.finished_path = os.path.join(self.keep, FINISHED_FILE)
         self.disk = Disk(set(self.on_disk), params["is_data_dir_guessed"], self._hidden_earlier())
         self.effects = Effects(self.current, source.message, self.disk, now)
         self.misplaced = {}  # type: Dict[Shard, Shard]
@@ -113,6 +118,24 @@ class Replacement(object):
     def is_needed(self):
         # type: () -> bool
         return self.current is None or not self.effects.are_none()
+
+    def is_finished(self):
+        # type: () -> bool
+        """Return whether the last restore was of this backup, and the current metastore descends from it."""
+        record = read_json(self.finished_path)
+        if record.get("backup") != self.source.sha256 or not self.current:
+            return False
+        current = parse_metastore(self.current)
+        if is_blank(current) or is_foreign(self.current, self.source.message):  # it is gone again
+            return False
+        return bool(current["index"] >= record["index"])
+
+    def record_finished(self):
+        # type: () -> None
+        """Record that meta.db has just been restored from this backup."""
+        make_dir(self.keep)
+        record = {"backup": self.source.sha256, "index": load(self.meta_db)["index"]}
+        write_json(self.finished_path, record, durable=True)
 
     def dropped(self):
         # type: () -> Dict[str, Any]
@@ -271,6 +294,7 @@ class Replacement(object):
             links.chown_tree(self.meta, uid, gid)
         files.write_file(io.BytesIO(restored), self.meta_db, (uid, gid, mode))
         files.sync_path(self.meta)
+        self.record_finished()
 
     def _with_unused_ids(self):
         # type: () -> bytes

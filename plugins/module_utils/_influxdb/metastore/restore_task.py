@@ -4,8 +4,7 @@
 
 """The module influxdb_metastore_restore: chooses between the migration of raft.db and the replacement of meta.db.
 
-A playbook for 0.11 may run again, or on a server that never had raft.db. Without the option force, it changes nothing
-there and does not fail.
+A playbook may run again after either. It then changes nothing and does not fail, whatever the server has added since.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -19,7 +18,7 @@ from ..._host.files import digest_of
 from ..._host.paths import os_path, path_text
 from ..api.metadata import INTERNAL
 from ..formats.meta_file import counts, shards_of
-from .backup import META_DB, RAFT, is_migrated, refuse_other_host
+from .backup import META_DB, RAFT, refuse_other_host
 from .completeness import shard_name, shard_paths, shards_on_disk, unknown_on_disk
 from .process import refuse_running
 from .replacement import SET_DATA_DIR, Replacement, drop_shards_setting
@@ -37,6 +36,10 @@ MIGRATION_DIFF = {"before": {"metastore": RAFT}, "after": {"metastore": META_DB}
 ALREADY_MIGRATED = (
     "Nothing was restored, because this server's metastore is already migrated and may be newer than the backup. "
     "To replace it, set force: true"
+)
+ALREADY_RESTORED = (
+    "Nothing was restored, because this backup was restored before and the metastore has changed since. "
+    "To restore it again, remove {0}"
 )
 
 
@@ -64,8 +67,7 @@ def _with_directories(params, source):
     recorded = {}  # type: Dict[str, str]
     if source and source.record.get("meta_dir") == meta_dir:
         recorded = source.record
-    completed = dict(params, is_data_dir_set=bool(params["data_dir"]))
-    completed["is_data_dir_guessed"] = not params["data_dir"] and not recorded
+    completed = dict(params, is_data_dir_guessed=not params["data_dir"] and not recorded)
     for name in ("data", "wal"):
         option = name + "_dir"
         completed[option] = params[option] or recorded.get(option) or os.path.join(os.path.dirname(meta_dir), name)
@@ -106,14 +108,11 @@ class _Task(object):
             "correct backup, or take one while the server runs",
             reason="no-backup",
         )
-        if os.path.exists(self.raft):
-            self._refuse_bolt_shards()
-            self._raise_unless_pending(error)
-            self.result.update(changed=True, diff=MIGRATION_DIFF)
-        elif not self.params["force"] and is_migrated(self.meta, self.shard_dirs):
-            self.result["warnings"].append(problem + ", so nothing was restored. The server keeps its meta.db")
-        else:
+        if not os.path.exists(self.raft):
             raise error
+        self._refuse_bolt_shards()
+        self._raise_unless_pending(error)
+        self.result.update(changed=True, diff=MIGRATION_DIFF)
 
     def restore(self, source):
         # type: (Source) -> None
@@ -148,10 +147,12 @@ class _Task(object):
             self._raise_unless_pending(error)
             is_stale = error.facts["reason"] == "metastore-stale"
         if not is_stale:  # the next backup may have the newer shards
-            self._check_data_dir(migration)
+            self._check_data_dir(source)
             self._refuse_unknown_shards(source)
         if not self.check_mode:
             migration.perform()
+            if self.params["force"]:  # the same call would next replace meta.db
+                Replacement(self.params, source, self.clock()).record_finished()
         diff = dict(MIGRATION_DIFF, after=dict(self.result["counts"], metastore=META_DB))
         self.result.update(migration.result(), changed=True, diff=diff)
 
@@ -160,6 +161,10 @@ class _Task(object):
         replacement = Replacement(self.params, source, self.clock())
         if not replacement.is_needed():
             self.result["sha256"] = digest_of(self.meta_db)
+            return
+        if replacement.is_finished():
+            self.result["sha256"] = digest_of(self.meta_db)
+            self.result["warnings"].append(ALREADY_RESTORED.format(path_text(replacement.finished_path)))
             return
         if source.is_of_raft():
             refuse_cluster(source.metastore)
@@ -189,20 +194,17 @@ class _Task(object):
             raise error
         self.result["warnings"].append(problem_of(error) + ". Check mode assumes that another task changes that")
 
-    def _check_data_dir(self, migration):
-        # type: (Restore) -> None
+    def _check_data_dir(self, source):
+        # type: (Source) -> None
         """The checks of the shards prove nothing in a directory that is not the server's."""
         data_dir = os_path(self.params["data_dir"])
         exists = os.path.isdir(data_dir)
-        listed = {shard for shard in shards_of(migration.source.metastore) if shard[0] != INTERNAL}
+        listed = {shard for shard in shards_of(source.metastore) if shard[0] != INTERNAL}
         if exists and (not listed or listed & shards_on_disk([data_dir])):
             return
         problem = "None of the backup's shards is in {0}, so b1, bz1 and newer shards would go unnoticed"
         error = FleetError(problem.format(path_text(data_dir)), remedy=SET_DATA_DIR)
-        if self.params["is_data_dir_set"]:
-            if not exists:
-                raise error
-        elif not migration.raft_digest:  # a playbook for 0.5.0 has this digest, and could not set data_dir
+        if self.params["is_data_dir_guessed"] or not exists:
             raise error
         self.result["warnings"].append(str(error))
 

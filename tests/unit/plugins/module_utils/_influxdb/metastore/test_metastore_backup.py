@@ -358,8 +358,9 @@ def test_a_backup_from_memory_must_be_of_this_server(request, params, tmp_path):
     other = tmp_path / "other"
     other.write_bytes(files.backup(files.metastore()))
     assert "missing from the backup" in str(refused(params, Program(str(other))))
-    first = run(params, Program())
-    assert (first["changed"], first["migrated"]) == (True, False)
+    first = refused(params, Program(), force=False).facts
+    assert (first["changed"], first["migrated"], first["reason"]) == (True, False, "metastore-gone")
+    params["force"] = True
     assert not run(params, Program())["changed"]
     assert "another metastore" in str(refused(params, Program(str(other))))
     assert sorted(os.listdir(params["dest"])) == ["attempt-1", "verified.json"]

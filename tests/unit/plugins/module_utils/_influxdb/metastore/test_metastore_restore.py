@@ -497,10 +497,14 @@ def test_the_directory_of_a_backup_is_enough(site, tmp_path):
     ]
     assert os.path.isfile(str(dest / "attempt-1-original" / "former" / "raft.db"))
     shutil.rmtree(str(dest))
-    result = run(site, never, backup=str(dest), **DEFAULTS)
-    assert not result["changed"]
-    assert "nothing was restored" in result["warnings"][0]
-    assert "holds no backup" in refused(site, backup=str(dest), force=True, **DEFAULTS)
+    assert "holds no backup" in refused(site, backup=str(dest), **DEFAULTS)
+
+
+def test_a_forced_migration_is_not_repeated_as_a_replacement(site):
+    run(site, Program(), force=True)
+    with open(os.path.join(site["meta_dir"], "meta.db"), "ab") as stream:
+        stream.write(files.message((5, files.database(b"since"))))
+    assert not run(site, never, force=True)["changed"]
 
 
 def test_a_backup_by_the_vendors_steps_is_restored_beside_an_unfinished_one(site, tmp_path):
@@ -605,6 +609,4 @@ def test_a_wrong_data_directory_is_no_pass(site, tmp_path, leftover):
     assert "set data_dir" in refused(site, **DEFAULTS)
     assert "set data_dir" in refused(site, data_dir=str(tmp_path / "nosuch"))
     assert run(site, never, True, data_dir=str(tmp_path / "elsewhere"), **DEFAULTS)["warnings"] == []
-    as_released = run(site, Program())
-    assert as_released["changed"]
-    assert "set data_dir" in as_released["warnings"][0]
+    assert "set data_dir" in refused(site)

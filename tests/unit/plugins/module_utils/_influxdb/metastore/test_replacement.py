@@ -287,3 +287,22 @@ def test_the_directories_above_a_kept_metastore_lead_to_it(site):
     parent = os.path.dirname(run(site, Program(), force=True)["kept"])
     assert run(site, Program(), force=True, backup=parent)["dropped"]["users"] == ["ann"]
     assert "replaced-2, replaced-1" in refused(site, force=True, backup=os.path.dirname(parent))
+
+
+@pytest.mark.parametrize("force", [False, True])
+def test_a_finished_restore_keeps_what_the_server_has_added(site, force):
+    run(site, Program(), force=force)
+    write(meta_db(site), metastore(users=[b"ann", b"bob"], shards=[1, 2]))
+    add_files(site, "data/db/rp/2")
+    again = run(site, never, force=force)
+    assert (again["changed"], again["kept"]) == (False, None)
+
+    os.remove(again["warnings"][0].rpartition(" ")[2])
+    assert run(site, Program(), force=True, drop_shards=[2])["dropped"]["users"] == ["bob"]
+
+
+@pytest.mark.parametrize("later", [b"", b"damaged", metastore(users=[b"bob"], cluster=4)], ids=["lost", "bad", "other"])
+def test_a_restore_is_repeated_once_its_metastore_is_gone(site, later):
+    run(site, Program())
+    write(meta_db(site), later)
+    assert run(site, Program(), force=True)["changed"]
