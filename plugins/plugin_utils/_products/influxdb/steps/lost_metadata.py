@@ -12,6 +12,7 @@ from __future__ import annotations
 from .....module_utils._errors import FleetError, problem_of
 from .....module_utils._evidence import unknown
 from .....module_utils._influxdb.metastore.effects import is_blank
+from .....module_utils._influxdb.swap.data_changes import Metastore
 from ...._records import Finding
 from ...._records.node import Change
 from ..node import has_raft
@@ -40,7 +41,7 @@ def check_unfinished(db: InfluxDB, change: Change) -> None:
     try:
         db.fleet.findings += _losses(db, change["id"], change["source"])
     except FleetError as error:
-        if swap.get("served_by_new"):  # otherwise the migration was cut off
+        if swap.get("step") != Metastore.step:  # a migration that was cut off leaves half a file
             db.fleet.findings += [_unchecked(db, change["source"], problem_of(error))]
 
 

@@ -33,7 +33,7 @@ def server(now, served=True, state="swapped"):
         "slurp": {"content": base64.b64encode(note.encode()).decode()},
         "influxdb_metastore_info": lambda options: now if options["path"] == "/m/meta.db" else metastore("a"),
     }
-    swap = {"state": state, "served_by_new": served}
+    swap = {"state": state, "served_by_new": served, "step": "check_stable" if served else "metastore"}
     facts = {
         "fleet_role": "influxdb",
         "fleet_swap": swap,
