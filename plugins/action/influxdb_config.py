@@ -288,7 +288,9 @@ class ActionModule(Action):
 
     def _write(self, path: str, text: str) -> bool:
         """Write a file with mode 0600, except in check mode, and return whether it differed."""
-        result = self._call("dbfleet.upgrade.node_note", {"path": path, "content": text})
+        # ansible-core 2.22 redacts a no_log argument wherever it appears, so the plain text would vanish from the diff.
+        content = base64.b64encode(text.encode()).decode()
+        result = self._call("dbfleet.upgrade.node_note", {"path": path, "content": content, "encoding": "base64"})
         if result.get("failed"):
             raise FleetError(
                 f"{path} cannot be written: {result.get('msg')}",

@@ -27,6 +27,11 @@ options:
     description: The text. It does not appear in any log.
     type: str
     required: true
+  encoding:
+    description: The form of O(content). ansible-core 2.22 redacts that value in all later output, so encode a text that a diff shows.
+    type: str
+    choices: [text, base64]
+    default: text
   preceded_by:
     description: The texts of further files, by path. They are all on disk before O(path) is written, and do not appear in any log.
     type: dict

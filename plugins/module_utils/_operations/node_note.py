@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import base64
 import io
 import os
 
@@ -25,6 +26,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 ARGUMENTS = {
     "path": {"type": "path", "required": True},
     "content": {"type": "str", "required": True, "no_log": True},
+    "encoding": {"type": "str", "choices": ["text", "base64"], "default": "text"},
     "preceded_by": {"type": "dict", "default": {}, "no_log": True},
 }
 SPEC = {"argument_spec": ARGUMENTS}  # type: Dict[str, Any]
@@ -39,7 +41,7 @@ def _has_content(path, content):
 
 
 def note(path, content, check_mode):
-    # type: (str, str, bool) -> Dict[str, Any]
+    # type: (str, Any, bool) -> Dict[str, Any]
     """Write the content durably, unless the file already has it."""
     wanted = to_bytes(content)
     changed = not _has_content(path, wanted)
@@ -54,5 +56,8 @@ def execute(params, check_mode):
     results = []
     for path, content in sorted(params["preceded_by"].items()):
         results.append(note(check_type_path(path), content, check_mode))
-    results.append(note(params["path"], params["content"], check_mode))
+    content = params["content"]
+    if params.get("encoding") == "base64":
+        content = base64.b64decode(content)
+    results.append(note(params["path"], content, check_mode))
     return {"changed": any(result["changed"] for result in results), "path": params["path"]}

@@ -15,7 +15,6 @@ bundle, and each gets its own result.
 from __future__ import annotations
 
 import copy
-import difflib
 import multiprocessing
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
@@ -270,7 +269,7 @@ class Executor:
             self.result["changed"] = True
             if diff := result.get("diff"):
                 diffs = diff if isinstance(diff, list) else [diff]
-                self.result.setdefault("diff", []).extend(map(_prepared, diffs))
+                self.result.setdefault("diff", []).extend(diffs)
         for key in list(result):
             if key.startswith("_ansible_") or key in ("invocation", "exception"):
                 del result[key]
@@ -324,23 +323,6 @@ class Executor:
             var_options = {name: templar.template(delegate_vars[name]) for name in names if name in delegate_vars}
             configurable.set_options(task_keys=task_keys, var_options=var_options)
         return Target(connection, context, variables)
-
-
-def _prepared(diff: Result) -> Result:
-    """Return the diff of two files as finished text. Other diffs are unchanged.
-
-    ansible-core 2.22 redacts output that equals a no_log argument, such as the whole text of a staged configuration.
-    """
-    if "after_header" not in diff or not isinstance(diff.get("after"), str):
-        return diff
-    lines = difflib.unified_diff(
-        diff["before"].splitlines(),
-        diff["after"].splitlines(),
-        f"before: {diff['before_header']}",
-        f"after: {diff['after_header']}",
-        lineterm="",
-    )
-    return {"prepared": "".join(f"{line}\n" for line in lines)}
 
 
 def _action_plugin_of(module: str) -> str:

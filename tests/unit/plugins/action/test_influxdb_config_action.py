@@ -65,7 +65,8 @@ class Node(influxdb_config.ActionModule):
         if module_name == "ansible.legacy.slurp":
             return self._expand_and_read(module_args["src"])
         assert module_name == "dbfleet.upgrade.node_note"
-        return self._note(module_args["path"], module_args["content"].encode())
+        assert module_args["encoding"] == "base64", "ansible-core 2.22 would redact the text in the diff"
+        return self._note(module_args["path"], base64.b64decode(module_args["content"]))
 
     def read_file(self, path: str) -> bytes:
         data = self.files.get(path, b"none")

@@ -9,7 +9,7 @@ import pytest
 from ansible.errors import AnsibleConnectionFailure
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.bundles import Call
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.executor import ANSIBLE_CORE, Executor, _prepared
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.executor import ANSIBLE_CORE, Executor
 
 
 @pytest.mark.skipif(ANSIBLE_CORE >= (2, 19), reason="later versions trust no result")
@@ -54,9 +54,3 @@ def test_queued_calls_travel_with_an_actions_calls_until_they_have_a_result():
     assert entry.result == {"of": "node_journal", "changed": False, "failed": False}
     assert swap.result == {"of": "swap_poll"}
     assert executor.sent == [["node_journal", "node_swap"], ["node_journal", "node_swap"], ["swap_poll"]]
-
-
-def test_a_diff_does_not_quote_a_whole_file_which_ansible_would_redact():
-    diff = {"before_header": "old", "before": "a\n", "after_header": "new", "after": "a\nb\n"}
-    assert _prepared(diff) == {"prepared": "--- before: old\n+++ after: new\n@@ -1 +1,2 @@\n a\n+b\n"}
-    assert _prepared({"before": {}, "after": {"a": 1}}) == {"before": {}, "after": {"a": 1}}
