@@ -14,6 +14,8 @@ change without a verdict is not renewed for its rollback, and a baseline that ca
 
 from __future__ import annotations
 
+from contextlib import suppress
+
 from .....module_utils._errors import FleetError
 from .....module_utils._influxdb.verify import deferral
 from .....module_utils._verdict import objection
@@ -34,6 +36,9 @@ from ..verification import (
     snapshot_obstacle,
     stale_baseline,
 )
+
+STALE = "lacks_later_writes"
+"""Marks the fingerprint from before an upgrade that also serves its rollback."""
 
 
 def _is_cluster_node(db: InfluxServer) -> bool:
@@ -175,7 +180,7 @@ def write_baseline(db: InfluxServer, fingerprint: Facts) -> None:
 def save_rollback_baseline(db: InfluxServer, may_query: bool = True) -> None:
     """Give a rollback a baseline of its own, because it must keep what was written since the upgrade.
 
-    A fingerprint that fails is only a warning: it must not prevent the rollback.
+    A fingerprint that fails must not prevent the rollback. Without a snapshot, the comparison then has a gap.
     """
     fleet = db.fleet
     directory = fleet.backup_dir
@@ -199,9 +204,17 @@ def save_rollback_baseline(db: InfluxServer, may_query: bool = True) -> None:
             db.host.write_json(f"{directory}/fingerprint.json", _fingerprint(db)["fingerprint"])
         except FleetError as error:
             fleet.findings += [stale_baseline(str(error))]
+            if not db.uses_snapshot:
+                _mark_stale(db, f"{directory}/fingerprint.json")
     if not db.uses_snapshot:  # with snapshots, node_swap sets the verdict aside
         for verdict in verdicts:
             db.host.remove(verdict["path"])
+
+
+def _mark_stale(db: InfluxServer, path: str) -> None:
+    """Note in a fingerprint that it lacks the later writes, so that a repeated run has the same gap."""
+    with suppress(FleetError):  # on a full disk, the rollback goes on
+        db.host.write_json(path, {**db.host.read_json(path), STALE: True})
 
 
 def compare(db: InfluxServer, backup_dir: str) -> Verification:
@@ -224,7 +237,12 @@ def _compare_by_query(db: InfluxServer, backup_dir: str, has_snapshot: bool) -> 
     if not before:
         subject = "the metadata" if has_snapshot else "the data"
         return not_compared(level, f"{subject} from before the change, because {path} cannot be read")
+    is_stale = before.pop(STALE, False)
     record = query_record(before, _fingerprint(db, before))
+    if is_stale:
+        gap = "the data written since the upgrade, because the new version could not be queried before its rollback"
+        record["skipped"] = [*record["skipped"], gap]
+        record["gap_subjects"] = [*record.get("gap_subjects", ()), "rollback-baseline"]
     # The fingerprint of a change with snapshots covers only the metadata, so it cannot stand in for them.
     if not has_snapshot and before["level"] == "metadata" and level != "metadata":
         gap = f"the {level}, because {backup_dir} has neither a snapshot nor a fingerprint of them"

@@ -2,6 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
+import base64
 import json
 from contextlib import nullcontext
 
@@ -81,7 +82,7 @@ def test_a_rollback_requires_the_old_version():
     ("verdicts", "fingerprint", "calls", "findings"),
     [
         ([VERDICT], {"fingerprint": {}}, ["influxdb_fingerprint", "node_note", "file"], []),
-        ([VERDICT], {"failed": True, "msg": "Down"}, ["influxdb_fingerprint", "file"], ["rollback-baseline"]),
+        ([VERDICT], {"failed": True, "msg": "Down"}, ["influxdb_fingerprint", "slurp", "node_note", "file"], ["rollback-baseline"]),
         ([], {}, [], []),  # a new fingerprint would hide what the unverified upgrade lost
     ],
 )
@@ -90,6 +91,7 @@ def test_a_rollback_by_query_renews_the_fingerprint_of_a_verified_upgrade(verdic
         "influxdb_snapshot_info": {"in_use": False, "next": {}},
         "find": {"files": [{"path": path} for path in verdicts]},
         "influxdb_fingerprint": fingerprint,
+        "slurp": {"content": base64.b64encode(b"{}").decode()},
     }
     db, modules = server(results, influxdb_verify_method="query")
     data.save_rollback_baseline(db)
@@ -124,3 +126,20 @@ def test_an_incomplete_fingerprint_is_not_saved_as_a_baseline():
     with pytest.raises(FleetError, match="verification-partial"):
         data.save_baseline(db)
     assert "node_note" not in modules.names
+
+
+def test_a_rollback_without_a_fingerprint_of_its_own_is_only_partly_verified():
+    files = {"content": json.dumps({"level": "metadata", "totals": {"databases": 1}})}
+    compared = {"fingerprint": {"totals": {}}, "additions": [], "differences": [], "difference_count": 0}
+    results = {
+        "influxdb_snapshot_info": {"in_use": False, "next": {}},
+        "find": {"files": [{"path": VERDICT}]},
+        "influxdb_fingerprint": lambda options: compared if options.get("baseline") else {"failed": True, "msg": "Down"},
+        "influxdb_data_verify": {"needs_fingerprint": True, "comparison": {}},
+        "slurp": lambda _options: {"content": base64.b64encode(files["content"].encode()).decode()},
+        "node_note": lambda options: files.update(options) or {},
+    }
+    db, _modules = server(results, influxdb_verify_method="query", fleet_verify_level="metadata")
+    assert not data.compare(db, "/b")["skipped"]
+    data.save_rollback_baseline(db)
+    assert data.compare(db, "/b")["gap_subjects"] == ["rollback-baseline"]
