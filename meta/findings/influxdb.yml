@@ -71,7 +71,7 @@ config-admin:
 config-backup-address:
   severity: warning
   meaning: From 1.3, port 8088 listens on 127.0.0.1 by default.
-  action: For remote backups, set `bind-address = ":8088"` behind a firewall. The port has no authentication.
+  action: For remote backups, set `bind-address = ":8088"` after the upgrade, behind a firewall. The port has no authentication.
 config-carried:
   severity: info
   meaning: Settings were changed since the upgrade. The rollback keeps them in effect.
@@ -88,6 +88,10 @@ config-findings-unchecked:
   severity: error
   meaning: The configuration could not be merged.
   action: Fix the error that the message quotes.
+config-json-writes:
+  severity: blocker
+  meaning: "`[http] json-write-enabled` is on, and from 0.12 writes in JSON fail."
+  action: Move the clients to line protocol, and turn the setting off.
 config-max-row-limit:
   severity: [info, warning]
   meaning: "`max-row-limit` truncates query results. The old default is dropped (info), and any other value is kept (warning)."
@@ -145,8 +149,10 @@ field-conflict:
   meaning: A tsi1 shard stores a field in two types. It stops opening if its index is rebuilt.
   action: Drop the series that have the wrong type.
 index-mixed:
-  severity: warning
-  meaning: A database has both inmem and tsi1 shards, or will with its next shard. InfluxDB then refuses `DELETE`.
+  severity: [warning, blocker]
+  meaning: >-
+    A database has both inmem and tsi1 shards, or will with its next shard. From 1.7.2, InfluxDB then refuses `DELETE`.
+    A blocker if the database is mixed already, and the upgrade passes that version.
   action: Convert it to the type in `index-version`.
 index-rebuild:
   severity: [info, warning]
@@ -174,7 +180,7 @@ members-unchecked:
   action: Check the members, with `SHOW SERVERS` or `/cluster/servers`. Then accept the finding.
 metadata-since:
   severity: blocker
-  meaning: A rollback to 0.10 or 0.11 undoes the changes to databases, users, privileges and passwords since the upgrade.
+  meaning: A rollback to 0.10 or 0.11 undoes the changes to databases, retention policies, users, privileges and passwords since the upgrade.
   action: Export what you need, then accept the finding.
 metastore-cluster:
   severity: error
@@ -200,7 +206,7 @@ metastore-trap:
   action: None.
 metastore-unchecked:
   severity: blocker
-  meaning: "`meta.db` is missing, so it is unknown which databases, users and shards a rollback to 0.10 or 0.11 discards."
+  meaning: "`meta.db` is missing or unreadable, so it is unknown which databases, users and shards a rollback to 0.10 or 0.11 discards."
   action: Export what was created since the upgrade, then accept the finding.
 ownership-data:
   severity: blocker
@@ -228,8 +234,10 @@ restart-fails:
   action: Fix what the message names, such as a missing certificate or `types.db`.
 rollback-baseline:
   severity: warning
-  meaning: The new version could not be queried, so the rollback is compared with the fingerprint from before the upgrade.
-  action: Check the data written since.
+  meaning: >-
+    The new version could not be queried, so the rollback is compared with the fingerprint from before the upgrade.
+    Without a snapshot, the node is rolled back but only partly verified.
+  action: Check the data written since, and accept `verification-partial`.
 series-compacted:
   severity: warning
   meaning: A tsi1 database has a compacted series file, so tag filters can select the wrong series.
@@ -297,8 +305,8 @@ snapshot-unusable:
   meaning: The snapshot is missing or damaged, or there is no space to restore it.
   action: Fix the cause, or keep the current data.
 target-superseded:
-  severity: warning
-  meaning: The target is 1.12.2 or 1.12.3, which have known defects.
+  severity: blocker
+  meaning: The node uses the tsi1 index, which can crash 1.12.2 and 1.12.3 under concurrent writes and queries.
   action: Upgrade to 1.12.4.
 tls-permissions:
   severity: error

@@ -248,7 +248,7 @@ findings:
   description:
     - Findings, each with C(id), C(severity) (V(blocker), V(warning) or V(info)), C(message) and C(remedy).
     - The ids are C(config-backup-address), C(config-max-row-limit), C(series-limits), C(config-admin), C(config-dropped),
-      C(config-unknown) and C(config-environment).
+      C(config-json-writes), C(config-unknown) and C(config-environment).
   type: list
   elements: dict
   returned: success

@@ -120,6 +120,8 @@ V1_6 = TABLE.row((1, 6), new_tsi1_format=False, misread_files=())
 
 # The content of tsi1 files changed, although their format number did not.
 V1_7 = TABLE.row((1, 7), new_tsi1_format=True, misread_files=())
+# tsdb/store.go, ErrMultipleIndexTypes
+REFUSES_MIXED_DELETES = V1_7.begins("A delete fails in a database with both inmem and tsi1 shards.", at=(1, 7, 2))
 TOKEN_HEADER = V1_7.begins("A client can log in with the header Token USER:PASSWORD.", at=(1, 7, 3))
 
 V1_8 = TABLE.row((1, 8), new_tsi1_format=False, misread_files=())

@@ -30,6 +30,7 @@ from ..._records import Facts, Finding
 from ..._versions import Release, dotted, release, same
 from . import mutual_tls
 from .check_runner import REASON_ABOVE, REPORTED_ELSEWHERE, Check, Target, fact, run_all
+from .indexes import uses_tsi1
 from .membership import membership_findings
 from .records import InfluxNode
 from .storage_checks import STORAGE_CHECKS
@@ -298,7 +299,7 @@ def _backup_kind(node: InfluxNode, target: Target) -> str | None:
 
 
 def _superseded(node: InfluxNode, target: Target) -> str | None:
-    if target.release not in TSI1_CRASH_VERSIONS:
+    if target.release not in TSI1_CRASH_VERSIONS or not uses_tsi1(node):
         return None
     return f"{target.version} is superseded by 1.12.4, which fixes a crash of the tsi1 index under concurrent writes and queries"
 
@@ -435,7 +436,7 @@ CHECKS = (
     ),
     Check(
         "target-superseded",
-        "warning",
+        "blocker",
         "the target has known defects",
         needs=(),
         inspect=_superseded,

@@ -46,6 +46,7 @@ OLD_ROW_LIMIT = 10000
 
 _BACKUP_ADDRESS: Place = ("", "bind-address")
 _OLD_BACKUP_ADDRESS: Place = ("meta", "bind-address")
+_JSON_WRITES: Place = ("http", "json-write-enabled")
 _SET_AHEAD = (("http", "https-insecure-certificate"), ("opentsdb", "insecure-certificate"))
 """Keys that keep the old behavior. They must be set before the version that reads them starts."""
 _REPORTING_DISABLED: Place = ("", "reporting-disabled")
@@ -484,6 +485,7 @@ class _Merger:
         yield from self._row_limit_findings()
         yield from limits.limit_findings(self._new_limits(), self.target)
         yield from self._admin_findings()
+        yield from self._json_write_findings()
         yield from self._dropped_findings()
         yield from self._environment_findings()
 
@@ -495,7 +497,7 @@ class _Merger:
                     "warning",
                     f"The backup service listens on {change['old']}, the old default;"
                     f" from {change['release']} the default is {change['new']}",
-                    'for backups over the network, set bind-address = ":8088" in the configuration before the upgrade,'
+                    'for backups over the network, set bind-address = ":8088" after the upgrade and restart the service,'
                     " with a firewall rule (the port has no authentication)",
                 )
 
@@ -530,6 +532,18 @@ class _Merger:
                 "The web administration interface is enabled, and 1.3 removes it: its port (8083 by default) will be closed",
                 "inform its users; Chronograf is the vendor's replacement",
             )
+
+    def _json_write_findings(self) -> Iterator[Finding]:
+        """Yield a blocker if the operator has turned on writes in JSON. No log shows the format of a write."""
+        for setting in self.dropped:
+            if setting["key"] == label(_JSON_WRITES) and not setting["default"] and setting["value"] is True:
+                yield finding(
+                    "config-json-writes",
+                    "blocker",
+                    f"{setting['key']} is on, and from {setting['release']} writes in JSON fail",
+                    "move the clients to line protocol, and turn the setting off",
+                    subjects=[],
+                )
 
     def _dropped_findings(self) -> Iterator[Finding]:
         keys_by_cause: dict[str, list[str]] = {}

@@ -8,7 +8,8 @@ An upgrade rebuilds no index. Its rollback rebuilds those that the old version c
 format differs between the versions, and the indexes of databases whose series file a start script has compacted. The
 findings announce that, and warn of databases that already have a mixed or compacted index.
 
-Only one finding blocks: a rollback that must rebuild a shard which stores a field in two types. It needs the result of
+A finding blocks only if the change itself does the harm: an upgrade to a version that refuses deletes in a mixed
+database, and a rollback that must rebuild a shard which stores a field in two types. The latter needs the result of
 influxdb_data_check. Without the fact shards, no index is known.
 """
 
@@ -19,7 +20,7 @@ from typing import Any
 
 from ....module_utils._influxdb.api.metadata import INTERNAL
 from ....module_utils._influxdb.storage.reindex import tsi_format_changes
-from ....module_utils._version_rules.influxdb import BUILDS_TSI1, COMPACTS_SERIES_FILES
+from ....module_utils._version_rules.influxdb import BUILDS_TSI1, COMPACTS_SERIES_FILES, REFUSES_MIXED_DELETES
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding, Severity
 from ..._records.node import Recovery
@@ -45,7 +46,8 @@ def storage(node: Server, old: str, new: str, guard: bool = True) -> dict[str, A
 
 def index_findings(node: Server, target: str) -> list[Finding]:
     """Return the findings for an upgrade to target, which the node may run already."""
-    findings = _mixed_index_findings(node) + _compaction_findings(node)
+    ends_deletes = REFUSES_MIXED_DELETES.is_crossed(release(node["version"]), release(target))
+    findings = _mixed_index_findings(node, ends_deletes) + _compaction_findings(node)
     if not same(node["version"], target):
         findings += _rebuild_findings(node, node["version"], target, "info")
     return findings
@@ -75,6 +77,13 @@ def may_use_tsi1(node: Server, database: str) -> bool:
     return "tsi1" in _index_types(node).get(database, ())
 
 
+def uses_tsi1(node: Server) -> bool:
+    """Return whether any shard has a tsi1 index, or the next one gets one."""
+    if fact(node, "settings.index_version") == "tsi1":
+        return True
+    return any("tsi1" in types for types in _index_types(node).values())
+
+
 def _index_types(node: Server) -> dict[str, set[str]]:
     """Return the index types in use, by database."""
     types: dict[str, set[str]] = {}
@@ -96,7 +105,8 @@ def _compacted_by(node: Server, version: str) -> Sequence[str]:
     return _compacted_databases(node)
 
 
-def _mixed_index_findings(node: Server) -> list[Finding]:
+def _mixed_index_findings(node: Server, ends_deletes: bool = False) -> list[Finding]:
+    """Return the finding for mixed databases. ends_deletes: only the running version deletes in them."""
     configured = fact(node, "settings.index_version")
     types = {database: used for database, used in _index_types(node).items() if database != INTERNAL}
     mixed = [database for database, used in types.items() if len(used) > 1]
@@ -111,13 +121,15 @@ def _mixed_index_findings(node: Server) -> list[Finding]:
         )
     if not sentences:
         return []
+    severity: Severity = "blocker" if mixed and ends_deletes else "warning"
     return [
         finding(
             "index-mixed",
-            "warning",
-            f"{'. '.join(sentences)}. InfluxDB refuses DELETE and DROP SERIES in a database with mixed index types",
+            severity,
+            f"{'. '.join(sentences)}. From 1.7.2, InfluxDB refuses DELETE and DROP SERIES in a database with mixed index types",
             "choose one type in [data] index-version and stop the service; for tsi1, run influx_inspect buildtsi as the"
             " service user; for inmem, remove the index directory of every shard",
+            subjects=mixed,
         )
     ]
 

@@ -13,6 +13,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.
 FAILED = {
     "ansible_failed_result": {"msg": "It broke"},
     "fleet_phase_entered": "upgrade",
+    "fleet_role": "influxdb",
     "fleet_swap": {"outcome": "failed"},
 }
 

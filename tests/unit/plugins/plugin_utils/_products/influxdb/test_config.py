@@ -482,6 +482,9 @@ def test_no_default_changes_between_equal_ones() -> None:
 @pytest.mark.parametrize(
     ("old", "source", "target", "finding", "severity"),
     [
+        ("[http]\njson-write-enabled = true\n", "0.11.1", "1.4.3", "config-json-writes", "blocker"),
+        ("[http]\njson-write-enabled = false\n", "0.11.1", "1.4.3", "config-json-writes", None),
+        ("[http]\njson-write-enabled = true\n", "0.13.0", "1.4.3", "config-json-writes", None),
         ("", "0.11.1", "1.4.3", "config-backup-address", "warning"),
         ('bind-address = ":8088"\n', "0.13.0", "1.3.9", "config-backup-address", "warning"),
         ('bind-address = "10.0.0.1:8088"\n', "0.13.0", "1.3.9", "config-backup-address", None),

@@ -40,9 +40,25 @@ def test_the_rollback_plan_names_what_is_rebuilt():
     assert indexes.rollback_index_findings(known, kept, "recover") == []
 
 
-@pytest.mark.parametrize("target,expected", [("1.12.2", ["warning"]), ("1.12.3", ["warning"]), ("1.12.4", [])])
-def test_superseded_targets(target, expected):
-    assert [one["severity"] for one in check({}, target, ["target"])] == expected
+@pytest.mark.parametrize(
+    "configured,used,target,expected",
+    [
+        ("tsi1", [], "1.12.2", ["blocker"]),
+        ("inmem", ["tsi1"], "1.12.3", ["blocker"]),
+        ("inmem", ["inmem"], "1.12.3", []),
+        ("tsi1", ["tsi1"], "1.12.4", []),
+    ],
+)
+def test_a_target_whose_tsi1_index_crashes_blocks_the_nodes_that_use_it(configured, used, target, expected):
+    assert [one["severity"] for one in check(node("1.8.10", configured, used), target, ["target"])] == expected
+
+
+@pytest.mark.parametrize(
+    "version,used,severity",
+    [("1.6.7", ["tsi1", "inmem"], "blocker"), ("1.6.7", ["inmem"], "warning"), ("1.7.11", ["tsi1", "inmem"], "warning")],
+)
+def test_a_mixed_database_blocks_only_the_upgrade_that_ends_its_deletes(version, used, severity):
+    assert indexes.index_findings(node(version, "tsi1", used), "1.8.10")[0]["severity"] == severity
 
 
 @pytest.mark.parametrize(

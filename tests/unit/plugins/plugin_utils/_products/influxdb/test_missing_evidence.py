@@ -18,7 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb import node as nodes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb import verification
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.preflight import node_findings
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.steps import data, preflight
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.steps import lost_metadata, data, preflight
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils import evidence
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.responses import Transport, client_of
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._products.influxdb import test_node as known
@@ -148,7 +148,7 @@ def test_a_restore_needs_the_users_of_both_sides(snapshots, expected):
 
 def test_a_rollback_to_raft_db_needs_the_current_metadata():
     db, _modules = server({"stat": {"stat": {"exists": False}}})
-    preflight._check_lost_metadata(db, {"id": "id", "source": "0.11.1", "target": "1.4.3"})
+    lost_metadata.check_finished(db, {"id": "id", "source": "0.11.1", "target": "1.4.3"})
     assert [(item["id"], item["severity"]) for item in db.fleet.findings] == [("metastore-unchecked", "blocker")]
 
 
