@@ -159,8 +159,8 @@ def test_a_server_without_a_configuration_file_keeps_its_data(fleet: Callable[..
     )
     metadata = api.metadata(one.client())
     with one.load():
-        assert verified(one.run()).findings("config-missing")
-    one.restart("")
+        assert not verified(one.run()).findings("config-missing")
+    one.restart("dpkg --force-confold -i /var/lib/dbfleet/stage/influxdb2_2.9*.deb")
     one.require(NEW)
     assert api.metadata(one.client()) == metadata
 

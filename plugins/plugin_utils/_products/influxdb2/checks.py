@@ -27,7 +27,8 @@ from .node import Node2
 
 CONFIG_PATH = "/etc/influxdb/config.toml"
 """The package's script writes this file if it is missing or empty."""
-
+PLACEHOLDER = "# Keep this file. If it is missing or empty, the package's script writes one with other directories.\n"
+"""A configuration without settings."""
 
 NAMES_SHOWN = 20
 TASKS_SHOWN = 5
@@ -174,8 +175,16 @@ def task_findings(node: Node2) -> list[Finding]:
     return [finding("tasks-failing", "warning", failing_tasks_message(failing), remedy)]
 
 
+def needs_placeholder(node: Node2) -> bool:
+    """Return whether PLACEHOLDER can keep the package's script from giving the server another configuration."""
+    is_read = node["config_path"] == CONFIG_PATH and CONFIG_PATH in node["settings"]["config_files"]
+    return is_read and not node["has_config"]
+
+
 def config_findings(node: Node2) -> list[Finding]:
     """Warn if a package update outside the collection would give the server another configuration."""
+    if needs_placeholder(node):
+        return []
     # The server reads the first of these files that exists.
     candidates = node["settings"]["config_files"]
     preferred_files = candidates[: candidates.index(node["config_path"])]

@@ -42,6 +42,8 @@ def of_upgrade(facts: Facts) -> Iterator[str]:
     if "meta_dir" not in servers.get("old", {}).get("settings", ()):
         if _begins_to_hash_tokens(facts):
             yield HASHES_TOKENS
+        for path in facts.get("influxdb2_staged_files") or ():
+            yield f"Writes a comment to {path}, so that no package update gives the server other directories"
         yield from _backfill_of_tasks(facts)
         yield from if_rolled_back(DOWNGRADES_METADATA)
         return

@@ -25,7 +25,7 @@ class InfluxDB2(InfluxDB):
 
     node = Fact(cast(Node2, {}), "influxdb2_node")
     servers = Fact[Result]({}, "influxdb2_servers")  # old and new: package, config_path and settings; announced
-    staged_files = Fact[dict[str, str]]({}, "influxdb2_staged_files")  # a conversion's files: content by path
+    staged_files = Fact[dict[str, str]]({}, "influxdb2_staged_files")  # the files to place: content by path
     lost = Fact[list[str]]([], "influxdb2_lost")  # the objects that a rollback loses
     lost_settings = Fact[list[str]]([], "influxdb2_lost_settings")  # those of 2.x that a rollback to 1.x drops
 

@@ -122,11 +122,12 @@ def _ready_probe(db: InfluxDB2, settings: Facts, version: str) -> Facts:
 
 
 def swap(db: InfluxDB2) -> None:
-    """Swap to the new version. A conversion also places its configuration and its environment file."""
+    """Swap to the new version, and place the staged files."""
     fleet = db.fleet
-    files = []
-    if db.converts:
-        files = [{"src": staged_path(db, dest), "dest": dest} for dest in WRITTEN_BY_SCRIPTS]
+    dests = list(db.staged_files)
+    if db.converts:  # also in a resumed run, which stages nothing
+        dests = list(WRITTEN_BY_SCRIPTS)
+    files = [{"src": staged_path(db, dest), "dest": dest} for dest in dests]
     result = packages.swap_to_new(fleet, **_swap_options(db), files=files)
     fleet.phase_detail = f"{fleet.plan_node['to']} serves, down for {outage.describe(fleet)}"
     if db.converts and result["outcome"] != "restored":

@@ -136,6 +136,8 @@ def _check_node(db: InfluxDB2) -> None:
     ]
     if db.is_v2:
         fleet.findings += checks.config_findings(node)
+        if checks.needs_placeholder(node):
+            db.staged_files = {checks.CONFIG_PATH: checks.PLACEHOLDER}
         fleet.findings += replications.queue_findings(node["server"], node["version"], fleet.target_version)
 
 

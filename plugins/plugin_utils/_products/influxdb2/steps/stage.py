@@ -21,7 +21,7 @@ from .rollback_preflight import unit_of_1x
 
 
 def staged_path(db: InfluxDB2, dest: str) -> str:
-    """Return where a file of the conversion waits until the swap places it at dest."""
+    """Return where a file waits until the swap places it at dest."""
     return f"{db.fleet.stage_dir}/{posixpath.basename(dest)}"
 
 
@@ -36,7 +36,7 @@ def stage_packages(db: InfluxDB2) -> None:
 
 
 def stage_config(db: InfluxDB2) -> None:
-    """Stage the files of a conversion. Within 2.x the configuration stays: announce how the new binary reads it."""
+    """Stage the files to place. Within 2.x the settings stay: announce how the new binary reads it."""
     db.announced = db.servers["announced"]
     for dest, content in db.staged_files.items():
         _write(db, staged_path(db, dest), content)

@@ -148,15 +148,16 @@ def test_a_server_that_is_at_the_target_must_still_have_its_data():
 @pytest.mark.parametrize(
     ("config_path", "has_config", "warns"),
     [
-        ("/etc/influxdb/config.toml", False, True),
+        ("/etc/influxdb/config.toml", False, False),
         ("/etc/influxdb/config.yml", True, True),
         ("/etc/influxdb/config.json", True, False),
     ],
 )
-def test_a_configuration_that_a_package_script_would_override_is_a_warning(config_path, has_config, warns):
+def test_a_configuration_that_a_package_script_would_override_is_protected_or_named(config_path, has_config, warns):
     settings = {**SETTINGS, "config_files": [f"/etc/influxdb/config.{kind}" for kind in ("json", "toml", "yml")]}
     db, _modules = checked(inspected("2.7.12", settings=settings, config_path=config_path, has_config=has_config))
     assert db.fleet.has_finding("config-missing") is warns
+    assert list(db.staged_files) == ([] if has_config else [config_path])
 
 
 def test_an_upgrade_requires_disk_space_for_the_snapshot():
