@@ -11,12 +11,16 @@ bucket-unqueried:
   action: For a bucket of that organization, create a mapping.
 clients-partial:
   severity: [warning, blocker]
-  meaning: A client's writes get HTTP 400. If a line is malformed, 1.x stores the rest of the batch, and 2.x drops it.
+  meaning: >-
+    A client's writes get HTTP 400. If a line is malformed, 1.x stores the rest of the batch, and 2.x drops it. 1.5 to 1.8 drop a batch
+    that has two types for a new field, which is a blocker only if the errors recur.
   action: Correct the client's lines. Accept the finding if its errors have another cause.
 config-missing:
   severity: warning
-  meaning: "`/etc/influxdb/config.toml` is missing or empty, so a package update outside the collection can make the server start empty."
-  action: Write the effective settings to that file.
+  meaning: >-
+    The server reads a YAML file. A package update outside the collection would write `/etc/influxdb/config.toml`, which takes
+    precedence and can make the server start empty.
+  action: Write the effective settings to `config.toml`.
 config-replaced:
   severity: blocker
   meaning: "`/etc/influxdb/config.toml` exists with settings of its own, and a conversion from 1.x replaces it."

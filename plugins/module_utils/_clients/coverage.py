@@ -66,7 +66,7 @@ def with_rows(change, rows, affected=None):
     for row in rows:
         if not row.sign:
             unseen.append(Unseen(row.effect, row.endpoints, row.remedy, _objects(row, affected or {})))
-        elif row.severity != "warning":
+        elif row.severity == "blocker":  # the others block only on the evidence of a log
             breaks.update(row.endpoints)
     return change._replace(breaks=sorted(breaks), unseen=unseen)
 

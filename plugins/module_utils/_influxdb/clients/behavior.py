@@ -197,6 +197,7 @@ ROWS = [
         changes=[Across(V1_8.series, until=V2.at)],
         sign=UNKNOWN_PRECISION,
         finding="clients-precision",
+        severity=RECURRING,
     ),
     Row(
         "flux-annotations",
@@ -269,6 +270,7 @@ ROWS = [
         changes=[Across(V1_5.series, until=ENTERPRISE_1_9.series)],
         sign=Sign(status=400),
         finding="clients-partial",
+        severity=RECURRING,
     ),
     Row(
         "delete-by-field",

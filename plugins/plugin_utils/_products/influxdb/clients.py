@@ -115,8 +115,15 @@ class Move:
         return self._untested_passwords(usage) + cast(list[Finding], client_findings)
 
     def broken_uses(self, usage: Usage) -> list[Result]:
-        """Return the uses that the findings of an upgrade name."""
-        return [use for use in self._uses_to_judge(usage) if is_served(use) and self.judge(use)]
+        """Return the uses that a blocker names. Nobody has accepted a warning, so its clients must keep working."""
+        uses = []
+        for use in self._uses_to_judge(usage):
+            if not is_served(use):
+                continue
+            broken = self.judge(use, usage.get("before_upgrade", {}).get("uses", []))
+            if broken and broken.severity == "blocker":
+                uses.append(use)
+        return uses
 
     def _uses_to_judge(self, usage: Usage) -> list[Result]:
         unmet = unmet_conditions(usage)
@@ -163,7 +170,7 @@ class Move:
         """Return what clients must do, or "" if the change also takes endpoints or logins away."""
         if self._lost_endpoints or differences.login_rows(self.source, self.target):
             return ""
-        return "; ".join(row.remedy for row in self._behavior_rows if row.severity != "warning")
+        return "; ".join(row.remedy for row in self._behavior_rows if row.severity == "blocker")
 
     def _unlogged_losses(self) -> list[coverage.Unseen]:
         """Return the note on lost endpoints whose clients no log shows, if there are any."""

@@ -409,3 +409,19 @@ def test_a_script_that_created_databases_once_is_not_expected_again(server, ages
     server.log([request(age, "/query?q=CREATE+DATABASE+db") for age in ages])
     [use] = [use for use in server.usage()["uses"] if use["endpoint"] == "CREATE DATABASE"]
     assert manual.may_return(use) == is_expected
+
+
+@pytest.mark.parametrize(
+    ("sent", "id_"), [({"status": 400}, "clients-partial"), ({"uri": "/write?db=db&precision=us"}, "clients-precision")]
+)
+@pytest.mark.parametrize("ages", [[60], [60, HOUR, 2 * HOUR]], ids=["once", "recurring"])
+def test_a_writer_that_1_8_rejects_blocks_if_it_recurs_and_is_otherwise_still_watched(server, sent, id_, ages):
+    server.log([*hourly(0, DAY), *(request(age, agent="job/1", **sent) for age in ages)])
+    move = Move("1.4.3", "1.8.10", "u")
+    recurs = len(ages) > 1
+    assert list(blockers(server.plan(move))) == [id_] * recurs
+    assert bool(move.broken_uses(server.usage())) == recurs
+
+
+def test_without_a_log_the_same_writers_are_only_possible():
+    assert not blockers(Move("0.13.0", "1.8.10", "u").findings(new_usage(gaps=["no log"])))
