@@ -7,6 +7,7 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -79,6 +80,20 @@ def test_a_release_that_cannot_start_leaves_the_old_metadata(fleet: Callable[...
     assert run.statuses() == {"influx1": "rolled_back"}, run.text
     assert one.version("influx1") == "0.11.1"
     assert holdings(one) == before
+
+
+def test_the_automatic_rollback_runs_only_while_it_loses_no_metadata(
+    fleet: Callable[..., Fleet], tmp_path: Path
+) -> None:
+    one = fleet("--nodes", "1", *RECORDED)
+    settle(one)
+    hook = tmp_path / "hook.yml"
+    for command, status in (("true", "rolled_back"), (CREATE.format(name="since"), "failed")):
+        hook.write_text(json.dumps([{"ansible.builtin.shell": f"{command}; false"}]))
+        run = one.run(fleet_hooks={"after_node": str(hook)})
+        assert run.statuses() == {"influx1": status}, run.text
+    assert "database since" in run.nodes["influx1"]["reason"]
+    assert one.version("influx1") == "1.4.3"
 
 
 def test_metadata_that_changes_at_the_last_moment_is_not_lost(fleet: Callable[..., Fleet]) -> None:

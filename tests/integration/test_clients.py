@@ -18,9 +18,11 @@ import pytest
 import requests
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients import comparison, failures, rejections
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.reader import Reader
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._operations.products.selection import observer_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import STATES, check_clients
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.clients import Move
+from dbfleet_lab.clients import influxdb2_api
 from dbfleet_lab.datasets import influxdb2_fixture
 from dbfleet_lab.loopback import influxd2, processes
 from dbfleet_lab.shell import wait_until
@@ -274,6 +276,24 @@ def test_without_a_log_a_rejected_writer_is_told_from_one_that_pauses(start, mon
         assert not check()
 
 
+def test_without_a_log_a_healthy_writer_is_not_watched_twice(start, monkeypatch):
+    monkeypatch.setattr(failures, "RECONNECT", 1)
+    monkeypatch.setattr(failures, "MAX_PAUSE", 4)
+    monkeypatch.setattr(failures, "fit_a_steady_writer", lambda _totals, _uptime: True)
+    server = start({"log-enabled": False})
+    with repeating(lambda: post(server)):
+        wait_until("the writer is served", lambda: post(server) == 204)
+        call(server, "recorded", earlier={"uses": [], "time": 0})
+        server.restart()
+        call(server, "compared")
+        time.sleep(5)
+        monkeypatch.setattr(Reader, "await_failures", lambda _reader, seconds, _clock: waits.append(seconds))
+        waits = []
+        options = {"backup_dir": str(server.directory / "backup"), "period": 3600}
+        assert not check_clients({**options, "username": ADMIN[0], "password": ADMIN[1]}, observer_of)["rejected"]
+    assert waits == [0]
+
+
 @needs_real_servers
 class TestRealServers:
     @pytest.fixture(params=["1.8.10", "1.12.4"])
@@ -390,3 +410,30 @@ def test_the_counters_of_2x_show_a_steady_writer_that_is_rejected_later(tmp_path
         with repeating(lambda: write("gone")):
             wait_until("the rejection lasts", lambda: "agent gets HTTP 404" in rejected(server))
         assert not rejected(server)
+
+
+@needs_real_servers
+@pytest.mark.parametrize("version", ["2.7.12", "2.9.1"])
+def test_2x_tells_a_wrong_password_from_a_pause(tmp_path, monkeypatch, version):
+    monkeypatch.setattr(comparison, "RECONNECT", 1)
+    monkeypatch.setattr(failures, "MAX_PAUSE", 2)
+    with influxd2.Influxd2(tmp_path / "v2", version) as server:
+        influx = server.client()
+        org = influxdb2_fixture.set_up(influx)
+        bucket = influxdb2_api.create_policy(influx, org, "db", "autogen")
+        influxdb2_api.create_v1_user(influx, org, WRITER, [bucket], "ALL PRIVILEGES")
+        task = 'option task = {name: "t", every: 2s}\nfrom(bucket: "db/autogen") |> range(start: -1h)'
+        influxdb2_api.call(influx, "POST", "tasks", {"orgID": org, "flux": task})
+        with repeating(lambda: post(server)):
+            wait_until("the writer is served", lambda: post(server) == 204)
+            call(server, "recorded", earlier={"uses": []})
+        server.restart()
+        assert not call(server, "compared")["objection"]
+        assert not rejected(server)
+        with repeating(lambda: post(server, "/query", {"db": "db", "q": "SELECT * FROM m"}, "Grafana")):
+            assert not rejected(server)
+        with repeating(lambda: post(server, auth=(WRITER[0], "another"))):
+            assert "wrote steadily to /write" in rejected(server)
+        with repeating(lambda: post(server)):
+            wait_until("the writer is served", lambda: post(server) == 204)
+            assert not rejected(server)

@@ -18,7 +18,7 @@ from .._errors import FleetError
 from .comparison import MAX_PAUSE, RECONNECT
 
 try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -53,15 +53,29 @@ def fit_a_steady_writer(totals, uptime):
     return bool(totals.errors >= (uptime - RECONNECT) / (2 * MAX_PAUSE))
 
 
-def are_steady(read, usual, clock):
-    # type: (Callable[[], Totals], Dict[str, int], Any) -> bool
-    """Return whether writes keep failing. usual: between() for a window before the change, or {}."""
-    previous = read()
+def are_steady(reader, usual, clock, earlier=None):
+    # type: (Any, Dict[str, int], Any, Optional[Dict[str, Any]]) -> bool
+    """Return whether writes keep failing. usual: between() for a window before the change, or {}.
+
+    earlier: the time and the totals of a reading of the same process. Without failures since, that begins the window.
+    """
+    previous = reader.failure_totals()
+    if earlier and _are_usual(Totals(*earlier["totals"]), previous, usual):
+        begun = max(earlier["time"], reader.started + RECONNECT)
+        reader.await_failures(max(0, min(MAX_PAUSE, begun + MAX_PAUSE - clock.time())), clock)
+        previous = reader.failure_totals()
+        if _are_usual(Totals(*earlier["totals"]), previous, usual):
+            return False
     for _window in range(WINDOWS):
-        clock.sleep(MAX_PAUSE)
-        current = read()
-        # The same client can fall into a window once or twice.
-        if all(count <= 2 * usual.get(kind, 0) for kind, count in between(previous, current).items()):
+        reader.await_failures(MAX_PAUSE, clock)
+        current = reader.failure_totals()
+        if _are_usual(previous, current, usual):
             return False
         previous = current
     return True
+
+
+def _are_usual(first, last, usual):
+    # type: (Totals, Totals, Dict[str, int]) -> bool
+    # The same client can fall into a window once or twice.
+    return all(count <= 2 * usual.get(kind, 0) for kind, count in between(first, last).items())

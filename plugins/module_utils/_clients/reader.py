@@ -77,6 +77,11 @@ class Reader(object):
         """Return the counters of such failures. May raise FleetError."""
         raise NotImplementedError
 
+    def await_failures(self, seconds, clock):
+        # type: (float, Any) -> None
+        """Let time pass between two calls of failure_totals()."""
+        clock.sleep(seconds)
+
     def since_start(self):
         # type: () -> Dict[str, Any]
         """Return the usage of the running process. An error becomes its gap."""

@@ -5,7 +5,7 @@
 """Finds the clients that a changed server keeps rejecting, seconds or days after its change. They fail the node.
 
 comparison.py reports whatever deserves a look. This needs more evidence: the client was served before the change, did
-not get this refusal then, was not named by the plan, and has not been served since. So it ends once the client works.
+not get this refusal then, was not named by a blocker, and has not been served since. So it ends once the client works.
 
 Silence is no evidence, because a writer may pause. Where a server does not name its failed requests, failures.py
 finds those of a steady writer.
@@ -25,7 +25,7 @@ from .comparison import MAX_PAUSE, POLL, REPEATED, is_nameless_refusal, is_new, 
 from .usage import client_name, identity, is_counter, served
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
 
     Use = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
@@ -55,15 +55,17 @@ class Rejections(object):
     """before, after: the usage before the change, and that of the running process.
 
     is_whole: after is meant to cover all the time since the change.
+    earlier_failures: see failures.are_steady().
     """
 
-    def __init__(self, before, after, reader, is_whole, clock=time):
-        # type: (Dict[str, Any], Dict[str, Any], Any, bool, Any) -> None
+    def __init__(self, before, after, reader, is_whole, clock=time, earlier_failures=None):
+        # type: (Dict[str, Any], Dict[str, Any], Any, bool, Any, Optional[Dict[str, Any]]) -> None
         self._before = before
         self._after = after
         self._reader = reader
         self._is_whole = is_whole
         self._clock = clock
+        self._earlier_failures = earlier_failures
         self._later_volumes = None  # type: Any
         self._are_failures_steady = None  # type: Any
 
@@ -128,7 +130,7 @@ class Rejections(object):
                 return False
         if self._are_failures_steady is None:
             self._are_failures_steady = False  # a read that fails is not repeated for each client
-            self._are_failures_steady = failures.are_steady(self._reader.failure_totals, usual or {}, self._clock)
+            self._are_failures_steady = failures.are_steady(self._reader, usual or {}, self._clock, self._earlier_failures)
         return bool(self._are_failures_steady)
 
     def _is_rising(self, counter):

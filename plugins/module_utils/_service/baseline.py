@@ -244,10 +244,11 @@ def compare(observer_class, params, check_mode):
     if finding_ids == [rule.HEALTH_FAILED] and container.await_health():
         result = _judge(observer, container, baseline, _observe(observer, container), reads)
     is_verified = not result["objection"] and not first_observation.get("deferred")
+    reader = _client_reader(observer, first_observation)
     if not check_mode and baseline["verified"] != is_verified:
-        _write(params, dict(baseline, verified=is_verified, watch=client_watch.new_watch(params, result)))
+        watch = client_watch.new_watch(params, result, baseline.get("usage") or {}, reader)
+        _write(params, dict(baseline, verified=is_verified, watch=watch))
     if params.get("clients"):
-        reader = _client_reader(observer, first_observation)
         _compare_clients(result, reader, _latest_usage(baseline, params), begun)
     return dict(result, changed=False)
 

@@ -9,6 +9,7 @@ The comparison that passes leaves the member "watch" in the baseline, so that an
     time       when it passed
     options    those of node_service that find the server
     lost_logins   whose logins may fail as announced: ALL, ANONYMOUS or ""
+    failures   the time and the server's totals of failed requests, if only they show a rejected writer
 """
 
 from __future__ import absolute_import, division, print_function
@@ -35,15 +36,21 @@ ALL = "all"
 ANONYMOUS = "anonymous"
 
 
-def new_watch(params, comparison):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
-    """Return the member "watch", given the options and the result of node_service."""
+def new_watch(params, comparison, usage, reader):
+    # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any], Any) -> Dict[str, Any]
+    """Return the member "watch", given the options and the result of node_service, and the usage before the change."""
     lost_logins = ""
     if set(accepted_ids(params["accept"])).intersection(LOGIN_BLOCKERS):
         lost_logins = ALL
     elif any(change["kind"] == "anonymous" for change in comparison["changes"]):
         lost_logins = ANONYMOUS
-    return {"time": time.time(), "options": {name: params.get(name) for name in OPTIONS}, "lost_logins": lost_logins}
+    watch = {"time": time.time(), "options": {name: params.get(name) for name in OPTIONS}, "lost_logins": lost_logins}
+    if reader and reader.counts_failures and "usual_failures" in usage:
+        try:
+            watch["failures"] = {"totals": list(reader.failure_totals()), "time": time.time()}
+        except FleetError:  # check() then watches for a whole window
+            pass
+    return watch
 
 
 def check(baseline, options, observer_of):
@@ -68,7 +75,11 @@ def _read(before, watch, reader, period):
     # type: (Dict[str, Any], Dict[str, Any], Any, int) -> Dict[str, Any]
     since = time.time() - period
     after = reader.read(max(since, reader.first_second()))
-    rejections = Rejections(before, after, reader, is_whole=since < reader.started < watch["time"])
+    earlier_failures = None
+    if reader.started < watch["time"]:  # a restart resets the counters
+        earlier_failures = watch.get("failures")
+    is_whole = since < reader.started < watch["time"]
+    rejections = Rejections(before, after, reader, is_whole, earlier_failures=earlier_failures)
     problems = []
     failures = []
     subjects = []

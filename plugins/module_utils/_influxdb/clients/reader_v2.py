@@ -4,7 +4,7 @@
 
 """Reads how clients use InfluxDB 2, from /metrics. It has no request log, and does not count failed logins.
 
-Its own log has a line for each rejected token, without the client. A wrong password on the 1.x API leaves no trace.
+Its own log has a line for each rejected token, without the client. wrong_logins.py finds those on the 1.x API.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -29,6 +29,7 @@ from ..._clients.usage import MAX_USES, PROGRAM_BY_RUNTIME, new_horizon, new_usa
 from ..._errors import FleetError
 from ..._http.connection import USER_AGENT
 from . import manual, routes
+from .wrong_logins import WrongLogins
 
 try:
     from typing import Any, Dict, Iterable, List, Optional  # noqa: F401 (read by type comments)
@@ -36,7 +37,8 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 MAX_BYTES = 32 << 20
-"""The metrics are sorted by name, so the many of the storage engine come after those that are needed."""
+"""The metrics are sorted by name, so the many of the storage engine come after all but those of the tasks."""
+NEEDED = (b"boltdb_reads_total", b"http_", b"service_", b"task_")
 SAMPLE = re.compile(r"(?:http_api_requests_total|http_write_request_count)\{(?P<labels>.*)\} (?P<value>[\d.e+]+)$")
 LABEL = re.compile(r'(\w+)="((?:[^"\\]|\\.)*)"')
 DISCARDED = "HTTP 200 from the web interface, which discards them"
@@ -64,6 +66,7 @@ class V2Reader(Reader):
         self._probe = probe
         self._timeout = timeout
         self._created = time.time()
+        self._wrong_logins = WrongLogins(self._metrics)
 
     def read(self, since):
         # type: (float) -> Dict[str, Any]
@@ -85,17 +88,27 @@ class V2Reader(Reader):
 
     def failure_totals(self):
         # type: () -> Totals
-        """Count the tokens that the server has rejected since this reader was created."""
+        """Count the rejected tokens since this reader was created, and the wrong logins that it has waited for."""
         tail = log_tail.of_process(self.pid, self._created)
         if not tail:
             raise FleetError("the server's log goes to neither a file nor the journal")
         with contextlib.closing(tail.lines):
             count = rejected_tokens(tail.lines, self._created)
+        count += self._wrong_logins.count
         return Totals(errors=count, possible_writes=count, unread=count)
+
+    def await_failures(self, seconds, clock):
+        # type: (float, Any) -> None
+        self._wrong_logins.watch(seconds, clock)
 
     def counters(self):
         # type: () -> List[Dict[str, Any]]
-        """Return the uses that /metrics counts. Raises FleetError if it has no counters of requests."""
+        """Return the uses that /metrics counts."""
+        return uses_of(self._metrics())
+
+    def _metrics(self):
+        # type: () -> List[str]
+        """Return the lines of /metrics that matter. Raises FleetError if it has no counters of requests."""
         try:
             with contextlib.closing(self._probe.connection(self._timeout)) as connection:
                 connection.request("GET", "/metrics", headers={"Connection": "close", "User-Agent": USER_AGENT})
@@ -105,11 +118,11 @@ class V2Reader(Reader):
             raise FleetError("/metrics does not respond: {0}".format(error))
         if response.status == 403:
             raise FleetError("/metrics is off (metrics-disabled)")
-        lines = [line.decode("utf-8", "replace") for line in io.BytesIO(body) if line.startswith(b"http_")]
+        lines = [line.decode("utf-8", "replace") for line in io.BytesIO(body) if line.startswith(NEEDED)]
         # The collection's own requests are counted, so there is always a sample.
         if not any(line.startswith("http_api_requests_total{") and SAMPLE.match(line) for line in lines):
             raise FleetError("/metrics has no request counters")
-        return uses_of(lines)
+        return lines
 
 
 def rejected_tokens(lines, since):

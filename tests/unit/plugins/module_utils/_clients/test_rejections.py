@@ -8,10 +8,12 @@ __metaclass__ = type
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.failures import Totals
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.failures import Totals, are_steady
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.rejections import Rejections, expected_uses
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import USER_AGENT
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.clients.reader_v2 import rejected_tokens
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.clients.wrong_logins import WrongLogins
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import client_watch
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._clients.test_comparison import (
     NIGHTLY,
@@ -98,6 +100,9 @@ class NamelessReader(object):
     def hides_failures(self, _use):
         return True
 
+    def await_failures(self, seconds, clock):
+        clock.sleep(seconds)
+
     def failure_totals(self):
         errors = sum((self._clock.now - NOW + 20) // interval for interval in self._intervals)
         writes = errors if self._has_writes else 0
@@ -133,6 +138,58 @@ def test_without_a_log_only_new_and_steady_failures_are_a_rejection(case):
     before = dict(usage([stream]), usual_failures=usual)
     rejections = Rejections(before, usage(successes), NamelessReader(clock, **server), True, clock)
     assert bool(rejections.of(stream, may_lose_login=False)) == expected
+
+
+@pytest.mark.parametrize(
+    ("elapsed", "uptime", "intervals", "rejected", "wait"),
+    [(11, 25, [], False, 0), (7, 25, [], False, 4), (11, 12, [], False, 9), (2, 25, [10], True, 64)],
+)
+def test_the_time_since_the_comparison_counts_as_watched(elapsed, uptime, intervals, rejected, wait):
+    clock = Clock()
+    reader = NamelessReader(clock, intervals, started=NOW + elapsed - uptime)
+    earlier = {"time": NOW, "totals": list(reader.failure_totals())}
+    clock.sleep(elapsed)
+    assert are_steady(reader, usually(0, 0), clock, earlier) == rejected
+    assert clock.now - NOW - elapsed == wait
+
+
+class Metrics(object):
+    """The counters of InfluxDB 2. Each client is the seconds between its requests, its reads, and its own counter."""
+
+    def __init__(self, clock, clients):
+        self._clock = clock
+        self._clients = clients
+        self._requests = 0
+
+    def lines(self):
+        self._requests += 1
+        lines = ['http_api_requests_total{{user_agent="{0}"}} {1}\n'.format(USER_AGENT, self._requests)]
+        reads = 3 * self._requests
+        for interval, cost, counter in self._clients:
+            requests = int(self._clock.now // interval)
+            reads += cost * requests
+            if counter:
+                lines.append("{0} {1}\n".format(counter, requests))
+        return lines + ["boltdb_reads_total {0:e}\n".format(reads)]
+
+
+WRONG = (10, 2, "")
+SCRAPER = (10, 1, "")
+DASHBOARD = (3, 9, 'service_user_new_call_total{method="find_user_by_id"}')
+TASK = (7, 5, 'task_executor_total_runs_complete{status="success"}')
+PING = (1, 0, 'http_api_requests_total{path="/ping"}')
+
+
+@pytest.mark.parametrize(
+    ("clients", "is_seen"),
+    [([WRONG], True), ([WRONG, DASHBOARD, TASK, PING], True), ([], False), ([SCRAPER, DASHBOARD, TASK, PING], False)],
+)
+def test_influxdb_2_shows_a_wrong_password_only_as_reads_that_nothing_else_explains(clients, is_seen):
+    clock = Clock()
+    clock.now = 0
+    logins = WrongLogins(Metrics(clock, clients).lines)
+    logins.watch(60, clock)
+    assert bool(logins.count) == is_seen
 
 
 def test_influxdb_2_logs_its_rejected_tokens():
