@@ -90,7 +90,7 @@ def test_the_automatic_rollback_runs_only_while_it_loses_no_metadata(
     hook = tmp_path / "hook.yml"
     for command, status in (("true", "rolled_back"), (CREATE.format(name="since"), "failed")):
         hook.write_text(json.dumps([{"ansible.builtin.shell": f"{command}; false"}]))
-        run = one.run(fleet_hooks={"after_node": str(hook)})
+        run = one.run(fleet_hook_after_node=str(hook))
         assert run.statuses() == {"influx1": status}, run.text
     assert "database since" in run.nodes["influx1"]["reason"]
     assert one.version("influx1") == "1.4.3"
