@@ -93,6 +93,7 @@ def backup(params, run_command, clock, check_mode):
         return _result(params, verified, changed=False, seconds=clock() - started)
     existing = read_marker(dest, kind)
     if existing:
+        _refuse_other_database(dest, existing, params.get("only_database"))
         return _result(params, existing, changed=False, seconds=clock() - started)
     refuse_foreign(dest)
     if check_mode:
@@ -100,8 +101,19 @@ def backup(params, run_command, clock, check_mode):
 
     verified = despite_removals(lambda: _take(params, run_command, clock), lambda: _live_shards(params["data_dir"]))
     marker = dict(verified, kind=kind, taken_at=int(started))
+    if params.get("only_database"):
+        marker["only_database"] = params["only_database"]
     write_marker(dest, marker)
     return _result(params, marker, changed=True, seconds=clock() - started)
+
+
+def _refuse_other_database(dest, marker, database):
+    # type: (str, Dict[str, Any], Optional[str]) -> None
+    """Fail if the existing backup is of a single database, and another one or all are requested."""
+    saved = marker.get("only_database")
+    if saved and saved != database:
+        problem = "{0} holds a backup of only the database {1}".format(path_text(dest), saved)
+        raise FleetError(problem, remedy="set dest to another directory")
 
 
 def despite_removals(take, list_shards):

@@ -490,6 +490,15 @@ def test_a_backup_of_one_database_has_no_other_metadata(params):
     assert reduced == dict(whole, users=[], databases=[dict(database, continuous_queries=[])])
 
 
+@pytest.mark.parametrize("other", ["app", None])
+def test_the_backup_of_one_database_does_not_pass_for_another(params, other):
+    options = {"only_database": "metrics", "databases": ["metrics"], "shards": []}
+    run(params, Program(PORTABLE), **options)
+    assert not run(params, never, **options)["changed"]
+    with pytest.raises(FleetError, match="only the database metrics"):
+        run(params, never, only_database=other)
+
+
 def test_subscriptions_and_write_limits_are_removed_too():
     policy = metastore_files.policy(b"rp", metastore_files.group(1, [1]))
     more = metastore_files.message((6, metastore_files.message((1, b"sub"), (2, b"ALL"))), (7, 60), (8, 60))
