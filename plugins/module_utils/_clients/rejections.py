@@ -130,7 +130,9 @@ class Rejections(object):
                 return False
         if self._are_failures_steady is None:
             self._are_failures_steady = False  # a read that fails is not repeated for each client
-            self._are_failures_steady = failures.are_steady(self._reader, usual or {}, self._clock, self._earlier_failures)
+            self._are_failures_steady = failures.are_steady(
+                self._reader, usual or {}, self._clock, self._earlier_failures
+            )
         return bool(self._are_failures_steady)
 
     def _is_rising(self, counter):

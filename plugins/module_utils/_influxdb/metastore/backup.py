@@ -60,9 +60,7 @@ NODE_JSON = "node.json"
 ATTEMPT = re.compile(r"^attempt-(\d+)$")
 LOST = ", or restore a backup with influxdb_metastore_restore. No other file holds the users, durations and queries"
 STILL_RUNNING = ". If the file was deleted, do not stop the server: run influxdb_metastore_backup without any_version"
-FROM_MEMORY = (
-    "{0} has no metastore, so the backup is of the server's memory. Unless meta_dir is wrong, the server would restart empty"
-)
+FROM_MEMORY = "{0} has no metastore, so the backup is of the server's memory. Unless meta_dir is wrong, the server would restart empty"
 RESTORE_IT = "stop the server, and run influxdb_metastore_restore before it starts"
 NOT_SERVING = (
     "check host and program. 0.10 or 0.11 must be running; if a later version is installed, reinstall the old one first"

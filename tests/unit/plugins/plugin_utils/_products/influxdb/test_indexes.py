@@ -55,7 +55,11 @@ def test_a_target_whose_tsi1_index_crashes_blocks_the_nodes_that_use_it(configur
 
 @pytest.mark.parametrize(
     "version,used,severity",
-    [("1.6.7", ["tsi1", "inmem"], "blocker"), ("1.6.7", ["inmem"], "warning"), ("1.7.11", ["tsi1", "inmem"], "warning")],
+    [
+        ("1.6.7", ["tsi1", "inmem"], "blocker"),
+        ("1.6.7", ["inmem"], "warning"),
+        ("1.7.11", ["tsi1", "inmem"], "warning"),
+    ],
 )
 def test_a_mixed_database_blocks_only_the_upgrade_that_ends_its_deletes(version, used, severity):
     assert indexes.index_findings(node(version, "tsi1", used), "1.8.10")[0]["severity"] == severity

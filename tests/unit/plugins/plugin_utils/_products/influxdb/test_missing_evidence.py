@@ -18,7 +18,11 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb import node as nodes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb import verification
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.preflight import node_findings
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.steps import lost_metadata, data, preflight
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.steps import (
+    lost_metadata,
+    data,
+    preflight,
+)
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils import evidence
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.responses import Transport, client_of
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._products.influxdb import test_node as known

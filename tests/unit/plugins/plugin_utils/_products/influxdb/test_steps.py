@@ -82,7 +82,12 @@ def test_a_rollback_requires_the_old_version():
     ("verdicts", "fingerprint", "calls", "findings"),
     [
         ([VERDICT], {"fingerprint": {}}, ["influxdb_fingerprint", "node_note", "file"], []),
-        ([VERDICT], {"failed": True, "msg": "Down"}, ["influxdb_fingerprint", "slurp", "node_note", "file"], ["rollback-baseline"]),
+        (
+            [VERDICT],
+            {"failed": True, "msg": "Down"},
+            ["influxdb_fingerprint", "slurp", "node_note", "file"],
+            ["rollback-baseline"],
+        ),
         ([], {}, [], []),  # a new fingerprint would hide what the unverified upgrade lost
     ],
 )
@@ -134,7 +139,9 @@ def test_a_rollback_without_a_fingerprint_of_its_own_is_only_partly_verified():
     results = {
         "influxdb_snapshot_info": {"in_use": False, "next": {}},
         "find": {"files": [{"path": VERDICT}]},
-        "influxdb_fingerprint": lambda options: compared if options.get("baseline") else {"failed": True, "msg": "Down"},
+        "influxdb_fingerprint": lambda options: (
+            compared if options.get("baseline") else {"failed": True, "msg": "Down"}
+        ),
         "influxdb_data_verify": {"needs_fingerprint": True, "comparison": {}},
         "slurp": lambda _options: {"content": base64.b64encode(files["content"].encode()).decode()},
         "node_note": lambda options: files.update(options) or {},
