@@ -19,9 +19,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb import verification
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.preflight import node_findings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.steps import (
-    lost_metadata,
     data,
-    preflight,
+    lost_metadata,
 )
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils import evidence
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.responses import Transport, client_of
