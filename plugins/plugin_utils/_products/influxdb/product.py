@@ -13,7 +13,7 @@ from . import arguments, footprint, full_backup
 from .kept_data import check_kept_data
 from .scope import InfluxDB
 from .start import start_needs
-from .steps import catch_up, detection, preflight, rollback, service, stage, trial, upgrade
+from .steps import catch_up, detection, lost_metadata, preflight, rollback, service, stage, trial, upgrade
 
 
 def next_start_needs(db: InfluxDB) -> StartNeeds:
@@ -61,6 +61,7 @@ PRODUCT = Product(
     kept_paths=lambda db: start_needs(db.node),
     ready_probe=ready_probe,
     check_rolled_back=check_kept_data,
+    rollback_objection=lost_metadata.rollback_objection,
     login_variables={"username": "influxdb_admin_user", "password": "influxdb_admin_password"},
     full_backup=FullBackup(full_backup.contents, full_backup.prove),
     installations=[Installation(label="influxdb", package="influxdb", program="influxd", service="influxdb")],
