@@ -5,11 +5,11 @@ breaking_changes:
   - couchdb_maintenance, cloudant_maintenance - fail if the node is the last member that serves, the last in a load balancer,
     or has the last serving replica of a shard range. Set ``force`` to cause that outage. A server without peers is not affected.
   - haproxy_server - fails to drain or disable the last of several servers that gets requests, unless ``force`` is set.
-  - couchdb - an upgrade across 2.3 or 3.0 stops with the blocker ``full-backup`` if its default backup cannot be written,
-    as without enough disk space, or if the run selects only some members of a cluster that has no backup. Add ``full-backup``
+  - couchdb - an upgrade across 2.3 or 3.0 stops with the blocker ``full-backup-none`` if its default backup cannot be written,
+    as without enough disk space, or if the run selects only some members of a cluster that has no backup. Add ``full-backup-none``
     to ``fleet_accept`` to go without one.
-  - cleanup - removes ``00-dbfleet-rollback.ini``, once no member of the CouchDB cluster runs 3.3 or earlier, or can roll
-    back to it. From its next start, CouchDB then uses its own password hashes and checksums, which 3.3 cannot read.
+  - cleanup - empties ``00-dbfleet-rollback.ini``, once no member of the CouchDB cluster runs 3.3 or earlier, or can roll
+    back to it. CouchDB then uses its own password hashes and checksums, which 3.3 cannot read.
   - A server that keeps rejecting a client which it served before fails its node with ``clients-rejected``, also after the
     last wave and in a rollback. A repeated upgrade is refused while that lasts. This only held further waves.
   - If the old InfluxDB does not start in a rollback, it is started once more, and then the rollback fails or returns to the

@@ -36,6 +36,7 @@ from .._influxdb.snapshot.placement import SNAPSHOTS_SUFFIX
 from .._influxdb.snapshot.snapshot import UPGRADE_VERDICT
 from .._influxdb.storage.shard_conversion import KEPT, Conversion
 from .._influxdb.trial.workspace import Workspace
+from .._product_names import COUCHDB, product_of
 from .._swap.places import RESTORE_SUFFIX
 
 try:
@@ -101,7 +102,7 @@ def find(state_dir, directories):
     for directory in directories:
         items.extend(_items_beside(directory))
     for backup in filter(_has_accepted_loss, backups(state_dir)):
-        _mark_last_copies(items, backup)
+        _mark_last_copies(items, backup, state_dir)
         items += [Item(NEWER_DATA, path) for path in _loss_records(backup)]
     return [item for item in items if item.parts]
 
@@ -119,13 +120,15 @@ def _loss_records(backup):
     return [path for path in children(backup) if os.path.basename(path) in LOSS_RECORDS + (conversion.RECORD,)]
 
 
-def _mark_last_copies(items, backup):
-    # type: (List[Item], str) -> None
+def _mark_last_copies(items, backup, state_dir):
+    # type: (List[Item], str, str) -> None
     """Give the kind NEWER_DATA to the items that hold a change's data as it was before."""
     snapshots = os.path.join(backup, "snapshots")
     paths = {snapshots}
     # All changes share these directories, so they stay as a whole.
     paths.update(item.path for item in items if item.path.endswith((SNAPSHOTS_SUFFIX, KEPT, SAVED)))
+    if product_of(os.path.basename(backup)) == COUCHDB:  # it has no snapshots
+        paths = {os.path.join(state_dir, location.IN_STATE_DIR)}
     record = read_json(os.path.join(backup, conversion.RECORD))
     if record.get("phase") == conversion.CONVERTED:
         paths.update(item.path for item in _items_of_conversion(record))

@@ -278,6 +278,7 @@ def verify_cluster(db: CloudantDb) -> None:
     if not db.is_couchdb:  # Cloudant Local has no earlier call on the node that could carry this one
         forget_outage(db)
     _compare_service_with_clients(db)
+    record_accepted_loss(db)
 
     pairs = db.sync["pairs"]["total"] if is_replicated else 0
     fleet.fingerprint = fingerprint(db.baseline, [db.missed_security, security], cluster, pairs)
@@ -286,6 +287,14 @@ def verify_cluster(db: CloudantDb) -> None:
     db.unverified = False
     if objection(fleet.fingerprint, fleet.accept):  # a partial comparison stays open for the next run
         mark_unverified(db)
+
+
+def record_accepted_loss(db: CloudantDb) -> None:
+    """Tell a cleanup that the full backup from before the change may be the last copy of some documents."""
+    differences = db.baseline.get("differences", ())
+    losses = [difference["message"] for difference in differences if difference["id"] == "data-missing"]
+    if losses:
+        db.host.write_json(f"{db.fleet.backup_dir}/accepted.json", {"differences": losses})
 
 
 def _record_return(db: CloudantDb) -> None:

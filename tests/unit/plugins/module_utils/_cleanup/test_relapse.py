@@ -151,6 +151,17 @@ def test_the_directories_of_a_join_with_an_accepted_loss_stay(tmpdir):
     assert original not in node.files()
 
 
+@pytest.mark.parametrize("has_loss", [True, False])
+def test_couchdbs_default_backup_stays_after_an_accepted_loss(tmpdir, has_loss):
+    node = Node(tmpdir)
+    copy = "state/full-backup/db1/first/files/db.couch"
+    node.write(copy)
+    node.write("state/backup/couchdb-2.3.1-3.3.1/accepted.json", LOSS if has_loss else SAME)
+    node.clean()
+    node.clean()
+    assert (copy in node.files()) == has_loss
+
+
 def test_the_originals_of_a_conversion_with_an_accepted_loss_stay(tmpdir):
     node = converted(tmpdir)
     node.write(BACKUP + "/accepted.json", LOSS)

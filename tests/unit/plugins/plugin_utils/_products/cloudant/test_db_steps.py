@@ -207,6 +207,14 @@ def test_differences_that_keep_a_node_out_of_service(upgrading, data, fails):
     assert ("shell" in modules.names) is not fails
 
 
+@pytest.mark.parametrize(("difference", "is_recorded"), [("data-missing", True), ("views-changed", False)])
+def test_an_accepted_loss_is_recorded_for_the_cleanup(difference, is_recorded):
+    db, modules = node({}, cloudant_db_baseline={"differences": [{"id": difference, "message": "x"}]})
+    rejoin.record_accepted_loss(db)
+    expected = [f"{db.fleet.backup_dir}/accepted.json"] if is_recorded else []
+    assert [arguments["path"] for arguments in modules.arguments("node_note")] == expected
+
+
 def objecting(id_):
     """Return a result of node_service."""
     if not id_:
