@@ -34,7 +34,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 FLOWS = "/proc/net/nf_conntrack"
-KERNEL_FILES = ("/proc/", "/sys/", "/dev/")
+KERNEL_FILES = ("/proc/", "/sys/")
 UNIT_LABEL = "PODMAN_SYSTEMD_UNIT"
 PROXY_DIRECTORIES = ("/etc/nginx", "/usr/local/etc/haproxy", "/etc/haproxy", "/config/nginx", "/data/nginx")
 LOOKS_UP_AGAIN = re.compile(r"(?m)^[^#\n]*\s(resolve\s*;|resolvers\s)")

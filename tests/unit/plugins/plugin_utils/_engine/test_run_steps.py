@@ -80,7 +80,8 @@ def test_a_preview_or_a_refused_plan_changes_no_node(verdict, plan_only, check_m
     [("upgrade", True, {"b": [1, 2], "a": [2]}), ("upgrade", False, {}), ("rollback", False, {"a": [2]})],
 )
 def test_a_node_that_is_not_ready_stops_an_upgrade_but_not_a_rollback(direction, ready, attendance):
-    run = {"fleet_planned": ["a", "b"], "fleet_planning": {"plan": {**TWO_WAVES, "direction": direction}}}
+    planning = {"verdict": "go", "plan": {**TWO_WAVES, "direction": direction, "verify_only": []}}
+    run = {"fleet_planned": ["a", "b"], "fleet_planning": planning, "fleet_settings": {"plan_only": False}}
     others = {"b": {"fleet_ready": ready, "fleet_lock": {"lock": {}}}}
     fleet, _modules = node(direction=direction, run=run, others=others, fleet_ready=True)
     pacing.queue(fleet)
