@@ -14,7 +14,7 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.client import connect_locally
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.backup import view_builds
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.backup import header, view_builds
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import erlang_cookie
 from ansible_collections.dbfleet.upgrade.plugins.modules import (
     cloudant_cluster_info,
@@ -173,6 +173,6 @@ def test_a_partitioned_view_is_built_in_each_shard_with_documents(three):
     peer.get("/orders/_partition/shop/_design/manual/_view/all")
     start_empty(three)
     member.put(FLAG, "false")
-    builds = builds_of(member)
-    assert builds.wait(time.monotonic, time.sleep) == ["orders/_design/manual"]
-    assert builds.build(["orders/_design/manual"], time.monotonic, time.sleep) == []
+    assert builds_of(member).build(["orders/_design/manual"], time.monotonic, time.sleep) == []
+    files = (member.directory / "data").rglob("*.view")
+    assert any(header.indexed_sequence(str(path)) for path in files if "/orders." in str(path))

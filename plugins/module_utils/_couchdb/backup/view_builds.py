@@ -78,6 +78,7 @@ class ViewBuilds(object):
         self._directories = directories
         self._meter = meter
         self._unreadable = set()  # type: Set[str]
+        self._known_in_use = set()  # type: Set[str]
 
     def wait(self, clock, sleep):
         # type: (Callable[[], float], Callable[[float], Any]) -> List[str]
@@ -90,6 +91,7 @@ class ViewBuilds(object):
     def build(self, names, clock, sleep):
         # type: (List[str], Callable[[], float], Callable[[float], Any]) -> List[str]
         """Build these design documents of a result of wait() on a member that serves. Return those still not built."""
+        self._known_in_use = set(names)
         indexes = [index for index in self._indexes() if _name(index.database, index.design) in names]
         indexes = [index for index in self._lags(indexes) if self._any_id(index.shard)]  # the others have no rows
         self._await(indexes, self._query, QUERY_INTERVAL, clock, sleep)
@@ -162,8 +164,10 @@ class ViewBuilds(object):
             elif error.facts["reason"] != "not-found":
                 raise
             return ""
-        # Without a sequence, the peers have not built it either.
-        return str(info["signature"]) if info["update_seq"] else ""
+        # Without a sequence, the peers have not built it either. But a member that serves may have responded itself.
+        if info["update_seq"] or _name(database, design) in self._known_in_use:
+            return str(info["signature"])
+        return ""
 
     def _lags(self, indexes):
         # type: (Iterable[Index]) -> Dict[Index, int]

@@ -123,7 +123,7 @@ class ServingMember(Member):
 
     def build(self):
         builds = view_builds.ViewBuilds(self, "member", self.directories, Meter())
-        return builds.build(self.wait(), lambda: self.now, self.sleep)
+        return builds.build(["orders/_design/app"], lambda: self.now, self.sleep)
 
     def database(self, _database):
         return {"props": {"partitioned": self.is_partitioned}}
@@ -131,11 +131,11 @@ class ServingMember(Member):
     def node_local(self, _method, _node, _segments, body):
         return {"results": [{"id": name} for name in self.ids]}
 
-    def request(self, method, path):
+    def request(self, _method, path):
         if "/_view/" in path:
             self.queries.add(path.partition("?")[0])
             self.seconds_per_change = 1
-        return Member.request(self, method, path)
+        return {"view_index": {"signature": "abc", "update_seq": 0}}  # from its own empty index
 
 
 @pytest.mark.parametrize(
