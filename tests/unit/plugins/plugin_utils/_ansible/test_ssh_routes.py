@@ -64,6 +64,7 @@ def test_each_address_takes_its_route(tmp_path):
         get("127.0.0.3", failed_when="'twin1, twin2 share it' not in result.msg"),
     ]
     variables = {"ansible_ssh_executable": str(ssh), "ansible_user": "{{ lookup('vars', 'inventory_hostname') }}"}
+    variables["ansible_async_dir"] = str(tmp_path / "jobs")  # async_status does not expand ~ by HOME
     play = {
         "hosts": "own",
         "gather_facts": False,
