@@ -80,7 +80,9 @@ def test_each_address_takes_its_route(tmp_path):
     server.shutdown()
     server.server_close()
     assert run.returncode == 0, run.stdout + run.stderr
-    assert (tmp_path / "ssh.log").read_text().split() == ["User=own", "User=peer"] * 3 + ["User=own"]
+    sessions = (tmp_path / "ssh.log").read_text().split()
+    assert sessions[:6] == ["User=own", "User=peer"] * 3
+    assert set(sessions[6:]) == {"User=own"}  # the shard spaces can take several requests
 
 
 OWN = {"ansible_host": "192.0.2.1"}
