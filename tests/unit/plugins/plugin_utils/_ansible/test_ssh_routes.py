@@ -64,6 +64,7 @@ def test_each_address_takes_its_route(tmp_path):
         get("127.0.0.3", failed_when="'twin1, twin2 share it' not in result.msg"),
     ]
     variables = {"ansible_ssh_executable": str(ssh), "ansible_user": "{{ lookup('vars', 'inventory_hostname') }}"}
+    variables["ansible_async_dir"] = str(tmp_path / "jobs")  # async_status does not expand ~ by HOME
     play = {
         "hosts": "own",
         "gather_facts": False,
@@ -79,7 +80,9 @@ def test_each_address_takes_its_route(tmp_path):
     server.shutdown()
     server.server_close()
     assert run.returncode == 0, run.stdout + run.stderr
-    assert (tmp_path / "ssh.log").read_text().split() == ["User=own", "User=peer"] * 3 + ["User=own"]
+    sessions = (tmp_path / "ssh.log").read_text().split()
+    assert sessions[:6] == ["User=own", "User=peer"] * 3
+    assert set(sessions[6:]) == {"User=own"}  # the shard spaces can take several requests
 
 
 OWN = {"ansible_host": "192.0.2.1"}
