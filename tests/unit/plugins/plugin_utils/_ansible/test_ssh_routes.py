@@ -59,7 +59,8 @@ def test_each_address_takes_its_route(tmp_path):
         get("127.0.0.2", environment={"LANG": "C"}),  # in a separate process
         get("127.0.0.1", become=True, become_exe="false"),
         get("127.0.0.2", **{"async": 60, "poll": 1}),
-        get("127.0.0.2", become=True, failed_when="'set become: false' not in result.msg", **{"async": 60}),
+        get("127.0.0.2", become=True, ignore_errors=True, **{"async": 60}),
+        {"ansible.builtin.assert": {"that": ["result is failed", "'set become: false' in result.msg"]}},
         {"dbfleet.upgrade.influxdb_shard_space_info": {"host": "127.0.0.1", "port": port}, "failed_when": False},
         get("127.0.0.3", failed_when="'twin1, twin2 share it' not in result.msg"),
     ]
