@@ -370,7 +370,7 @@ def restore(options, check_mode):
     if options["state"] in ("predicted", "reviewed"):
         return call.outlook(check_mode)
     if check_mode or options["state"] == "inspected":
-        return call.inspect()
+        return dict(call.inspect())
     return call.follow()
 
 

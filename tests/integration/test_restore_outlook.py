@@ -12,18 +12,16 @@ import shutil
 import time
 from contextlib import closing
 from pathlib import Path
+from unittest import mock
 
 import pytest
 from test_deleted_fields import needs
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook import (
-    durations,
-    influxdb_state,
-    logins,
-    retention,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook.server_files import ServerFiles
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import logins, retention
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products.influxdb import temporary_server
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products.registry import PRODUCTS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.server_files import ServerFiles
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._runtime.host import Launcher
 from dbfleet_lab.clients import influxdb2_api
 from dbfleet_lab.datasets import influxdb2_fixture
@@ -98,8 +96,12 @@ def files_of(one):
     return ServerFiles(manifest, [])
 
 
+def product_of(one):
+    return PRODUCTS["influxdb2" if "bolt" in one.data else "influxdb"](files_of(one).manifest, None, "")
+
+
 def state_of(one):
-    return influxdb_state.read(files_of(one))
+    return product_of(one).read_state(files_of(one))
 
 
 def await_check(one):
@@ -121,7 +123,8 @@ def one(tmp_path, version):
 
 def lengthen(one, threats, tmp_path):
     launcher = Launcher(str(one.server.binary), getpass.getuser(), None)
-    durations.lengthen_offline(files_of(one), threats, launcher, str(tmp_path / "temporary"))
+    with mock.patch.object(temporary_server, "launcher_for", return_value=launcher):
+        product_of(one).lengthen_offline(files_of(one), threats, str(tmp_path))
 
 
 @pytest.mark.parametrize("version", VERSIONS)
@@ -150,7 +153,7 @@ def test_the_forecast_is_true_and_the_longer_duration_prevents_it(one, tmp_path)
     assert retention.outcomes(restored, former, after_check, time.time())[0]["deleted"] == threat["expired"]
 
     lengthen(one, [threat], tmp_path)
-    assert not (tmp_path / "temporary").exists()
+    assert not (tmp_path / "retention").exists()
     one.server.start()
     await_check(one)
     assert one.count() == 2
@@ -163,12 +166,12 @@ def test_a_change_that_fails_leaves_the_metadata_as_it_was(one, tmp_path):
     one.set_duration(7 * DAY)
     one.server.stop()
     [threat] = retention.threats(state_of(one), None, time.time())
-    metadata = Path(influxdb_state.metadata_file(one.data))
+    metadata = Path(product_of(one).metadata_file())
     content = metadata.read_bytes()
     with pytest.raises(FleetError, match=r"rejected|refused"):
-        lengthen(one, [threat, dict(threat, database="0123456789abcdef")], tmp_path)
+        lengthen(one, [threat, {**threat, "policy": {**threat["policy"], "database": "0123456789abcdef"}}], tmp_path)
     assert metadata.read_bytes() == content
-    assert not (tmp_path / "temporary").exists()
+    assert not (tmp_path / "retention").exists()
 
 
 @pytest.mark.parametrize("version", VERSIONS[2:])
@@ -179,16 +182,18 @@ def test_tokens_are_compared_by_name(one):
             "POST", "authorizations", {"orgID": one.org, "description": description, "permissions": permissions}
         )
 
+    anonymous = product_of(one).own_login({})
     leaked, paused = create("leaked"), create("paused")
     restored = state_of(one)
-    assert not any(logins.differences(restored, state_of(one), {}).values())
+    assert not any(logins.differences(restored, state_of(one), anonymous)["names"].values())
     one.call("DELETE", f"authorizations/{leaked['id']}")
     one.call("PATCH", f"authorizations/{paused['id']}", {"status": "inactive"})
     later = create("later")
 
-    found = logins.differences(restored, state_of(one), {})
+    found = logins.differences(restored, state_of(one), anonymous)["names"]
     assert found["returning"] == [f'token "leaked" ({leaked["id"]})', f'token "paused" ({paused["id"]})']
     assert found["lost"] == [f'token "later" ({later["id"]})']
     assert leaked["token"] not in repr(restored)
-    verdicts = [logins.will_be_rejected(restored, {"token": token}) for token in (one.server.token, later["token"])]
+    own = [product_of(one).own_login({"token": token}) for token in (one.server.token, later["token"])]
+    verdicts = [logins.will_be_rejected(restored, login) for login in own]
     assert verdicts == [False, True]

@@ -113,7 +113,7 @@ class Job(object):
 
 
 def bounded(work, directory, seconds=RESPONSE_SECONDS):
-    # type: (Callable[[], Dict[str, Any]], str, float) -> Dict[str, Any]
+    # type: (Callable[[], Any], str, float) -> Any
     """Return the result of short work in a directory, or raise FleetError if that does not respond in time."""
     reading_end, writing_end = os.pipe()
 

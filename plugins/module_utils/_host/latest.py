@@ -19,7 +19,7 @@ from .files import remove_file
 from .store import read_json, write_json
 
 try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Mapping  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -89,6 +89,6 @@ def restore(state_dir, product):
 
 
 def restored_product(record):
-    # type: (Dict[str, Any]) -> str
+    # type: (Mapping[str, Any]) -> str
     """Return the product that the record of a restore is about, or ""."""
     return product_of(record.get("manifest", {}).get("product"))

@@ -31,7 +31,7 @@ from .paths import os_path
 from .store import read_json, write_json
 
 try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Mapping, Optional, Tuple  # noqa: F401 (read by type comments)
 
     Point = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
@@ -61,7 +61,7 @@ def name_at(position):
 
 
 def is_empty(former, manifest, has_data):
-    # type: (Dict[str, Any], Dict[str, Any], bool) -> bool
+    # type: (Mapping[str, Any], Dict[str, Any], bool) -> bool
     """Return whether a server has nothing to return to. has_data: at the backup's paths.
 
     One that runs, or has another package than the backup, may have its data at other paths.

@@ -12,6 +12,7 @@ import grp
 import pwd
 
 from .._host.paths import os_path
+from .._product_names import product_of
 from . import listing
 from .relocation import MACHINE
 
@@ -20,7 +21,6 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-PACKAGED_USERS = ("influxdb", "couchdb")
 ROOT = 0
 
 
@@ -60,5 +60,5 @@ def missing_users(backup, manifest):
     data = [os_path(path) for path in manifest["data"].values()]
     users = {entry["user"] for path, entry in listing.entries(backup) if path in data and entry["user"]}
     if not server.get("binary"):
-        users -= set(PACKAGED_USERS)
+        users.discard(product_of(manifest["product"]))  # the package creates it
     return sorted(user for user in users if not _exists(pwd.getpwnam, user))

@@ -11,6 +11,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import copy
 import os
 import time
 
@@ -23,36 +24,39 @@ from .._host import run_state, undo_points
 from .._host.activity import io_mebibytes
 from .._host.paths import list_dir, os_path, path_text
 from .._host.undo_points import UNDO, Points
-from .._product_names import COUCHDB, product_of
+from .._product_names import product_of
 from .._swap.journal import Store
 from .._swap.lease import Lease
 from .._swap.places import LOST_AND_FOUND
-from . import history, member_files, relocation, states, undo_choice
-from .choice import KEYS, choose
-from .file_survey import survey_files
-from .outlook.outlook import Outlook
-from .outlook.server_files import BackupFiles
-from .preparation import Preparation
-from .products import PRODUCTS
-from .rebuild import Rebuild
+from . import choice, history, outlook, procedure, rebuild, relocation, restore, serving, states, undo, undo_choice
+from .moved_files import point_of
+from .preparation import CHECK_SECONDS
+from .procedure import Work
+from .products import couchdb_files
+from .products.registry import PRODUCTS
 from .record import Record
-from .restore import Restore
-from .serving import finished_restore, is_restored
-from .states import PREPARED, REBUILD_STATES, STARTED
-from .undo import Undo, is_undone
+from .server_files import BackupFiles
 
 try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
 
     from .host import Host  # noqa: F401
+    from .procedure import Procedure  # noqa: F401
+    from .records import Backup, Earlier, Found, Outlook, Unfinished  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-CHECK_SECONDS = 600
 HOLDER = "restore"
 """In the swap's lock, in place of a swap's id."""
-LASTING_OPTIONS = {"keep_expired": "keeps_expired", "drill": "is_drill"}
-"""The record's field for each."""
+
+
+def _procedure_of(backup):
+    # type: (Backup) -> Procedure
+    if UNDO in backup["manifest"]:
+        return undo.PROCEDURE
+    if REBUILD in backup["manifest"]:
+        return rebuild.PROCEDURE
+    return restore.PROCEDURE
 
 
 class Call(object):
@@ -63,80 +67,70 @@ class Call(object):
         self.options = options
         self.state_dir = os_path(options["state_dir"])
         self._make_host = make_host
-        self._is_drill = bool(options.get("drill"))
-        self._accept = options.get("accept") or []
         self._swap_lock = Store(self.state_dir, HOLDER).lock
 
+    def _work_on(self, backup, record, meter):
+        # type: (Backup, Record, Meter) -> Work
+        return Work(backup, record, self._make_host(backup["manifest"], self.state_dir), meter, self.options)
+
+    def _choose(self, record):
+        # type: (Record) -> Backup
+        undo_name = undo_choice.requested_name(self.options, self.state_dir)
+        if undo_name:
+            return undo_choice.choose(undo_name, self.options.get("product") or "", record)
+        backup = choice.choose(self.options, record)
+        backup["manifest"] = marked(backup["manifest"], bool(self.options.get("rebuild")))
+        return backup
+
     def inspect(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> Found
         """Return the result of state=inspected, or that of check mode."""
         record = Record(self.state_dir)
-        state = self.options["state"]
-        if state == "absent":
+        if self.options["state"] == "absent":
             return {"changed": _can_abandon(record), "finished": True}
-        backup = self._choose(record)
-        host = self._make_host(backup["manifest"], self.state_dir)
-        result = _describe(backup, record, host, self._is_drill, self._accept)
-        if state == "inspected":
-            result["undo_obstacle"] = _undo_obstacle(backup["manifest"], record, host, result)
-            result["restarted"] = False
-            return result
-        if self._is_done(backup, record, host):
-            return result
+        work = self._work_on(self._choose(record), record, Meter())
+        found = _describe(work, self._earlier(work))
+        if self.options["state"] == "inspected":
+            found["undo_obstacle"] = _undo_obstacle(work, found)
+            found["restarted"] = False
+            return found
+        if self._is_done(work):
+            return found
         if not self._swap_lock.is_free() and self._swap_lock.holder().get("id") != HOLDER:
             raise self._busy()
-
-        def check():
-            # type: () -> Dict[str, Any]
-            found = survey_files(os_path(backup["path"]), backup["manifest"])
-            if relocation.GIVEN_PACKAGE not in backup["manifest"]:  # that one is not on the node yet
-                host.require_installable(os_path(backup["path"]))
-            Preparation(backup, record, host).plan()
-            if REBUILD in backup["manifest"]:
-                member_files.editable(BackupFiles(backup["manifest"], os_path(backup["path"])))
-            return found
-
-        is_resumed = states.is_resumed(record, backup)
-        if not is_resumed and UNDO in backup["manifest"]:
-            Undo(backup, record, host, Meter()).check()
-        elif not is_resumed:
-            relocation.require_vacant(backup["manifest"], host)
-            result["files"] = bounded(check, backup["directory"], CHECK_SECONDS)
-        return dict(result, changed=True)
+        if not states.is_resumed(record, work.backup):
+            found["files"] = _procedure_of(work.backup).check(work)
+        found["changed"] = True
+        return found
 
     def outlook(self, check_mode):
         # type: (bool) -> Dict[str, Any]
         """Return the result of state=predicted or state=reviewed."""
         record = Record(self.state_dir)
-        backup = choose(self.options, record)
+        work = self._work_on(choice.choose(self.options, record), record, Meter())
+
+        def try_cookie():
+            # type: () -> Outlook
+            files = BackupFiles(work.manifest, os_path(work.backup["path"]))
+            return {"cookie": couchdb_files.try_cookie(files, self.options["peers"])}
+
         if self.options.get("rebuild"):
-            return bounded(lambda: self._rebuild_outlook(backup), backup["directory"], CHECK_SECONDS)
-        outlook = Outlook(backup, record, self._make_host(backup["manifest"], self.state_dir))
-        credentials = self.options["credentials"] or {}
-        if self.options["state"] == "predicted":
-            return {"changed": False, "outlook": outlook.predict(credentials)}
-        review = outlook.review(credentials, self.options["keep_expired"], check_mode)
-        return {"changed": review.pop("changed", False), "outlook": review}
+            result = bounded(try_cookie, work.backup["directory"], CHECK_SECONDS)
+        elif self.options["state"] == "predicted":
+            result = outlook.predict(work)
+        else:
+            result = outlook.review(work, check_mode)
+        return {"changed": result.get("changed", False), "outlook": result}
 
-    def _rebuild_outlook(self, backup):
-        # type: (Dict[str, Any]) -> Dict[str, Any]
-        files = BackupFiles(backup["manifest"], os_path(backup["path"]))
-        return {"changed": False, "outlook": {"cookie": member_files.try_cookie(files, self.options["peers"])}}
+    def _earlier(self, work):
+        # type: (Work) -> Earlier
+        is_drill = bool(self.options.get("drill"))
+        return serving.finished_restore(work.backup, work.record, work.host, is_drill, self.options.get("accept") or [])
 
-    def _choose(self, record):
-        # type: (Record) -> Dict[str, Any]
-        undo_name = undo_choice.requested_name(self.options, self.state_dir)
-        if undo_name:
-            return undo_choice.choose(undo_name, self.options.get("product") or "", record)
-        backup = choose(self.options, record)
-        return dict(backup, manifest=marked(backup["manifest"], bool(self.options.get("rebuild"))))
-
-    def _is_done(self, backup, record, host):
-        # type: (Dict[str, Any], Record, Host) -> bool
-        is_repeated = self.options["again"] and UNDO not in backup["manifest"]
-        if is_repeated:
-            return False
-        return _is_restored(backup, record, finished_restore(backup, record, host, self._is_drill, self._accept))
+    def _is_done(self, work):
+        # type: (Work) -> bool
+        is_repeated = self.options["again"] and UNDO not in work.manifest
+        return not is_repeated and _is_restored(work, self._earlier(work))
 
     def follow(self):
         # type: () -> Dict[str, Any]
@@ -144,7 +138,7 @@ class Call(object):
         patience = patience_for(self.options["reconnect_timeout"])
         job = Job(self.options["state_dir"], RESTORE_JOB, self.options["bandwidth"], patience)
         try:
-            result = job.follow(self.options["run"], self.work, self.options["wait"])
+            result = job.follow(self.options["run"], lambda meter: dict(self.work(meter)), self.options["wait"])
         except EnvironmentError as error:
             if not is_full(error):
                 raise
@@ -157,72 +151,60 @@ class Call(object):
         return {"finished": False, "progress": dict(result["progress"], mebibytes=mebibytes)}
 
     def work(self, meter):
-        # type: (Meter) -> Dict[str, Any]
+        # type: (Meter) -> Found
         """Reach the requested state in this process."""
         record = Record(self.state_dir)
         if self.options["state"] != "absent":
-            backup = self._choose(record)
+            work = self._work_on(self._choose(record), record, meter)
         elif _can_abandon(record):
-            backup = {key: record[key] for key in KEYS}
+            work = self._work_on(record.backup(), record, meter)
         else:
             return {"changed": False, "finished": True}
-        if REBUILD in backup["manifest"] and backup["manifest"]["product"] != COUCHDB:
-            raise FleetError("Only a member of a CouchDB cluster can be rebuilt", reason="format")
-        if backup["manifest"]["product"] not in PRODUCTS:
-            problem = "node_restore cannot restore a backup of {product}".format(**backup["manifest"])
-            raise FleetError(problem, remedy="use the playbook dbfleet.upgrade.restore", reason="format")
-        host = self._make_host(backup["manifest"], self.state_dir)
-        if self._is_done(backup, record, host):
-            return _describe(backup, record, host, self._is_drill, self._accept)
+        _require_supported(work)
+        if self._is_done(work):
+            return _describe(work, self._earlier(work))
+        self._require_ready(work)
 
-        is_rebuilding = REBUILD in backup["manifest"] and record.is_unfinished()
-        if self.options["state"] in REBUILD_STATES and not is_rebuilding:
-            problem = "The state {state} needs a rebuild that has begun".format(**self.options)
-            raise FleetError(problem, remedy="set rebuild, and reach the state started first", reason="unfinished")
-        if not self._swap_lock.is_free():
-            raise self._busy()
-        if self.options["state"] != "absent" and not record.is_unfinished():
-            relocation.require_vacant(backup["manifest"], host)
         began = time.time()
-        before = (record.fields, record.is_unfinished())
+        before = (copy.deepcopy(record.fields), record.is_unfinished())
+        host = work.host
         try:
             host.node.service.adopt(os.getpid())
-            restore = self._work_on(backup, record, host, meter)
-            if self.options["state"] == "absent":
-                restore.abandon()
-            else:
-                self._prepare(restore, record)
-            if self.options["state"] not in ("absent", PREPARED):
-                self._exclude_swaps()
-                restore.reach(self.options["state"])
+            self._reach(work, self.options["state"])
         finally:
             host.node.service.release()
             host.node.packages.lock.release()
             self._swap_lock.release()
-        changed = before != (record.fields, record.is_unfinished())
-        described = _describe(backup, record, host, record.fields.get("is_drill", False), accept=[])
-        return dict(described, changed=changed, seconds=round(time.time() - began, 2))
+        found = _describe(work, serving.finished_restore(work.backup, record, host, work.is_drill, accept=[]))
+        found["changed"] = before != (record.fields, record.is_unfinished())
+        found["seconds"] = round(time.time() - began, 2)
+        return found
 
-    def _work_on(self, backup, record, host, meter):
-        # type: (Dict[str, Any], Record, Host, Meter) -> Restore
-        if UNDO in backup["manifest"]:
-            return Undo(backup, record, host, meter)
-        if REBUILD in backup["manifest"]:
-            return Rebuild(backup, record, host, meter, self.options.get("credentials") or {})
-        return Restore(backup, record, host, meter)
+    def _require_ready(self, work):
+        # type: (Work) -> None
+        is_rebuilding = REBUILD in work.manifest and work.record.is_unfinished()
+        if self.options["state"] in rebuild.PROCEDURE.sequel and not is_rebuilding:
+            problem = "The state {state} needs a rebuild that has begun".format(**self.options)
+            raise FleetError(problem, remedy="set rebuild, and reach the state started first", reason="unfinished")
+        if not self._swap_lock.is_free():
+            raise self._busy()
+        if self.options["state"] != "absent" and not work.record.is_unfinished():
+            relocation.require_vacant(work.manifest, work.host)
 
-    def _prepare(self, restore, record):
-        # type: (Restore, Record) -> None
-        """Prepare the restore. One that has begun with one of LASTING_OPTIONS ends with it, also in a call without."""
-        chosen = {}
-        for option, field in LASTING_OPTIONS.items():
-            has_begun_so = record.is_unfinished() and record.fields.get(field)
-            chosen[field] = bool(self.options.get(option) or has_begun_so)
-            if UNDO in restore.manifest:  # the server gets back what it had
-                chosen[field] = False
-        restore.prepare(self.options["again"])
-        if any(value != record.fields.get(field, False) for field, value in chosen.items()):
-            record.save(**chosen)
+    def _reach(self, work, state):
+        # type: (Work, str) -> None
+        record = work.record
+        chosen = _procedure_of(work.backup)
+        if state == "absent":
+            procedure.abandon(work, chosen)
+            return
+        if record.is_unfinished() and record.fields:
+            unfinished = Work(record.backup(), record, work.host, work.meter, self.options)
+            procedure.settle(unfinished, _procedure_of(unfinished.backup))
+        work.run(chosen.preparation)
+        if state != states.PREPARED:
+            self._exclude_swaps()
+            procedure.reach(work, chosen, state)
 
     def _exclude_swaps(self):
         # type: () -> None
@@ -239,69 +221,84 @@ class Call(object):
 
 def _can_abandon(record):
     # type: (Record) -> bool
-    return bool(record.fields) and not record.has(STARTED)
+    return bool(record.fields) and not record.has(states.STARTED)
 
 
-def _is_restored(backup, record, finished):
-    # type: (Dict[str, Any], Record, Dict[str, Any]) -> bool
-    if UNDO in backup["manifest"]:
-        return is_undone(backup["manifest"], record)
-    return is_restored(finished)
+def _require_supported(work):
+    # type: (Work) -> None
+    if REBUILD in work.manifest and not work.host.product.can_rebuild:
+        raise FleetError("Only a member of a CouchDB cluster can be rebuilt", reason="format")
+    if work.manifest["product"] not in PRODUCTS:
+        problem = "node_restore cannot restore a backup of {product}".format(**work.manifest)
+        raise FleetError(problem, remedy="use the playbook dbfleet.upgrade.restore", reason="format")
 
 
-def _undo_obstacle(manifest, record, host, described):
-    # type: (Dict[str, Any], Record, Host, Dict[str, Any]) -> str
+def _is_restored(work, earlier):
+    # type: (Work, Earlier) -> bool
+    if UNDO in work.manifest:  # unlike a restore, it is never repeated
+        return not work.record.is_unfinished() and bool(point_of(work.manifest, work.record)["is_undone"])
+    return serving.is_restored(earlier)
+
+
+def _undo_obstacle(work, found):
+    # type: (Work, Found) -> str
     """Return why a restore that began now could not be undone, or ""."""
-    if UNDO in manifest or record.is_unfinished() or described["restored"] or manifest["product"] not in PRODUCTS:
+    manifest = work.manifest
+    if UNDO in manifest or work.record.is_unfinished() or found["restored"] or manifest["product"] not in PRODUCTS:
         return ""
-    current = described["current"]
-    if undo_points.is_empty(current, manifest, _has_data(manifest, host)):
+    current = found["current"]
+    paths = list(work.host.product.data.values()) + work.host.product.superseded_data()
+    has_data = any(os.path.isfile(path) or set(list_dir(path)) - {LOST_AND_FOUND} for path in paths)
+    if undo_points.is_empty(current, manifest, has_data):
         return undo_points.NO_DATA
     if not current["package"]:
         return undo_points.NOT_INSTALLED
     try:
-        host.require_keepable(current)
+        work.host.require_keepable(current)
     except (FleetError, EnvironmentError) as error:
         return problem_of(error)
     return ""
 
 
-def _has_data(manifest, host):
-    # type: (Dict[str, Any], Host) -> bool
-    paths = [os_path(path) for path in manifest["data"].values()] + host.product.superseded_data()
-    return any(os.path.isfile(path) or set(list_dir(path)) - {LOST_AND_FOUND} for path in paths)
+def _unfinished(record):
+    # type: (Record) -> Unfinished
+    marker = run_state.unfinished_restore(record.state_dir)  # type: Any
+    if not marker:
+        return {}
+    unfinished = marker  # type: Unfinished
+    unfinished.pop("handed_down", None)
+    unfinished["state"] = states.reported_state(record)
+    if record.fields.get("is_drill"):
+        unfinished["is_drill"] = True
+    return unfinished
 
 
-def _describe(backup, record, host, is_drill, accept):
-    # type: (Dict[str, Any], Record, Host, bool, List[str]) -> Dict[str, Any]
-    manifest = backup["manifest"]
+def _describe(work, earlier):
+    # type: (Work, Earlier) -> Found
+    manifest = work.manifest
+    record = work.record
     paths = [os_path(path) for path in sorted(manifest["data"].values()) + manifest["configuration"]]
-    existing = [path_text(path) for path in paths + host.product.superseded_data() if os.path.lexists(path)]
-    unfinished = run_state.unfinished_restore(record.state_dir) or {}
-    if unfinished:
-        unfinished.pop("handed_down", None)
-        unfinished["state"] = states.reported_state(record)
-        if record.fields.get("is_drill"):
-            unfinished["is_drill"] = True
-    has_rollback = history.has_rollback(record.state_dir, manifest)
-    own = {}  # type: Dict[str, Any]
-    if record.is_about(backup):
-        own = record.fields
-    earlier = finished_restore(backup, record, host, is_drill, accept)
-    return dict(
-        backup,
-        changed=False,
-        finished=True,
-        current=dict(host.current(), paths=existing, has_rollback=has_rollback),
-        machine=manifest.get(relocation.MACHINE, {}),
-        unfinished=unfinished,
-        restored=_is_restored(backup, record, earlier),
-        earlier=earlier,
-        undo=Points(record.state_dir, product_of(manifest["product"])).offers(),
-        aside=own.get("aside", []),
-        notes=own.get("notes", []),
-        downtime=own.get("downtime"),
-        stopped_at=own.get("stopped_at"),
-        bytes=manifest["allocated_bytes"],
-        seconds=0.0,
-    )
+    current = work.host.current()
+    current["paths"] = [
+        path_text(path) for path in paths + work.host.product.superseded_data() if os.path.lexists(path)
+    ]
+    current["has_rollback"] = history.has_rollback(record.state_dir, manifest)
+    own = record.fields if record.is_about(work.backup) else {}
+    found = {
+        "changed": False,
+        "finished": True,
+        "current": current,
+        "machine": manifest.get(relocation.MACHINE, {}),
+        "unfinished": _unfinished(record),
+        "restored": _is_restored(work, earlier),
+        "earlier": earlier,
+        "undo": Points(record.state_dir, product_of(manifest["product"])).offers(),
+        "aside": own.get("aside", []),
+        "notes": own.get("notes", []),
+        "downtime": own.get("downtime"),
+        "stopped_at": own.get("stopped_at"),
+        "bytes": manifest["allocated_bytes"],
+        "seconds": 0.0,
+    }  # type: Found
+    found.update(work.backup)  # type: ignore[arg-type]
+    return found

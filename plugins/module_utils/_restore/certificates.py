@@ -15,8 +15,6 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import base64
-import calendar
 import collections
 import os
 import re
@@ -34,14 +32,12 @@ from .._runtime.view import is_small_file
 from . import listing
 
 try:
-    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 CERTIFICATE = re.compile(r"(?m)^-----BEGIN CERTIFICATE-----([^-]+)-----END")
 KEY = re.compile(r"(?m)^-----END [A-Z ]*PRIVATE KEY-----")
-VALIDITY = re.compile(b"\x30[\x1e\x20\x22][\x17\x18][\r\x0f][0-9]+Z[\x17\x18][\r\x0f]([0-9]{12}|[0-9]{14})Z")
-"""Two times in DER, of which the second is notAfter (RFC 5280, 4.1.2.5)."""
 
 Pair = collections.namedtuple("Pair", ["certificate", "key"])
 
@@ -169,7 +165,7 @@ class Certificates(object):
         return sorted({self._names(pair.certificate)[0] for pair in self._broken})
 
     def expired(self):
-        # type: () -> Dict[str, Optional[int]]
+        # type: () -> Dict[str, float]
         """Return the Unix time at which each certificate of the restored server has expired, by its name."""
         files = {pair.certificate: self._present(pair.certificate) for pair in self._sound}
         files.update((pair.certificate, self._copies + pair.certificate) for pair in self._broken)
@@ -213,40 +209,34 @@ def _match(certificate, key):
     return True
 
 
+def _decoded(path):
+    # type: (str) -> Dict[str, Any]
+    """Return a file's first certificate as getpeercert() would, or {} if it has none."""
+    try:
+        # OpenSSL's parser, in every Python since 2.6. The public functions read only a peer's or a CA's certificate.
+        return ssl._ssl._test_decode_cert(path)  # type: ignore[attr-defined]
+    except EnvironmentError:
+        return {}
+
+
 def _expiry(path):
-    # type: (str) -> Optional[int]
-    """Return the Unix time at which a file's first certificate expires, if it has one."""
-    block = CERTIFICATE.search(_text_of(path))
-    if not block:
-        return None
-    try:
-        validity = VALIDITY.search(base64.b64decode(block.group(1)))
-        if not validity:
-            return None
-        digits = validity.group(1).decode("ascii")
-        if len(digits) == len("YYMMDDhhmmss"):
-            digits = ("20" if digits < "50" else "19") + digits
-        return calendar.timegm(time.strptime(digits, "%Y%m%d%H%M%S"))
-    except (TypeError, ValueError):  # Python 2.7 raises the first for bad Base64
-        return None
-
-
-def names_host(text, host):
-    # type: (str, str) -> bool
-    """Return whether the first certificate in a text is issued for a host's name, with or without a domain."""
-    block = CERTIFICATE.search(text)
-    if not block:
-        return False
-    try:
-        certificate = base64.b64decode(block.group(1)).decode("latin-1")
-    except (TypeError, ValueError):
-        return False
-    # In DER, a name follows its tag and length: 0x82 for an alternative name, 0x0c or 0x13 for a common name.
-    field = u"[\x82\x0c\x13][\x00-\x7f]{0}(?![a-z-])".format(re.escape(host))
-    return bool(re.search(field, certificate, re.IGNORECASE))
+    # type: (str) -> float
+    not_after = _decoded(path).get("notAfter")
+    return ssl.cert_time_to_seconds(not_after) if not_after else float("inf")
 
 
 def _has_expired(path):
     # type: (str) -> bool
-    expiry = _expiry(path)
-    return expiry is not None and expiry < time.time()
+    return _expiry(path) < time.time()
+
+
+def hosts_of(path):
+    # type: (str) -> Set[str]
+    """Return the names and addresses for which a file's first certificate is issued, each name also without its domain."""
+    certificate = _decoded(path)
+    fields = list(certificate.get("subjectAltName", ()))
+    for part in certificate.get("subject", ()):
+        fields += part
+    names = {value.lower() for kind, value in fields if kind in ("DNS", "commonName")}
+    addresses = {value.strip() for kind, value in fields if kind == "IP Address"}
+    return names | addresses | {name.partition(".")[0] for name in names}

@@ -25,15 +25,14 @@ try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
 
     from .record import Record  # noqa: F401
+    from .records import Backup  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-KEYS = ("name", "directory", "path", "manifest", "backups", "incomplete")
-
 
 def choose(options, record):
-    # type: (Dict[str, Any], Record) -> Dict[str, Any]
-    """Return the KEYS of a backup, and let the record select its product."""
+    # type: (Dict[str, Any], Record) -> Backup
+    """Return the backup, and let the record select its product."""
     if options.get("product"):
         record.select(options["product"])
     backup = _find(options, record)
@@ -43,11 +42,8 @@ def choose(options, record):
 
 
 def _find(options, record):
-    # type: (Dict[str, Any], Record) -> Dict[str, Any]
-    """Return the KEYS of a backup. One that is already on the node needs no storage, which may hang or be gone.
-
-    Any other also has "damaged": why any backup is not whole, by its name. That of another host also has "own_backup".
-    """
+    # type: (Dict[str, Any], Record) -> Backup
+    """A backup that is already on the node needs no storage, which may hang or be gone."""
     unfinished = run_state.unfinished_restore(record.state_dir) or {}
     name = options["name"] or unfinished.get("name")
     directory = options["directory"] or unfinished.get("directory", "")
@@ -56,19 +52,19 @@ def _find(options, record):
     if is_default:
         directory = os.path.join(options["state_dir"], location.IN_STATE_DIR)
 
-    is_on_node = record.has(PREPARED) and record["name"] == name and record["manifest"]["host"] == source
+    is_on_node = record.has(PREPARED) and record.fields["name"] == name and record.fields["manifest"]["host"] == source
     if is_on_node and not unfinished:
         is_new_run = record.has(STARTED) or options["state"] == "inspected"
-        is_on_node = record["directory"] == directory and not is_new_run
+        is_on_node = record.fields["directory"] == directory and not is_new_run
     if is_on_node:
-        return {key: record[key] for key in KEYS}
+        return record.backup()
     if is_default and not location.backups(directory, source):
         problem = "fleet_backup_dir is not set, and the state directory has no full backup"
         remedy = "pass -e fleet_backup_dir=DIRECTORY, as for the backup"
         raise FleetError(problem, remedy=remedy, reason="directory")
 
     def read():
-        # type: () -> Dict[str, Any]
+        # type: () -> Backup
         backup = _read(directory, source, name, options.get("product"))
         if source != options["host"]:
             backup["own_backup"] = _newer_own_backup(directory, options["host"], backup["manifest"])
@@ -78,7 +74,7 @@ def _find(options, record):
 
 
 def _read(directory, host, name, product):
-    # type: (str, str, Optional[str], Optional[str]) -> Dict[str, Any]
+    # type: (str, str, Optional[str], Optional[str]) -> Backup
     location.require_directory(directory)
     paths = {found: location.path_of(directory, host, found) for found in location.backups(directory, host)}
     if not paths:

@@ -25,12 +25,13 @@ from .._packages.package_manager import LEFT_BESIDE
 from .._runtime.layout import is_below
 from . import listing
 from .certificates import Certificates
-from .host import Host  # noqa: F401 (read by type comments)
-from .record import Record  # noqa: F401 (read by type comments)
 from .states import INSTALLED
 
 try:
     from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+
+    from .host import Host  # noqa: F401
+    from .record import Record  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -42,15 +43,15 @@ class Configuration(object):
         # type: (Record, Host) -> None
         self._record = record
         self._host = host
-        manifest = record["manifest"]
+        manifest = record.fields["manifest"]
         self._replaced = [os_path(path) for path in manifest["configuration"]]
         self._supporting = [os_path(path) for path in manifest["supporting"]]
         self._absent = [os_path(path) for path in manifest["absent"]]
         self._links = sorted((os_path(link), os_path(target)) for link, target in manifest["links"].items())
         self._from_backup = os.path.join(record.workspace, FILES)
-        self._saved = record.base + record["suffix"]
+        self._saved = record.base + record.fields["suffix"]
         self._spared = [place.live for place in record.places()] + record.bases() + host.untouched_files()
-        self._spared += [links.resolve(record.state_dir), os.path.normpath(os_path(record["directory"]))]
+        self._spared += [links.resolve(record.state_dir), os.path.normpath(os_path(record.fields["directory"]))]
 
     def save(self):
         # type: () -> None
@@ -70,24 +71,23 @@ class Configuration(object):
             self._mirror(path, "", self._saved)
         files.sync_tree(self._saved)
 
-        certificates = Certificates(self._record.workspace, self._record["manifest"])
+        certificates = Certificates(self._record.workspace, self._record.fields["manifest"])
         for name in certificates.renewed():
             self._record.note("The certificate {0} was changed after the backup, and stays".format(path_text(name)))
         for name in certificates.replaced():
             note = "The certificate {0} had expired or lacked its key, so both are the backup's again"
             self._record.note(note.format(path_text(name)))
-        self._record.save(
-            saved=saved,
-            kept=kept,
-            placed=taken + removed + certificates.returning_files(),
-            kept_certificates=certificates.staying(),
-            kept_links=[link for link in self._supporting_links() if link not in certificates.returning_links()],
-        )
+        fields = self._record.fields
+        fields["saved"] = saved
+        fields["kept"] = kept
+        fields["placed"] = taken + removed + certificates.returning_files()
+        fields["kept_certificates"] = certificates.staying()
+        fields["kept_links"] = [link for link in self._supporting_links() if link not in certificates.returning_links()]
 
     def _supporting_links(self):
         # type: () -> List[str]
         """Return the backup's links that lead neither to the data, nor to the configuration or the service's files."""
-        data = [os_path(path) for path in self._record["manifest"]["data"].values()]
+        data = [os_path(path) for path in self._record.fields["manifest"]["data"].values()]
         definition = [path for path in self._supporting if self._host.defines_service(path)]
         found = []
         for link, _target in self._links:
@@ -101,9 +101,9 @@ class Configuration(object):
         # type: () -> None
         parents = [os.path.dirname(path) for path in self._replaced + self._supporting]
         listing.make_directories(self._record.workspace, parents)
-        for path in self._record["kept"]:
+        for path in self._record.fields["kept"]:
             self._mirror(path, self._saved, "")
-        for path in self._record["placed"]:
+        for path in self._record.fields["placed"]:
             self._mirror(path, self._from_backup, "")
         for path in self._kept_certificates():
             self._mirror(path, self._saved, "")
@@ -120,17 +120,17 @@ class Configuration(object):
         # type: () -> None
         """Undo place()."""
         for link, _target in self._links:
-            if os.path.lexists(link + self._record["suffix"]):
+            if os.path.lexists(link + self._record.fields["suffix"]):
                 files.remove_file(link)
-                links.rename(link + self._record["suffix"], link)
-        for path in self._record["saved"]:
+                links.rename(link + self._record.fields["suffix"], link)
+        for path in self._record.fields["saved"]:
             self._mirror(path, self._saved, "")
 
     def _place_link(self, link, target):
         # type: (str, str) -> None
         if os.path.realpath(link) == os.path.realpath(os.path.join(os.path.dirname(link), target)):
             return
-        aside = link + self._record["suffix"]
+        aside = link + self._record.fields["suffix"]
         is_packages_own = os.path.islink(link) and self._record.has(INSTALLED)
         if os.path.lexists(link) and not os.path.lexists(aside) and not is_packages_own:
             links.rename(link, aside)
@@ -161,10 +161,10 @@ class Configuration(object):
     def give_owners(self):
         # type: () -> None
         """Give the files, and the service's directories above them and the data, to the accounts of their names."""
-        placeholders = [os_path(path) for path in self._record["manifest"].get("placeholders", [])]
+        placeholders = [os_path(path) for path in self._record.fields["manifest"].get("placeholders", [])]
         listing.make_placeholders(self._record.workspace, placeholders, self._host.owner_of)
         certificates = self._kept_certificates()
-        placed = self._record["placed"]
+        placed = self._record.fields["placed"]
         tops = placed + [place.source for place in self._record.places()]
         for path, entry in listing.entries(self._record.workspace):
             owner = self._host.owner_of(entry)
@@ -178,7 +178,7 @@ class Configuration(object):
                 listing.give(links.resolve(path), owner, entry["mode"])
             elif listing.is_covered(path, placed):
                 listing.give(path, owner, entry["mode"])
-            elif is_parent or path in self._record["kept"]:
+            elif is_parent or path in self._record.fields["kept"]:
                 _renumber(path, entry, owner)
 
 

@@ -47,12 +47,15 @@ from .._swap.places import free_suffix
 from . import listing
 from .host import Host, swap_options
 from .moved_files import link_or_copy
-from .products import IN_CONTAINERS
 from .record import Record
+from .server_files import BackupFiles, RemovedContainer, ServerFiles, container_description
 from .start_bar import NoBar
+from .variables import VariablePlace
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+
+    from .records import Installation, Recovery  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -83,6 +86,25 @@ class _Packages(object):
         """Do nothing: ContainerHost names the image."""
 
 
+class _NextContainer(VariablePlace):
+    """The variables of a plain container, in the model from which the next start creates it."""
+
+    def __init__(self, workspace):
+        # type: (str) -> None
+        self._path = os.path.join(workspace, MODEL)
+
+    def pending(self):
+        # type: () -> Dict[str, str]
+        return variables(read_json(self._path)["container"])
+
+    def give(self, variables, record):
+        # type: (Dict[str, str], Record) -> None
+        model = read_json(self._path)
+        merged = dict(self.pending(), **variables)
+        model["container"]["Config"]["Env"] = [name + "=" + value for name, value in sorted(merged.items())]
+        write_json(self._path, model, durable=True)
+
+
 class ContainerHost(Host):
     prefers_inside = False  # see base_of()
 
@@ -105,7 +127,6 @@ class ContainerHost(Host):
         service = service_class(name, self.container, packages, log, prepare=lambda: lambda: None)
         node = node_from(swap_options(manifest, state_dir), log, (service, packages, Processes(self.container)))
         super(ContainerHost, self).__init__(manifest, node, state_dir)
-        self.product = IN_CONTAINERS[manifest["product"]](manifest, node, state_dir)
         if not self._unit:
             self.start_bar = NoBar()
 
@@ -115,18 +136,14 @@ class ContainerHost(Host):
         # type: (str) -> str
         return self._package_in(directory)[: -len(images.ARCHIVE)]
 
-    def _model_in(self, directory):
-        # type: (str) -> Dict[str, Any]
-        return read_json(os.path.join(directory, manifests.PACKAGE, DESCRIPTION))
-
     def _missing_files(self, directory):
         # type: (str) -> List[str]
-        return [path for path in self._model_in(directory)["files"] if not os.path.exists(path)]
+        return [path for path in container_description(directory)["files"] if not os.path.exists(path)]
 
     # Inspection
 
     def current(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> Installation
         try:
             described = self.container.inspect()
         except FleetError as error:
@@ -145,15 +162,15 @@ class ContainerHost(Host):
         }
 
     def observe(self, directories):
-        # type: (List[str]) -> Dict[str, Any]
+        # type: (List[str]) -> Installation
         self.prepare(self._workspace)  # the copying may have been long ago
         parents = [path for path, _entry in self._directories_above_data()]
         owners = [dict(files.ownership(path), below=False) for path in parents + directories if os.path.isdir(path)]
         former = self.current()
-        former.update(owners=owners, model={})
+        former.update({"owners": owners, "model": {}})
         if former["package"]:
             described, image = self.container.described()
-            former["model"] = dict(self._model_in(self._workspace), container=described, image=image)
+            former["model"] = dict(container_description(self._workspace), container=described, image=image)
             former["model"].update(reference=image_of(described), version=former["served_version"] or former["version"])
         self._set_model(former["model"])
         return former
@@ -165,9 +182,36 @@ class ContainerHost(Host):
             if self.container.layout.mount_of(path) and any(is_below(os.path.dirname(top), path) for top in self._data):
                 yield path, entry
 
+    def server_files(self, backup):
+        # type: (str) -> ServerFiles
+        described = self.container.inspect()
+        if not described:
+            return RemovedContainer(BackupFiles(self.manifest, backup))
+        found = ServerFiles(self.manifest, [])
+        invocation = {"environ": variables(described), "args": described["Args"]}
+        if self.container.server():
+            invocation = self.container.invocation()
+        found.variables = invocation["environ"]
+        found.arguments = invocation["args"]
+        return found
+
+    def recovery(self):
+        # type: () -> Recovery
+        described = self.container.inspect()
+        is_removed_at_stop = bool(described.get("HostConfig", {}).get("AutoRemove"))
+        return {"image": described.get("Image", ""), "is_removed_at_stop": is_removed_at_stop}
+
+    def place_for_variables(self, backup):
+        # type: (str) -> Optional[VariablePlace]
+        if container_description(backup)["files"]:
+            return None
+        return _NextContainer(self._workspace)
+
     def untouched_files(self):
         # type: () -> List[str]
-        definition = [followed(path, self.manifest["links"]) for path in self._model_in(self._workspace)["files"]]
+        definition = [
+            followed(path, self.manifest["links"]) for path in container_description(self._workspace)["files"]
+        ]
         return self.start_bar.files() + definition + [view.DIRECTORY]
 
     def added_files(self):
@@ -203,13 +247,13 @@ class ContainerHost(Host):
         for entry in manifests.entries(directory):
             if is_below(entry["path"], manifests.PACKAGE) and not entry["path"].endswith(images.ARCHIVE):
                 require_checksum(directory, entry, files.digest_of(os.path.join(directory, entry["path"])))
-        self._require_replaceable(self._model_in(directory))
+        self._require_replaceable(container_description(directory))
         if not self._missing_files(directory) and not self._unit:  # those checks need files or a reload
             self._require_definition(directory)
 
     def prepare(self, workspace):
         # type: (str) -> None
-        self._require_replaceable(self._model_in(workspace))
+        self._require_replaceable(container_description(workspace))
         self._provide()
         with _definitions_locked(), self._lent_files():
             self._require_definition(workspace)
@@ -250,7 +294,7 @@ class ContainerHost(Host):
     def _provide(self):
         # type: () -> None
         images.provide(self.engine, self._record_in(self._workspace))
-        recreation.provide_volumes(self.engine, self._model_in(self._workspace))
+        recreation.provide_volumes(self.engine, container_description(self._workspace))
 
     def _require_replaceable(self, model):
         # type: (Dict[str, Any]) -> None
@@ -263,7 +307,7 @@ class ContainerHost(Host):
 
     def _require_definition(self, directory):
         # type: (str) -> None
-        model = self._model_in(directory)
+        model = container_description(directory)
         present = self.container.inspect()
         if present:
             model["references"] = [image_of(present)]
@@ -305,12 +349,12 @@ class ContainerHost(Host):
         return created
 
     def keep_package(self, former, workspace, note):
-        # type: (Dict[str, Any], str, Callable[[str], None]) -> str
+        # type: (Installation, str, Callable[[str], None]) -> str
         """Return the archive of the present image, or else its id. For a return, the placeholder keeps it on the node."""
         image = self.container.described().image
         if UNDO in self.manifest:
             return str(image["Id"])
-        if image["Id"] == self._model_in(workspace)["image"]["Id"]:
+        if image["Id"] == container_description(workspace)["image"]["Id"]:
             return self._package_in(workspace)
         archive = os.path.join(workspace, image["Id"].rpartition(":")[2] + images.ARCHIVE)
         try:
@@ -323,11 +367,11 @@ class ContainerHost(Host):
         return archive
 
     def require_keepable(self, current):
-        # type: (Dict[str, Any]) -> None
+        # type: (Installation) -> None
         """Do nothing: the engine keeps the image, even if there is no room for its archive."""
 
     def require_former(self, former, kept, directory):
-        # type: (Dict[str, Any], str, str) -> None
+        # type: (Installation, str, str) -> None
         model = former["model"]
         if not kept and not self.engine.inspect("image", model["image"]["Id"]):
             problem = "The restore cannot be undone without the image {0}, with the id {1}"
@@ -339,7 +383,7 @@ class ContainerHost(Host):
         self._require_replaceable(model)
 
     def provide_former(self, former, kept, workspace):
-        # type: (Dict[str, Any], str, str) -> None
+        # type: (Installation, str, str) -> None
         model = former["model"]
         if kept:
             link_or_copy(kept, self._package_in(workspace))
@@ -353,18 +397,6 @@ class ContainerHost(Host):
         # type: (Dict[str, Any]) -> None
         write_json(os.path.join(self._workspace, MODEL), model, durable=True)
 
-    def next_variables(self):
-        # type: () -> Dict[str, str]
-        """Return the variables of the model from which the next start creates a plain container."""
-        return variables(read_json(os.path.join(self._workspace, MODEL))["container"])
-
-    def add_variables(self, added):
-        # type: (Dict[str, str]) -> None
-        model = read_json(os.path.join(self._workspace, MODEL))
-        merged = dict(variables(model["container"]), **added)
-        model["container"]["Config"]["Env"] = [name + "=" + value for name, value in sorted(merged.items())]
-        self._set_model(model)
-
     def stop(self, served_until=lambda _moment: None):
         # type: (Callable[[float], None]) -> None
         self.node.packages.definition = Plain(self.container, {}, [])  # any container stops like a plain one
@@ -375,29 +407,29 @@ class ContainerHost(Host):
         self.node.service.reload()
 
         self._provide()
-        model = self._model_in(self._workspace)
-        former = Record(self.state_dir)["former"]["model"]
+        model = container_description(self._workspace)
+        former = Record(self.state_dir).fields["former"]["model"]
         has_former_image = former and self.engine.inspect("image", former["container"]["Image"])
         image_id = (former if has_former_image else model)["container"]["Image"]
         self.container.hold(image_id, [volume["Name"] for volume in model["volumes"]])
 
     def install(self, workspace, former):
-        # type: (str, Dict[str, Any]) -> None
+        # type: (str, Installation) -> None
         for path, entry in self._directories_above_data():
             if os.path.isdir(path):
                 listing.give(links.resolve(path), self.owner_of(entry), entry["mode"])
-        model = self._model_in(workspace)
+        model = container_description(workspace)
         if former["model"]:  # a plain container's later settings exist nowhere else
             record = Record(self.state_dir)
-            write_json(os.path.join(record.base + record["suffix"], DESCRIPTION), former["model"]["container"])
+            write_json(os.path.join(record.base + record.fields["suffix"], DESCRIPTION), former["model"]["container"])
             model["references"] = [former["model"]["reference"]]
         self._set_model(dict(model, is_backup=UNDO not in self.manifest))
 
     def reinstall(self, former):
-        # type: (Dict[str, Any]) -> None
+        # type: (Installation) -> None
         record = Record(self.state_dir)
-        files.remove_file(os.path.join(record.base + record["suffix"], DESCRIPTION))  # the model has it
-        self._set_model(dict(former["model"], references=[self._model_in(self._workspace)["reference"]]))
+        files.remove_file(os.path.join(record.base + record.fields["suffix"], DESCRIPTION))  # the model has it
+        self._set_model(dict(former["model"], references=[container_description(self._workspace)["reference"]]))
 
     def notes(self, aside):
         # type: (List[str]) -> Iterator[str]
@@ -407,7 +439,7 @@ class ContainerHost(Host):
         edited = self.manifest["server"]["container"].get("edited")
         if edited:
             yield "The new container lacks the edits of {0}, which no mount had".format(name_list(edited))
-        for volume in self._model_in(self._workspace)["volumes"]:
+        for volume in container_description(self._workspace)["volumes"]:
             top = os.path.dirname(os.path.realpath(volume["Mountpoint"]))
             if volume["Driver"] == "local" and any(is_below(path, top) for path in aside):
                 yield "For lack of space, the former data is in the volume {Name}, and is removed with it".format(
@@ -415,7 +447,7 @@ class ContainerHost(Host):
                 )
 
     def restore_service(self, former):
-        # type: (Dict[str, Any]) -> None
+        # type: (Installation) -> None
         """Give the data the SELinux label of its mount. An engine skips a mount whose top has the right one."""
         if not any(os.path.exists(path) for path in SELINUX):
             return
@@ -446,7 +478,7 @@ class ContainerHost(Host):
         self.container.release()
 
     def resume(self, former):
-        # type: (Dict[str, Any]) -> None
+        # type: (Installation) -> None
         if not former["model"]:
             self.container.release()
         elif not pid_of(self.container.inspect()):
@@ -454,7 +486,7 @@ class ContainerHost(Host):
             if not former["running"]:
                 self.node.packages.definition.replace()
         else:  # it was never stopped
-            former = dict(former, running=False)
+            former = {"running": False}
         super(ContainerHost, self).resume(former)
 
     def start(self, probe, paths, on_progress):

@@ -19,6 +19,8 @@ from .certificates import Certificates
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
+
+    from .records import Files  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -27,7 +29,7 @@ MAX_STRAYS = 3
 
 
 def survey_files(backup, manifest):
-    # type: (str, Dict[str, Any]) -> Dict[str, Any]
+    # type: (str, Dict[str, Any]) -> Files
     """Return the result files of node_restore. Raises FleetError if a file of the backup is missing."""
     strays = verify_listing(backup, manifest, Meter())
     expired = Certificates(backup, manifest).expired()

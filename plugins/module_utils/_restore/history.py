@@ -15,23 +15,21 @@ __metaclass__ = type
 import os
 import time
 
-from .._backup.without_data import REBUILD
 from .._cleanup import leftovers, ownership
 from .._host import change_record, files, journal, latest, run_state
 from .._host.copies import CLEANED
 from .._host.paths import path_text
 from .._host.store import read_json, write_json
-from .._host.undo_points import UNDO
-from .._node_state import APPLIED
-from .._product_names import COUCHDB, INFLUXDB, concerns, product_of
+from .._product_names import concerns, product_of
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+
+    from .products.product import Product  # noqa: F401
+    from .record import Record  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-RECORDS = {INFLUXDB: ["catch_up.json"], COUCHDB: ["maintenance_copies.json", "maintenance_views.jsonl"]}
-"""By product: the files that only its changes write."""
 HANDBACK = "handback.json"
 
 
@@ -57,21 +55,15 @@ def has_rollback(state_dir, manifest):
     return False
 
 
-def end_changes(state_dir, manifest, restored_at):
-    # type: (str, Dict[str, Any], float) -> None
+def end_changes(state_dir, restored, restored_at):
+    # type: (str, Product, float) -> None
     """Retire the product's changes. This can be repeated."""
-    product = product_of(manifest["product"])
+    product = product_of(restored.manifest["product"])
     record = change_record.read(state_dir)
-    conversions = []
-    if manifest["product"] == "influxdb2":
-        # The data of 1.x is still there, for cleanup to remove and for status to watch.
-        conversions = [change for change in record["changes"] if "moved" in change and change["phase"] == APPLIED]
-    record["changes"] = [change for change in record["changes"] if product_of(change["id"]) != product]
-    record["changes"] += [dict(change, adopted=manifest["version"]) for change in conversions]
+    lasting = restored.end_changes(record)
+    record["changes"] = [change for change in record["changes"] if product_of(change["id"]) != product] + lasting
 
-    if product == COUCHDB:
-        record["open"].pop("cloudant_db", None)
-    obsolete = list(RECORDS[product])
+    obsolete = list(restored.records)
     if concerns(read_json(os.path.join(state_dir, HANDBACK)).get("id"), product):
         obsolete.append(HANDBACK)
     change_record.save(state_dir, record)
@@ -84,24 +76,19 @@ def end_changes(state_dir, manifest, restored_at):
         if product_of(name) != product or leftovers.RETIRED_MARK in name:
             continue
         write_json(os.path.join(backup, CLEANED), {}, durable=True)
-        if not any(change["id"] == name for change in conversions):
+        if not any(change["id"] == name for change in lasting):
             os.rename(backup, "{0}{1}restore{2:.0f}".format(backup, leftovers.RETIRED_MARK, restored_at))
 
 
-def log(state_dir, manifest, began, is_drill):
-    # type: (str, Dict[str, Any], float, bool) -> None
-    """Add the restore to the journal, which dates the server's last change and remembers the restored backups."""
-    data = {"product": product_of(manifest["product"]), "began": began}  # type: Dict[str, Any]
-    if UNDO in manifest:
-        detail = "undid a restore, which has brought back {version}".format(**manifest)
-    elif REBUILD in manifest:
-        detail = "rebuilt {version} from its peers, with the configuration of the backup {name}".format(**manifest)
-    else:
-        detail = "restored {version} from the backup {name}".format(**manifest)
-        if not is_drill:
-            data["backup"] = manifest["sha256"]
+def log(record, detail, counts_as_restored=False):
+    # type: (Record, str, bool) -> None
+    """Add the work to the journal, which dates the server's last change and remembers the restored backups."""
+    manifest = record.fields["manifest"]
+    data = {"product": product_of(manifest["product"]), "began": record.fields["stopped_at"]}
+    if counts_as_restored:
+        data["backup"] = manifest["sha256"]
     entry = journal.entry("", "restore", "ok", detail, data, time.time())
-    journal.append(os.path.join(state_dir, journal.NAME), entry)
+    journal.append(os.path.join(record.state_dir, journal.NAME), entry)
 
 
 def restores(state_dir, manifest):

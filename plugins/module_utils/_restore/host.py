@@ -26,14 +26,19 @@ from .._swap.service_state import is_persistent, ownerships, restore_enablement
 from .._swap.starting import Starting
 from . import accounts, obstacles
 from .moved_files import link_or_copy
-from .products import PRODUCTS, Product
+from .products.product import Product
+from .products.registry import PRODUCTS
 from .relocation import with_own_probes
+from .server_files import ServerFiles
 from .start_bar import ScriptBar, UnitBar
+from .variables import OfUnit
 
 try:
-    from typing import Any, Callable, Dict, Iterable, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)
 
     from .._swap.request import Node  # noqa: F401
+    from .records import Installation, Recovery  # noqa: F401
+    from .variables import VariablePlace  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -93,7 +98,7 @@ class Host(object):
         return installed[0] if installed else ""
 
     def current(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> Installation
         """Return what is installed, and whether it runs and responds."""
         name = self._installed_name()
         is_running = bool(self.node.service.state().running)
@@ -115,10 +120,10 @@ class Host(object):
         return [process.pid, process.ticks]
 
     def observe(self, directories):
-        # type: (List[str]) -> Dict[str, Any]
+        # type: (List[str]) -> Installation
         """Return current(), and what package scripts overwrite. directories: those of the data."""
         former = self.current()
-        former.update(answers=self.product.answers(), enabled=None, runtime=[], owners=[], logs=[])
+        former.update({"answers": self.product.answers(), "enabled": None, "runtime": [], "owners": [], "logs": []})
         if not former["package"]:
             return former
         name = self.node.service.name
@@ -128,6 +133,27 @@ class Host(object):
         if os.path.isdir("/var/log/" + name):
             former["logs"] = [dict(files.ownership("/var/log/" + name), below=True)]
         return former
+
+    def server_files(self, backup):
+        # type: (str) -> ServerFiles
+        """Return the files of the server that the node has now. backup: the path of the backup, or of its copy."""
+        return ServerFiles(self.manifest, self.service_files() + self.added_files())
+
+    def recovery(self):
+        # type: () -> Recovery
+        """Return what the commands that stop and start the server depend on."""
+        return {"has_systemd": os.path.isdir("/run/systemd/system")}
+
+    def place_for_variables(self, backup):
+        # type: (str) -> Optional[VariablePlace]
+        if isinstance(self.node.service, service.Sysv):
+            return None
+        return OfUnit(self._drop_ins)
+
+    def release_hold(self):
+        # type: () -> None
+        """Remove what a restore has left of an earlier drill. The saved configuration has it, for an undo."""
+        OfUnit(self._drop_ins).tidy()
 
     def save_volatile_files(self):
         # type: () -> List[str]
@@ -206,7 +232,7 @@ class Host(object):
         self.require_installable(workspace)
 
     def keep_package(self, former, workspace, note):
-        # type: (Dict[str, Any], str, Callable[[str], None]) -> str
+        # type: (Installation, str, Callable[[str], None]) -> str
         """Return the path of the installed version's package, for a return or an undo, or "" if there is none."""
         if self._is_backups_package(former):
             return self._package_in(workspace)
@@ -217,17 +243,17 @@ class Host(object):
             return ""
 
     def require_keepable(self, current):
-        # type: (Dict[str, Any]) -> None
+        # type: (Installation) -> None
         """Raise FleetError if keep_package() would fail. Read-only."""
         if not self._is_backups_package(current):
             self._obtain(current, check_mode=True)
 
     def _is_backups_package(self, server):
-        # type: (Dict[str, Any]) -> bool
+        # type: (Installation) -> bool
         return (server["package"], server["version"]) == (self._package["name"], self._package["version"])
 
     def _obtain(self, server, check_mode):
-        # type: (Dict[str, Any], bool) -> str
+        # type: (Installation, bool) -> str
         """Return the path of a server's staged package, which may come from the cache or from the installed files."""
         packages, wanted = staging.wanted_here(server["package"], server["version"], binary=self._binary)
         sources = [staging.Cache(packages), staging.Installed(packages)]
@@ -235,7 +261,7 @@ class Host(object):
         return str(staging.obtain(sources, wanted, stage, packages, check_mode)["path"])
 
     def require_former(self, former, kept, directory):
-        # type: (Dict[str, Any], str, str) -> None
+        # type: (Installation, str, str) -> None
         """Raise FleetError unless an undo can install the former version. kept: its file in directory, or ""."""
         try:
             if kept:
@@ -252,12 +278,12 @@ class Host(object):
             obstacles.refuse(path, self._binary, self._rivals(former["package"]), self.node.run_command)
 
     def provide_former(self, former, kept, workspace):
-        # type: (Dict[str, Any], str, str) -> None
+        # type: (Installation, str, str) -> None
         """Put the former version into an undo's workspace, where a backup's package would be."""
         link_or_copy(kept or self._obtain(former, check_mode=False), self._package_in(workspace))
 
     def install(self, workspace, former):
-        # type: (str, Dict[str, Any]) -> None
+        # type: (str, Installation) -> None
         """Install the backup's version, unless it has just served and is complete."""
         path = self._package_in(workspace)
         is_installed = self.node.packages.installed(self._package["name"]) == Installed(self._package["version"], True)
@@ -275,13 +301,13 @@ class Host(object):
             return False
 
     def reinstall(self, former):
-        # type: (Dict[str, Any]) -> None
+        # type: (Installation) -> None
         """Install the version from before the restore."""
         if self.node.packages.installed(former["package"]) != Installed(former["version"], True):
             self._install(former["package"], former["package_path"], former)
 
     def _install(self, name, path, former):
-        # type: (str, str, Dict[str, Any]) -> None
+        # type: (str, str, Installation) -> None
         if self._binary and not os.path.exists(self._binary):
             _write_placeholder(links.resolve(self._binary))
         self.start_bar.close()
@@ -297,12 +323,12 @@ class Host(object):
             self.start_bar.close()
 
     def restore_service(self, former):
-        # type: (Dict[str, Any]) -> None
+        # type: (Installation) -> None
         """Undo what package scripts did to the service, apart from its files."""
         self.start_bar.close()
         self.node.service.reload()
         is_known = former["enabled"] is not None  # a rebuilt host had no unit
-        restore_enablement(self.node.service, former if is_known else self.manifest["server"])
+        restore_enablement(self.node.service, dict(former) if is_known else self.manifest["server"])
         runtime.restore(former["runtime"], self.node.processes)
         for directory in former["logs"]:
             files.restore_owner(directory)
@@ -318,7 +344,7 @@ class Host(object):
         self.node.service.reload()
 
     def resume(self, former):
-        # type: (Dict[str, Any]) -> None
+        # type: (Installation) -> None
         """Undo stop() for a server that did not respond before, so that no response can be awaited."""
         self.start_bar.open()
         self.node.service.reload()

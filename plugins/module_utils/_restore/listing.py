@@ -48,6 +48,16 @@ def is_present(path, entry):
     return info is not None and entry.get("size") in (None, info.st_size)
 
 
+def first_missing(directory, places):
+    # type: (str, List[Place]) -> str
+    """Return a file of the backup's data that is not in place, or ""."""
+    for place in places:
+        for live, entry in entries_of(directory, place):
+            if not is_present(live, entry):
+                return live
+    return ""
+
+
 def remove_unchanged(directory, place):
     # type: (str, Place) -> None
     """Remove the files of a place that still have the size and the modification time of their entries."""

@@ -17,12 +17,15 @@ import os
 from .._host import files, latest
 from .._host.paths import list_dir, os_path, path_text, status
 from .._host.store import make_dir, read_json, write_json
-from .._host.undo_points import Points
+from .._host.undo_points import UNDO, Points
+from .._product_names import product_of
 
 try:
-    from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List  # noqa: F401 (read by type comments)
 
+    from .._swap.places import Place  # noqa: F401
     from .record import Record  # noqa: F401
+    from .records import Installation  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -46,42 +49,57 @@ def keep_point(record):
     points.save()
 
 
+def point_of(manifest, record):
+    # type: (Dict[str, Any], Record) -> Dict[str, Any]
+    """Return the point to which an undo returns."""
+    return Points(record.state_dir, product_of(manifest["product"])).stopped_at(manifest[UNDO]["time"])
+
+
 class MovedFiles(object):
     """The files of a point. saved: the directory with its configuration."""
 
     def __init__(self, record, point):
         # type: (Record, Dict[str, Any]) -> None
-        self._point = point
-        self.saved = record.base + point["suffix"]
+        self.point = point
+        self.suffix = point["suffix"]  # type: str
+        self.former = point["former"]  # type: Installation
+        self.saved = record.base + self.suffix
         self._own = os.path.join(self.saved, "undo")
         self._list = os.path.join(self._own, "files.json")
         self.package_directory = os.path.join(self._own, "package")
 
-    def has(self, path):
-        # type: (str) -> bool
-        """Return whether the restore has moved something to a path."""
-        return path_text(path) in self._point["aside"]
+    def origin_of(self, place):
+        # type: (Place) -> str
+        """Return the directory with a place's former data, or "" if it had none."""
+        origin = place.base + self.suffix
+        return origin if path_text(origin) in self.point["aside"] else ""
+
+    def links(self):
+        # type: () -> List[str]
+        """Return the paths at which the restore has put a link in the place of something else."""
+        links = sorted(self.point["manifest"]["links"])
+        return [os_path(link) for link in links if link + self.suffix in self.point["aside"]]
 
     def package(self):
         # type: () -> str
         """Return the file with the former package or image, or ""."""
         kept = [os.path.join(self.package_directory, name) for name in list_dir(self.package_directory)]
-        if not self._point["is_listed"]:
-            kept.append(self._point["former"]["package_path"])
+        if not self.point["is_listed"]:
+            kept.append(self.former["package_path"])
         complete = [path for path in kept if os.path.isfile(path) and not path.endswith(files.NEW)]
         return complete[0] if complete else ""
 
     def keep_package(self):
         # type: () -> None
-        original = self._point["former"]["package_path"]
+        original = self.former["package_path"]
         if os.path.isfile(original) and not list_dir(self.package_directory):
             link_or_copy(original, os.path.join(self.package_directory, os.path.basename(original)))
 
     def write_list(self):
         # type: () -> None
-        sizes = {top: dict(self._sizes(os_path(top), "")) for top in self._point["aside"]}
+        sizes = {top: dict(self._sizes(os_path(top), "")) for top in self.point["aside"]}
         make_dir(self._own)
-        write_json(self._list, {"stopped_at": self._point["stopped_at"], "sizes": sizes}, durable=True)
+        write_json(self._list, {"stopped_at": self.point["stopped_at"], "sizes": sizes}, durable=True)
 
     def _sizes(self, top, relative):
         # type: (str, str) -> Iterator[Any]
@@ -97,16 +115,16 @@ class MovedFiles(object):
     def missing(self):
         # type: () -> str
         """Return a path that was removed or has another size, or ""."""
-        for top in self._point["aside"]:
+        for top in self.point["aside"]:
             if not os.path.lexists(os_path(top)):
                 return str(top)
-        if not self._point["is_listed"]:
-            data = [top for top in self._point["aside"] if os_path(top) != self.saved]
+        if not self.point["is_listed"]:
+            data = [top for top in self.point["aside"] if os_path(top) != self.saved]
             emptied = [top for top in data if files.is_directory(os_path(top)) and not list_dir(os_path(top))]
             return emptied[0] if emptied else ""
-        if read_json(self._list).get("stopped_at") != self._point["stopped_at"]:
+        if read_json(self._list).get("stopped_at") != self.point["stopped_at"]:
             return path_text(self._list)
-        for top in self._point["aside"]:
+        for top in self.point["aside"]:
             missing = self.missing_in(os_path(top), os_path(top))
             if missing:
                 return missing

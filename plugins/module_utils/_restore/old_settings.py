@@ -17,23 +17,21 @@ import re
 import socket
 
 from .._backup import manifest as manifests
-from .._container.backup import DESCRIPTION
 from .._errors import FleetError, name_list
 from .._host.paths import os_path, path_text
 from .._host.procfs import read_text
-from .._host.store import read_json
-from .._host.undo_points import UNDO
 from .._http.addresses import split_address
 from .._runtime.engine import variables
 from .._runtime.view import is_small_file
 from . import listing
-from .certificates import names_host
+from .certificates import CERTIFICATE, hosts_of
 from .relocation import MACHINE, has_lost_address, is_elsewhere, responded_elsewhere
+from .server_files import container_description
 
 try:
-    from typing import Any, Dict, Iterator, List, Mapping, Sequence, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Sequence, Tuple  # noqa: F401 (read by type comments)
 
-    Setting = Dict[str, Any]
+    from .records import OldSetting  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -50,7 +48,7 @@ CHANGE_ADDRESSES = "change each address to one of this machine"
 
 
 def survey(backup, manifest):
-    # type: (str, Dict[str, Any]) -> List[Setting]
+    # type: (str, Dict[str, Any]) -> List[OldSetting]
     """Return the place of each such setting in a backup, and whether the server cannot start with it (is_fatal).
 
     Raises FleetError for one that could not be changed before the start.
@@ -58,11 +56,11 @@ def survey(backup, manifest):
     if not _has_moved(manifest):
         return []
     root = os.path.join(backup, manifests.FILES)
-    settings = []  # type: List[Setting]
+    settings = []  # type: List[OldSetting]
     for path in _files(backup, manifest):
-        settings += _of_file(path, read_text(root + path), manifest)
+        settings += _of_file(path, root + path, manifest)
     if manifest["server"].get("container"):
-        description = read_json(os.path.join(backup, manifests.PACKAGE, DESCRIPTION))
+        description = container_description(backup)
         _require_publishable(description)
         settings += _of_container(description, manifest)
     return settings
@@ -74,11 +72,11 @@ def require_startable(workspace, manifest):
 
     A start would not show that: the vendors' start scripts would wait for the original, or take its response.
     """
-    if UNDO in manifest or not _has_moved(manifest):
+    if not _has_moved(manifest):
         return
-    fatal = []  # type: List[Setting]
+    fatal = []  # type: List[OldSetting]
     for path in _files(workspace, manifest):
-        fatal += [setting for setting in _of_file(path, read_text(path), manifest) if setting["is_fatal"]]
+        fatal += [setting for setting in _of_file(path, path, manifest) if setting["is_fatal"]]
     if fatal:
         places = [setting["place"] for setting in fatal]
         problem = "The server was not started, because these settings only work on the old machine: "
@@ -86,7 +84,7 @@ def require_startable(workspace, manifest):
 
 
 def remedy_for(fatal):
-    # type: (Sequence[Mapping[str, Any]]) -> str
+    # type: (Sequence[OldSetting]) -> str
     """Return how to change some fatal settings."""
     return " and ".join(sorted({setting["change"] for setting in fatal}))
 
@@ -127,11 +125,15 @@ def _mentions(text, manifest):
     return False
 
 
-def _of_file(path, text, manifest):
-    # type: (str, str, Dict[str, Any]) -> Iterator[Setting]
-    if any(names_host(text, name) for name in _old_names(manifest)):
-        if not names_host(text, manifest[MACHINE]["hostname"]):
-            yield _setting("the certificate " + path_text(path))
+def _of_file(path, copy, manifest):
+    # type: (str, str, Dict[str, Any]) -> Iterator[OldSetting]
+    text = read_text(copy)
+    hosts = hosts_of(copy) if CERTIFICATE.search(text) else set()
+    if (
+        any(name.lower() in hosts for name in _old_names(manifest))
+        and manifest[MACHINE]["hostname"].lower() not in hosts
+    ):
+        yield _setting("the certificate " + path_text(path))
     if not SETTINGS_FILE.search(path):
         return
     for number, line in _active_lines(text):
@@ -148,7 +150,7 @@ def _of_file(path, text, manifest):
 
 
 def _setting(place, change=""):
-    # type: (str, str) -> Setting
+    # type: (str, str) -> OldSetting
     return {"place": place, "is_fatal": bool(change), "change": change}
 
 
@@ -192,7 +194,7 @@ def _changes_erlang_name(configured, manifest):
 
 
 def _of_container(description, manifest):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Iterator[Setting]
+    # type: (Dict[str, Any], Dict[str, Any]) -> Iterator[OldSetting]
     for name, value in sorted(variables(description["container"]).items()):
         if name != "NODENAME" and _mentions(value, manifest):
             yield _setting("the container's variable " + name)

@@ -20,6 +20,7 @@ import shutil
 from .._backup import location, manifest, streams
 from .._backup.contents import ENTRY_BYTES, measure
 from .._backup.extract import extract, extract_package
+from .._backup.job import bounded
 from .._backup.meter import Meter
 from .._backup.verify import verify_listing
 from .._backup.without_data import REBUILD, is_left_out
@@ -27,197 +28,187 @@ from .._errors import FleetError
 from .._host import files, links
 from .._host.paths import free_space, list_dir, os_path, path_text
 from .._host.store import make_dir, replace
-from .._runtime.layout import is_below
 from .._swap.places import LOST_AND_FOUND, RESTORE_SUFFIX
 from .._text import byte_size
-from . import history, listing
+from . import history, listing, relocation, serving, states
+from .file_survey import survey_files
 from .moved_files import keep_point, link_or_copy
 from .relocation import GIVEN_PACKAGE
-from .states import PREPARED
+from .server_files import BackupFiles
+from .states import BEGUN, PREPARED, SAVED, STARTING
 from .survey import Survey
 
 try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 
     from .._swap.places import Place  # noqa: F401
     from .host import Host  # noqa: F401
+    from .procedure import Work  # noqa: F401
     from .record import Record  # noqa: F401
+    from .records import Files, Stored  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+CHECK_SECONDS = 600
 
-class Preparation(object):
-    """backup: the result of choose()."""
 
-    def __init__(self, backup, record, host):
-        # type: (Dict[str, Any], Record, Host) -> None
-        self.backup = backup
-        self.record = record
-        self.host = host
-        self.path = os_path(backup["path"])
-        self.manifest = backup["manifest"]
-        self._data = [os_path(path) for path in self.manifest["data"].values()]
+def check(work, also=lambda _files: None):
+    # type: (Work, Callable[[BackupFiles], Any]) -> Files
+    """Raise FleetError if the preparation would, or a further check of the backup does. Read-only."""
+    path = os_path(work.backup["path"])
 
-    def plan(self):
-        # type: () -> Dict[str, Any]
-        """Return the record's fields about the places. Raises FleetError if the data does not fit. Read-only."""
-        for path in self._data:
-            try:
-                location.require_mounted(path_text(path))
-            except FleetError as error:
-                raise FleetError(error.problem, remedy="mount it, because the data belongs there", **error.facts)
-        shortages = {}
-        for works_inside in (self.host.prefers_inside, not self.host.prefers_inside):
-            places = self._survey(self.path, works_inside)
-            shortage = self._shortage(self.path, places)
-            if not shortage:
-                strict = [place for place in places if not self.host.product.ignores_strangers(place.source)]
-                return {
-                    "places": [vars(place) for place in places],
-                    "works_inside": works_inside,
-                    "in_the_way": [os.path.join(place.live, LOST_AND_FOUND) for place in strict],
-                }
-            shortages[works_inside] = shortage
-        raise shortages[True]
+    def read():
+        # type: () -> Files
+        found = survey_files(path, work.manifest)
+        if GIVEN_PACKAGE not in work.manifest:  # that one is not on the node yet
+            work.host.require_installable(path)
+        _plan(work)
+        also(BackupFiles(work.manifest, path))
+        return found
 
-    def _may_work_inside(self, source):
-        # type: (str) -> bool
-        """Return whether the server ignores our files in a directory, or will never see any."""
-        if self.host.product.ignores_strangers(source):
-            return True
-        is_empty = set(list_dir(source)) <= {LOST_AND_FOUND}
-        return is_empty and not self.host.current()["running"]
+    relocation.require_vacant(work.manifest, work.host)
+    return bounded(read, work.backup["directory"], CHECK_SECONDS)
 
-    def _survey(self, listed_in, works_inside):
-        # type: (str, bool) -> List[Place]
-        types = {}
-        for path, entry in listing.entries(listed_in):
-            if entry["type"] == "directory" or path in self._data:
-                types[path] = entry["type"]
-        # The backup's directory is not resolved, because its mount may hang.
-        untouched = [links.resolve(self.record.state_dir), os.path.normpath(os_path(self.backup["directory"]))]
-        untouched += [os_path(link) for link in sorted(self.manifest["links"])]
-        survey = Survey(types, untouched, lambda source: works_inside and self._may_work_inside(source))
-        places = survey.places(self._data + self.host.product.superseded_data())
-        for place in places:
-            place.require_movable()
-            if place.source not in types:
-                self.host.product.refuse_empty_mount(place.source)
-            place.base = self.host.base_of(place, works_inside)
-        return places
 
-    def _shortage(self, listed_in, places):
-        # type: (str, List[Place]) -> Optional[FleetError]
-        """Return the error for a disk that lacks the room for the rest of the restore."""
-        other_bytes = self._bytes(listed_in)
-        needs = []
-        for place in places:
-            entries = listing.entries_of(listed_in, place)
-            sizes = [entry.get("size", 0) for _path, entry in entries if not is_left_out(self.manifest, entry)]
-            other_bytes -= sum(sizes)
-            on_disk = min(sum(sizes), self.manifest["allocated_bytes"]) + ENTRY_BYTES * len(sizes)
-            needs.append((place.base + RESTORE_SUFFIX, on_disk - measure([place.staged], Meter()).length))
-            if not place.can_rename():
-                current = measure(place.content(), Meter())
-                needs.append((place.base + RESTORE_SUFFIX, current.length))
-                needs.append((os.path.join(place.live, ""), sum(sizes) - current.on_disk))
-        needs.append((self.record.workspace, other_bytes - measure([self.record.workspace], Meter()).length))
-        return shortage_of(needs)
+def provide_copies(work, is_lost=False):
+    # type: (Work, bool) -> None
+    """Copy the backup, unless an earlier call has. is_lost: files that it has placed are known to be gone."""
+    record = work.record
+    is_resumed = states.is_resumed(record, work.backup)
+    starts_over = work.options["again"] and record.has(STARTING)  # even a start that timed out may have led to writes
+    if is_resumed and record.has(SAVED) and not (starts_over or is_lost or _has_lost_data(record)):
+        return
+    if record.has(SAVED) or not _is_usable(work):
+        verify_listing(os_path(work.backup["path"]), work.manifest, work.meter)
+        prepare_anew(work, lambda: _plan(work), _copy)
+    elif not is_resumed and record.has(BEGUN):  # the server may have changed since
+        record.save({"done": [PREPARED], "failure": None})
 
-    def _bytes(self, listed_in):
-        # type: (str) -> int
-        """Return the size of what is copied."""
-        if REBUILD not in self.manifest:
-            return int(self.manifest["bytes"])
-        return sum(entry.get("size", 0) for entry in self._needed_entries(listed_in))
 
-    def _needed_entries(self, listed_in):
-        # type: (str) -> List[Dict[str, Any]]
-        return [entry for entry in manifest.entries(listed_in) if not is_left_out(self.manifest, entry)]
-
-    def is_usable(self):
-        # type: () -> bool
-        """Return whether this backup's copies are ready, and none has been moved into place."""
-        record = self.record
-        if not record.is_about(self.backup) or not record.has(PREPARED):
-            return False
-        if not os.path.exists(os.path.join(record.workspace, manifest.ENTRIES)):
-            return False
-        places = self._survey(record.workspace, record["works_inside"])
-        if [vars(place) for place in places] != record["places"] or self._shortage(record.workspace, places):
-            return False
-        for place in places:
-            for live, entry in listing.entries_of(record.workspace, place):
-                if not listing.is_present(place.staged_path(live), entry):
-                    return False
-        return True
-
-    def run(self, meter):
-        # type: (Meter) -> None
-        """Replace any earlier record and its copies."""
-        record = self.record
-        verify_listing(self.path, self.manifest, meter)
-        keep_point(record)
+def prepare_anew(work, plan, copy):
+    # type: (Work, Callable[[], Stored], Callable[[Work], None]) -> None
+    """Replace any earlier record and its copies. plan() returns the fields about the places."""
+    record = work.record
+    keep_point(record)
+    record.discard()
+    fields = plan()  # now, because the earlier copies took space
+    fields.update(work.backup)  # type: ignore[arg-type]
+    fields.update({"done": [], "notes": [], "follows_unfinished": record.is_unfinished()})
+    record.save(fields)
+    try:
+        history.announce_leftovers(record.state_dir, work.manifest, record.bases())
+        record.discard_copies()  # of a restore whose state directory has gone
+        copy(work)
+    except Exception:
+        record.discard_copies()
         record.discard()
-        fields = dict(self.backup, **self.plan())
-        record.save(done=[], notes=[], follows_unfinished=record.is_unfinished(), **fields)
+        raise
+    record.add(PREPARED)
+
+
+def _has_lost_data(record):
+    # type: (Record) -> bool
+    """Return whether restored data was removed during an interruption. The server would start empty."""
+    if not states.awaits_start(record):
+        return False
+    if not record.has(STARTING):
+        return bool(listing.first_missing(record.workspace, record.places()))
+    return serving.was_emptied(record)
+
+
+def _is_usable(work):
+    # type: (Work) -> bool
+    """Return whether this backup's copies are ready, and none has been moved into place."""
+    record = work.record
+    if not record.is_about(work.backup) or not record.has(PREPARED):
+        return False
+    if not os.path.exists(os.path.join(record.workspace, manifest.ENTRIES)):
+        return False
+    places = _survey(work, record.workspace, record.fields["works_inside"])
+    if [vars(place) for place in places] != record.fields["places"] or _shortage(work, record.workspace, places):
+        return False
+    for place in places:
+        for live, entry in listing.entries_of(record.workspace, place):
+            if not listing.is_present(place.staged_path(live), entry):
+                return False
+    return True
+
+
+# The places
+
+
+def _plan(work):
+    # type: (Work) -> Stored
+    """Return the record's fields about the places. Raises FleetError if the data does not fit. Read-only."""
+    host = work.host
+    for path in host.product.data.values():
         try:
-            history.announce_leftovers(record.state_dir, self.manifest, record.bases())
-            record.discard_copies()  # of a restore whose state directory has gone
-            self._copy(meter)
-        except Exception:
-            record.discard_copies()
-            record.discard()
-            raise
-        record.add(PREPARED)
+            location.require_mounted(path_text(path))
+        except FleetError as error:
+            raise FleetError(error.problem, remedy="mount it, because the data belongs there", **error.facts)
+    backup = os_path(work.backup["path"])
+    shortages = {}
+    for works_inside in (host.prefers_inside, not host.prefers_inside):
+        places = _survey(work, backup, works_inside)
+        shortage = _shortage(work, backup, places)
+        if not shortage:
+            strict = [place for place in places if not host.product.ignores_strangers(place.source)]
+            return {
+                "places": [vars(place) for place in places],
+                "works_inside": works_inside,
+                "in_the_way": [os.path.join(place.live, LOST_AND_FOUND) for place in strict],
+            }
+        shortages[works_inside] = shortage
+    raise shortages[True]
 
-    def _copy(self, meter):
-        # type: (Meter) -> None
-        workspace = self.record.workspace
-        meter.begin("copying and checking the backup", self._bytes(self.path))
-        make_dir(os.path.join(workspace, manifest.PACKAGE))
-        shutil.copyfile(os.path.join(self.path, manifest.ENTRIES), os.path.join(workspace, manifest.ENTRIES))
-        manifest.require_entries(workspace, self.manifest)
-        if REBUILD in self.manifest:  # the later steps expect what the list has
-            lines = [json.dumps(entry) + "\n" for entry in self._needed_entries(workspace)]
-            replace(os.path.join(workspace, manifest.ENTRIES), "".join(lines).encode("ascii"))
-        for name in self.manifest["package"]:
-            copy = os.path.join(workspace, manifest.PACKAGE, os_path(name))
-            if GIVEN_PACKAGE in self.manifest:
-                link_or_copy(os_path(self.manifest[GIVEN_PACKAGE]), copy)
-            else:
-                extract_package(self.path, name, copy, meter)
 
-        for path in self.manifest["configuration"] + self.manifest["supporting"]:
-            copy = os.path.join(workspace, manifest.FILES + os_path(path))
-            make_dir(os.path.dirname(copy))
-            files.remove_entry(copy)
-            extract(self.path, os_path(path), copy, meter, omit=self._is_data)
-        files.sync_tree(workspace)
-        self.host.prepare(workspace)
-        for place in self.record.places():
-            self._stage(place, meter)
+def _survey(work, listed_in, works_inside):
+    # type: (Work, str, bool) -> List[Place]
+    product = work.host.product
+    data = list(product.data.values())
+    types = {}
+    for path, entry in listing.entries(listed_in):
+        if entry["type"] == "directory" or path in data:
+            types[path] = entry["type"]
+    # The backup's directory is not resolved, because its mount may hang.
+    untouched = [links.resolve(work.record.state_dir), os.path.normpath(os_path(work.backup["directory"]))]
+    untouched += [os_path(link) for link in sorted(work.manifest["links"])]
+    survey = Survey(types, untouched, lambda source: works_inside and _may_work_inside(work.host, source))
+    places = survey.places(data + product.superseded_data())
+    for place in places:
+        place.require_movable()
+        if place.source not in types:
+            product.refuse_empty_mount(place.source)
+        place.base = work.host.base_of(place, works_inside)
+    return places
 
-    def _is_data(self, path):
-        # type: (str) -> bool
-        return any(is_below(os_path(path), top) for top in self._data)
 
-    def _stage(self, place, meter):
-        # type: (Place, Meter) -> None
-        listing.make_directories(self.record.workspace, [os.path.dirname(place.live)])
-        copy = place.staged_path(place.live)
-        make_dir(os.path.dirname(copy))
-        listed = None
-        if REBUILD in self.manifest:
-            listed = {path for path, _entry in listing.entries(self.record.workspace)}
+def _may_work_inside(host, source):
+    # type: (Host, str) -> bool
+    """Return whether the server ignores our files in a directory, or will never see any."""
+    if host.product.ignores_strangers(source):
+        return True
+    is_empty = set(list_dir(source)) <= {LOST_AND_FOUND}
+    return is_empty and not host.current()["running"]
 
-        def is_omitted(path):
-            # type: (str) -> bool
-            if listed is not None and os_path(path) not in listed:
-                return True
-            return not place.live_path(os_path(path))
 
-        extract(self.path, place.source, copy, meter, omit=is_omitted)
+def _shortage(work, listed_in, places):
+    # type: (Work, str, List[Place]) -> Optional[FleetError]
+    """Return the error for a disk that lacks the room for the rest of the restore."""
+    other_bytes = _bytes(work, listed_in)
+    needs = []
+    for place in places:
+        entries = listing.entries_of(listed_in, place)
+        sizes = [entry.get("size", 0) for _path, entry in entries if not is_left_out(work.manifest, entry)]
+        other_bytes -= sum(sizes)
+        on_disk = min(sum(sizes), work.manifest["allocated_bytes"]) + ENTRY_BYTES * len(sizes)
+        needs.append((place.base + RESTORE_SUFFIX, on_disk - measure([place.staged], Meter()).length))
+        if not place.can_rename():
+            current = measure(place.content(), Meter())
+            needs.append((place.base + RESTORE_SUFFIX, current.length))
+            needs.append((os.path.join(place.live, ""), sum(sizes) - current.on_disk))
+    needs.append((work.record.workspace, other_bytes - measure([work.record.workspace], Meter()).length))
+    return shortage_of(needs)
 
 
 def shortage_of(needs):
@@ -237,3 +228,67 @@ def shortage_of(needs):
                 reason="space",
             )
     return None
+
+
+# The copies
+
+
+def _bytes(work, listed_in):
+    # type: (Work, str) -> int
+    """Return the size of what is copied."""
+    if REBUILD not in work.manifest:
+        return int(work.manifest["bytes"])
+    return sum(entry.get("size", 0) for entry in _needed_entries(work, listed_in))
+
+
+def _needed_entries(work, listed_in):
+    # type: (Work, str) -> List[Dict[str, Any]]
+    return [entry for entry in manifest.entries(listed_in) if not is_left_out(work.manifest, entry)]
+
+
+def _copy(work):
+    # type: (Work) -> None
+    backup = os_path(work.backup["path"])
+    workspace = work.record.workspace
+    work.meter.begin("copying and checking the backup", _bytes(work, backup))
+    make_dir(os.path.join(workspace, manifest.PACKAGE))
+    shutil.copyfile(os.path.join(backup, manifest.ENTRIES), os.path.join(workspace, manifest.ENTRIES))
+    manifest.require_entries(workspace, work.manifest)
+    if REBUILD in work.manifest:  # the later steps expect what the list has
+        lines = [json.dumps(entry) + "\n" for entry in _needed_entries(work, workspace)]
+        replace(os.path.join(workspace, manifest.ENTRIES), "".join(lines).encode("ascii"))
+    for name in work.manifest["package"]:
+        copy = os.path.join(workspace, manifest.PACKAGE, os_path(name))
+        if GIVEN_PACKAGE in work.manifest:
+            link_or_copy(os_path(work.manifest[GIVEN_PACKAGE]), copy)
+        else:
+            extract_package(backup, name, copy, work.meter)
+
+    data = list(work.host.product.data.values())
+    for path in work.manifest["configuration"] + work.manifest["supporting"]:
+        copy = os.path.join(workspace, manifest.FILES + os_path(path))
+        make_dir(os.path.dirname(copy))
+        files.remove_entry(copy)
+        extract(backup, os_path(path), copy, work.meter, omit=lambda inner: listing.is_covered(os_path(inner), data))
+    files.sync_tree(workspace)
+    work.host.prepare(workspace)
+    for place in work.record.places():
+        _stage(work, place)
+
+
+def _stage(work, place):
+    # type: (Work, Place) -> None
+    listing.make_directories(work.record.workspace, [os.path.dirname(place.live)])
+    copy = place.staged_path(place.live)
+    make_dir(os.path.dirname(copy))
+    listed = None
+    if REBUILD in work.manifest:
+        listed = {path for path, _entry in listing.entries(work.record.workspace)}
+
+    def is_omitted(path):
+        # type: (str) -> bool
+        if listed is not None and os_path(path) not in listed:
+            return True
+        return not place.live_path(os_path(path))
+
+    extract(os_path(work.backup["path"]), place.source, copy, work.meter, omit=is_omitted)

@@ -2,12 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Takes a CouchDB member through the node's part of a rebuild. Up to the start, that is a restore without data.
+"""The node's part in the rebuild of a CouchDB member: its procedure, and the steps that only it has.
 
-states.py lists the states that follow. The member starts in maintenance mode, and closed to clients
+It places the backup's package and configuration, and no data. The member starts in maintenance mode, and closed to clients
 (_couchdb/config/shared_settings.py): the flag is in its files before the service can start.
 
-Until the last state, the restore counts as unfinished, so the other playbooks refuse the node. There is no return and
+Until the last state, the rebuild counts as unfinished, so the other playbooks refuse the node. There is no way back and
 no undo: its former files may have purged documents and revoked rights.
 """
 
@@ -26,19 +26,17 @@ from .._host import files
 from .._host.job import monotonic
 from .._host.paths import os_path
 from .._version_rules.couchdb import READS_BOTH
-from . import member_files, states
-from .outlook.server_files import BackupFiles
-from .restore import Restore
-from .serving import landmarks, running_server
-from .states import INDEXED, JOINED, REBUILD_STATES, STARTED, STARTING
+from . import history, preparation, states, steps
+from .procedure import Procedure, Stage, Wording
+from .products import couchdb_files
+from .server_files import BackupFiles
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 
-    from .._backup.meter import Meter  # noqa: F401
     from .._couchdb.config.shared_settings import Settings  # noqa: F401
-    from .host import Host  # noqa: F401
-    from .record import Record  # noqa: F401
+    from .procedure import Work  # noqa: F401
+    from .records import Files  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -50,177 +48,194 @@ UNBUILT = (
 )
 
 
-class Rebuild(Restore):
-    """credentials: the username and password of an administrator of the peers."""
+def _backup_files(work):
+    # type: (Work) -> BackupFiles
+    return BackupFiles(work.manifest, work.record.workspace)
 
-    subject = "rebuild"
 
-    def __init__(self, backup, record, host, meter, credentials):
-        # type: (Dict[str, Any], Record, Host, Meter, Dict[str, Any]) -> None
-        super(Rebuild, self).__init__(backup, record, host, meter)
-        if not credentials.get("username") or not credentials.get("password"):
-            raise FleetError("A rebuild needs an administrator", remedy="set credentials", reason="credentials")
-        self._credentials = credentials
-        self._version = api_version(self.manifest)
-        self._is_closed = False
+def _configured(work):
+    # type: (Work) -> Settings
+    return couchdb_files.settings(_backup_files(work).placed())
 
-    def reach(self, state):
-        # type: (str) -> None
-        if state not in REBUILD_STATES:
-            super(Rebuild, self).reach(state)
-            return
-        if not self.record.has(STARTING) or not self.host.current()["running"]:
-            raise FleetError("The member is not running", remedy="repeat the rebuild", reason="start")
-        if state == JOINED:
-            self._take_shared_settings()
-        elif state == INDEXED:
-            self._await_views()
-        else:
-            self._conclude()
 
-    def _can_return(self):
-        # type: () -> bool
-        return False
+def _write(work, changes):
+    # type: (Work, Dict[Any, Any]) -> None
+    shared_settings.write(couchdb_files.editable(_backup_files(work).placed()), changes)
 
-    def _keep_package(self, former):
-        # type: (Dict[str, Any]) -> str
-        return ""
 
-    def _has_lost_data(self):
-        # type: () -> bool
-        """Return whether the configuration was removed during an interruption. The peers have the data."""
-        if not states.awaits_start(self.record):
-            return False
-        expected = member_files.editable(self._backup_files())
-        return not all(map(os.path.isfile, expected)) or super(Rebuild, self)._has_lost_data()
+def _client(work):
+    # type: (Work) -> Any
+    probe = work.host.node.old_probe
+    login = work.options["credentials"]
+    params = {"host": probe.host, "port": probe.port, "timeout": REQUEST_SECONDS}
+    params.update(ssl=False, validate_certs=True, ca_path=None, username=login["username"], password=login["password"])
+    return connect_locally(params)
 
-    # Up to the start
 
-    def _configure_service(self):
-        # type: () -> None
-        self._close()
-        super(Rebuild, self)._configure_service()
+# Up to the start
 
-    def _close(self):
-        # type: () -> None
-        """Let the next start be in maintenance mode, and admit only the run's administrator."""
-        login = self._credentials
-        changes = shared_settings.closing(self._configured(), login["username"], login["password"])
-        changes.update(shared_settings.FLAGS)
-        self._write(changes)
-        self._is_closed = True
 
-    def _start_placed(self):
-        # type: () -> None
-        if not self._is_closed and not self.host.current()["running"]:  # an earlier run may have opened it
-            self._close()
-        self._start_replaced()
+def check(work):
+    # type: (Work) -> Files
+    return preparation.check(work, also=couchdb_files.editable)
 
-    # The files and the running server
 
-    def _backup_files(self):
-        # type: () -> BackupFiles
-        return BackupFiles(self.manifest, self.record.workspace)
+def require_credentials(work):
+    # type: (Work) -> None
+    login = work.options.get("credentials") or {}
+    if not login.get("username") or not login.get("password"):
+        raise FleetError("A rebuild needs an administrator", remedy="set credentials", reason="credentials")
 
-    def _configured(self):
-        # type: () -> Settings
-        return member_files.settings(member_files.placed(self._backup_files()))
 
-    def _write(self, changes):
-        # type: (Dict[Any, Any]) -> None
-        files_in_place = member_files.placed(self._backup_files())
-        shared_settings.write(member_files.editable(files_in_place), changes)
+def provide_copies(work):
+    # type: (Work) -> None
+    """Begin anew if the configuration was removed during an interruption. The peers have the data."""
+    is_lost = False
+    if states.is_resumed(work.record, work.backup) and states.awaits_start(work.record):
+        is_lost = not all(map(os.path.isfile, couchdb_files.editable(_backup_files(work))))
+    preparation.provide_copies(work, is_lost)
 
-    def _client(self):
-        # type: () -> Any
-        probe = self.host.node.old_probe
-        params = {"host": probe.host, "port": probe.port, "timeout": REQUEST_SECONDS}
-        params.update(ssl=False, validate_certs=True, ca_path=None)
-        params.update(username=self._credentials["username"], password=self._credentials["password"])
-        return connect_locally(params)
 
-    # After the start
+def close(work):
+    # type: (Work) -> None
+    """Let the next start be in maintenance mode, and admit only the run's administrator."""
+    login = work.options["credentials"]
+    changes = shared_settings.closing(_configured(work), login["username"], login["password"])
+    changes.update(shared_settings.FLAGS)
+    _write(work, changes)
 
-    def _take_shared_settings(self):
-        # type: () -> None
-        """Read the peers' settings over the Erlang connections, so that no secret passes the controller."""
-        self._show("taking the peers' login settings")
-        client = self._client()
-        names = [name for name in client.membership()["cluster_nodes"] if name != self.manifest["server"]["node"]]
-        if not names:
-            raise FleetError("The member does not know its peers yet", remedy="run again", reason="member-down")
-        peers = [_settings_of(client, name) for name in names]
-        wanted = shared_settings.of_peers(peers, self._version)
-        self._require_readable(wanted)
 
-        running = _settings_of(client, LOCAL)
-        changes = shared_settings.changes_to(wanted, running)
-        configured = self._configured()
-        for name, value in running.items():  # the host's files lack what a container's image sets
-            configured.setdefault(name, value)
-        self._write(shared_settings.changes_to(wanted, configured))
-        if any(name in changes for name in shared_settings.READ_AT_START):
-            self._write(shared_settings.FLAGS)
-            self.host.stop()
-            self._start_replaced()
-        else:
-            # The login requirement goes last, because the peers may have another in its place.
-            for name in sorted(changes, key=lambda name: name == shared_settings.LOGIN_REQUIRED):
-                client.set_config(LOCAL, name[0], name[1], changes[name], persist=False)
+def close_again(work):
+    # type: (Work) -> None
+    """An earlier run may have opened the member before it stopped."""
+    if not work.host.current()["running"]:
+        close(work)
 
-        in_backup = member_files.settings(self._backup_files())
-        self.record.save(
-            taken=[ini.label(name) for name in sorted(shared_settings.changes_to(self._configured(), in_backup))],
-            differing=[ini.label(name) for name in shared_settings.other_differences(peers, running)],
-        )
 
-    def _require_readable(self, wanted):
-        # type: (Settings) -> None
-        admins = shared_settings.admins_with_new_hash(wanted)
-        if admins and not READS_BOTH.applies_to(self._version):
-            problem = "CouchDB {0} cannot read the peers' password hashes of {1}"
-            remedy = "set those passwords again on the peers, with pbkdf2_prf = sha, and run again"
-            raise FleetError(
-                problem.format(self.manifest["version"], name_list(admins)), remedy=remedy, reason="config"
-            )
+def start_member(work):
+    # type: (Work) -> None
+    work.start_server(work.host.node.probe)
 
-    def _await_views(self):
-        # type: () -> None
-        directories = view_builds.index_dirs(map(os_path, self.manifest["data"].values()))
-        builds = view_builds.ViewBuilds(self._client(), self.manifest["server"]["node"], directories, self.meter)
-        self.record.save(unbuilt=builds.wait(monotonic, self.host.node.sleep))
 
-    def _conclude(self):
-        # type: () -> None
-        record = self.record
-        if not record.has(STARTED):
-            self._remove_flags()
-            if record["taken"]:
-                record.note(
-                    "These settings now have the peers' values, not the backup's: " + name_list(record["taken"])
-                )
-            if record["differing"]:
-                record.note("These settings of the backup differ from the peers': " + name_list(record["differing"]))
-            if record.fields.get("unbuilt"):
-                record.note(UNBUILT.format(name_list(record["unbuilt"])))
-            process = running_server(self.host)
-            record.add(STARTED, downtime=None, process=process, landmarks=landmarks(record))
-        self._finish()
+# After the start
 
-    def _remove_flags(self):
-        # type: () -> None
-        client = self._client()
-        status = client.up()["status"]
-        if status != "ok" or not states.has_joined(self.record):
-            problem = "The member has not been returned to service: /_up reports {0}".format(status)
-            raise FleetError(problem, remedy="repeat the rebuild", reason="in-maintenance")
-        self._write(dict.fromkeys(shared_settings.FLAGS))
-        section, key = shared_settings.REBUILDING
-        client.set_config(LOCAL, section, key, None, persist=False)
-        # An interrupted upgrade's copy of a file that is gone.
-        files.remove_file(os.path.join(os_path(self.record.state_dir), "maintenance_flag.json"))
+
+def require_running(work):
+    # type: (Work) -> None
+    if not work.record.has(states.STARTING) or not work.host.current()["running"]:
+        raise FleetError("The member is not running", remedy="repeat the rebuild", reason="start")
+
+
+def take_shared_settings(work):
+    # type: (Work) -> None
+    """Read the peers' settings over the Erlang connections, so that no secret passes the controller."""
+    work.show("taking the peers' login settings")
+    client = _client(work)
+    names = [name for name in client.membership()["cluster_nodes"] if name != work.manifest["server"]["node"]]
+    if not names:
+        raise FleetError("The member does not know its peers yet", remedy="run again", reason="member-down")
+    peers = [_settings_of(client, name) for name in names]
+    wanted = shared_settings.of_peers(peers, api_version(work.manifest))
+    _require_readable(wanted, work.manifest)
+
+    running = _settings_of(client, LOCAL)
+    changes = shared_settings.changes_to(wanted, running)
+    configured = _configured(work)
+    for name, value in running.items():  # the host's files lack what a container's image sets
+        configured.setdefault(name, value)
+    _write(work, shared_settings.changes_to(wanted, configured))
+    if any(name in changes for name in shared_settings.READ_AT_START):
+        _write(work, shared_settings.FLAGS)
+        work.host.stop()
+        start_member(work)
+    else:
+        # The login requirement goes last, because the peers may have another in its place.
+        for section, key in sorted(changes, key=lambda name: name == shared_settings.LOGIN_REQUIRED):
+            client.set_config(LOCAL, section, key, changes[section, key], persist=False)
+
+    taken = shared_settings.changes_to(_configured(work), couchdb_files.settings(_backup_files(work)))
+    differing = shared_settings.other_differences(peers, running)
+    work.record.save({"taken": list(map(ini.label, sorted(taken))), "differing": list(map(ini.label, differing))})
 
 
 def _settings_of(client, node):
     # type: (Any, str) -> Settings
     return shared_settings.flattened(client.request("GET", url_path("_node", node, "_config")))
+
+
+def _require_readable(wanted, manifest):
+    # type: (Settings, Dict[str, Any]) -> None
+    admins = shared_settings.admins_with_new_hash(wanted)
+    if admins and not READS_BOTH.applies_to(api_version(manifest)):
+        problem = "CouchDB {0} cannot read the peers' password hashes of {1}"
+        remedy = "set those passwords again on the peers, with pbkdf2_prf = sha, and run again"
+        raise FleetError(problem.format(manifest["version"], name_list(admins)), remedy=remedy, reason="config")
+
+
+def await_views(work):
+    # type: (Work) -> None
+    directories = view_builds.index_dirs(map(os_path, work.manifest["data"].values()))
+    builds = view_builds.ViewBuilds(_client(work), work.manifest["server"]["node"], directories, work.meter)
+    work.record.save({"unbuilt": builds.wait(monotonic, work.host.node.sleep)})
+
+
+def remove_flags(work):
+    # type: (Work) -> None
+    client = _client(work)
+    status = client.up()["status"]
+    if status != "ok" or not states.has_joined(work.record):
+        problem = "The member has not been returned to service: /_up reports {0}".format(status)
+        raise FleetError(problem, remedy="repeat the rebuild", reason="in-maintenance")
+    _write(work, dict.fromkeys(shared_settings.FLAGS))
+    section, key = shared_settings.REBUILDING
+    client.set_config(LOCAL, section, key, None, persist=False)
+    # An interrupted upgrade's copy of a file that is gone.
+    files.remove_file(os.path.join(os_path(work.record.state_dir), "maintenance_flag.json"))
+
+
+def conclude(work):
+    # type: (Work) -> None
+    record = work.record
+    if record.fields["taken"]:
+        record.note("These settings now have the peers' values, not the backup's: " + name_list(record.fields["taken"]))
+    if record.fields["differing"]:
+        record.note("These settings of the backup differ from the peers': " + name_list(record.fields["differing"]))
+    if record.fields.get("unbuilt"):
+        record.note(UNBUILT.format(name_list(record.fields["unbuilt"])))
+    record.add(states.STARTED)
+
+
+def log(work):
+    # type: (Work) -> None
+    detail = "rebuilt {version} from its peers, with the configuration of the backup {name}"
+    history.log(work.record, detail.format(**work.manifest))
+
+
+PROCEDURE = Procedure(
+    wording=Wording("rebuild", replaced="former", placed="rebuilt", other_choice="choose another backup"),
+    check=check,
+    preparation=[require_credentials, provide_copies],
+    beginning=[steps.describe_server, steps.announce_stop, steps.choose_destinations],
+    change=[
+        Stage(states.STOPPED, [steps.stop_service]),
+        Stage(states.SAVED, [steps.save_configuration]),
+        Stage(states.SET_ASIDE, [steps.set_data_aside]),
+        Stage(states.CLEARED, [steps.clear_places]),
+        Stage(states.FILLED, [steps.place_copied_data]),
+        Stage(states.INSTALLED, [steps.place_configuration, steps.install_package]),
+        Stage(
+            states.REPLACED,
+            [steps.place_configuration, steps.give_owners, close, steps.adapt_service, steps.note_moved_files],
+            checks=[steps.require_copied_data, steps.require_startable],
+        ),
+        Stage(states.STARTING, [steps.discard_spare_copies, steps.note_landmarks]),
+        Stage(states.RUNNING, [close_again, start_member]),
+    ],
+    sequel={
+        states.JOINED: [require_running, take_shared_settings],
+        states.INDEXED: [require_running, await_views],
+        states.REBUILT: [require_running, remove_flags, steps.note_process, steps.note_landmarks, conclude],
+    },
+    finish=[steps.keep_undo_point, steps.end_earlier_changes, log],
+    way_back=None,
+)

@@ -2,28 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The progress of the latest restore: restore.json in the state directory.
-
-    name, directory, path, manifest   the backup. Once it is prepared, nothing needs its storage
-    places, works_inside              see survey.py
-    in_the_way                        each lost+found that the server would take for a database
-    done                              the states that were reached, in their order (states.py)
-    follows_unfinished                it began on the remains of another restore, so there is nothing to return to
-    mounts                            the mount points that hold the data
-    former                            the server before the stop (Host.observe)
-    suffix, failed_suffix             of what is moved aside; and of the restored data, in a return
-    saved, kept, placed               the saved configuration, the part that stays, and the part from the backup
-    kept_certificates, kept_links     the certificates and links that stay as they are
-    destinations                      where former files go, also those of the restores that it follows
-    landmarks                         the top entries of the data at the start
-    identity                          what tells the restored data from a new server's (identity.py)
-    former_state, restored_state      the retention and the logins before and after (outlook/outlook.py)
-    keeps_expired                     a call has asked to keep expired data, which holds for a resumed restore too
-    is_drill                          likewise, a call has asked to hold what the server would send
-    taken, differing                  in a rebuild, the settings that came from the peers, and others that differ
-    unbuilt                           in a rebuild, the design documents that are not known to be built
-    failure                           the error because of which the node returns to what it had
-    notes, aside, stopped_at, downtime, process   the result, and the restored server
+"""The progress of the latest restore: restore.json in the state directory, whose fields records.py declares.
 
 A state counts only once it is on disk. So that a full disk cannot prevent that, a ballast file is removed when needed.
 """
@@ -39,13 +18,16 @@ from .._backup.without_data import REBUILD
 from .._errors import FleetError
 from .._host import files, latest, run_state
 from .._host.duplicates import remove_if_empty
+from .._host.paths import path_text
 from .._host.store import read_json, replace, write_json
 from .._product_names import LABELS
-from .._swap.places import RESTORE_SUFFIX, Place
+from .._swap.places import RESTORE_SUFFIX, Place, with_further
 from .states import STARTED
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, List  # noqa: F401 (read by type comments)
+
+    from .records import Backup, HandedDown, Installation, Stored, Unfinished  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -63,7 +45,7 @@ class Record(object):
         self._latest = latest.restore(state_dir, "")
         self._marker = os.path.join(state_dir, run_state.UNFINISHED_RESTORE)
         self._ballast = os.path.join(self.workspace, "ballast")
-        self.fields = self._latest.read()
+        self.fields = self._read()
 
     def select(self, product):
         # type: (str) -> None
@@ -77,11 +59,22 @@ class Record(object):
         if is_foreign and not self.has(STARTED):  # its copies must be discarded like any others
             return
         self._latest = latest.restore(self.state_dir, product)
-        self.fields = self._latest.read()
+        self.fields = self._read()
 
-    def __getitem__(self, key):
-        # type: (str) -> Any
-        return self.fields[key]
+    def _read(self):
+        # type: () -> Stored
+        stored = self._latest.read()  # type: Any
+        return stored
+
+    def backup(self):
+        # type: () -> Backup
+        """Return the record's backup. Once that is prepared, nothing needs its storage."""
+        fields = self.fields
+        backup = {"name": fields["name"], "directory": fields["directory"], "path": fields["path"]}  # type: Backup
+        backup.update(
+            {"manifest": fields["manifest"], "backups": fields["backups"], "incomplete": fields["incomplete"]}
+        )
+        return backup
 
     def places(self):
         # type: () -> List[Place]
@@ -91,40 +84,61 @@ class Record(object):
         # type: () -> List[str]
         return [place.base for place in self.places()] + [self.base]
 
+    def aside(self):
+        # type: () -> List[str]
+        """Return the directories that have former files now."""
+        paths = []  # type: List[str]
+        for destination in self.fields["destinations"]:
+            paths += with_further(destination)
+        configuration = self.base + self.fields["suffix"]
+        if configuration in paths and not any(names for _top, _directories, names in os.walk(configuration)):
+            paths.remove(configuration)  # the machine had none
+        return [path_text(path) for path in paths]
+
+    def started_process(self):
+        # type: () -> List[int]
+        """Return what Host.process() returned after the start. The stored list has the version before it."""
+        return self.fields["process"][1:]
+
     def is_about(self, backup):
-        # type: (Dict[str, Any]) -> bool
+        # type: (Backup) -> bool
         """Return whether the record is of a backup, and uses it in the same way: for a rebuild, or for a restore."""
-        if not self.fields or (REBUILD in self["manifest"]) != (REBUILD in backup["manifest"]):
+        if not self.fields or (REBUILD in self.fields["manifest"]) != (REBUILD in backup["manifest"]):
             return False
-        return bool(self["manifest"]["sha256"] == backup["manifest"]["sha256"])
+        return bool(self.fields["manifest"]["sha256"] == backup["manifest"]["sha256"])
 
     def has(self, state):
         # type: (str) -> bool
         """Return whether a state was reached, even if later ones were too."""
         return state in self.fields.get("done", ())
 
-    def save(self, **fields):
-        # type: (Any) -> None
-        updated = dict(self.fields, **fields)
+    def last_state(self):
+        # type: () -> str
+        return self.fields["done"][-1]
+
+    def save(self, fields):
+        # type: (Stored) -> None
+        updated = self.fields.copy()
+        updated.update(fields)
         try:
-            self._latest.write(updated, durable=True)
+            self._latest.write(dict(updated), durable=True)
         except EnvironmentError as error:
             if not is_full(error):
                 raise
             files.remove_file(self._ballast)
-            self._latest.write(updated, durable=True)
+            self._latest.write(dict(updated), durable=True)
         self.fields = updated
         files.sync_path(self.state_dir)
 
-    def add(self, state, **fields):
-        # type: (str, Any) -> None
-        self.save(done=self["done"] + [state], **fields)
+    def add(self, state):
+        # type: (str) -> None
+        self.save({"done": self.fields["done"] + [state]})
 
     def note(self, text):
         # type: (str) -> None
         """Add a message for the user."""
-        if text not in self["notes"]:
-            self.save(notes=self["notes"] + [text])
+        if text not in self.fields["notes"]:
+            self.save({"notes": self.fields["notes"] + [text]})
 
     def is_unfinished(self):
         # type: () -> bool
@@ -134,19 +148,26 @@ class Record(object):
         # type: () -> None
         """Make the other playbooks refuse the node."""
         replace(self._ballast, os.urandom(BALLAST_BYTES))
-        former = {key: value for key, value in self["former"].items() if key in ("enabled", "answers")}
-        handed_down = {"former": former, "destinations": self["destinations"]}
-        marker = {"name": self["name"], "directory": self["directory"], "handed_down": handed_down}
-        marker["host"] = self["manifest"]["host"]
-        if REBUILD in self["manifest"]:
-            marker[REBUILD] = True
-        write_json(self._marker, marker, durable=True)
+        former = self.fields["former"]
+        overwritten = {}  # type: Installation
+        if "enabled" in former:  # a container has neither
+            overwritten = {"enabled": former["enabled"], "answers": former["answers"]}
+        marker = {
+            "name": self.fields["name"],
+            "directory": self.fields["directory"],
+            "host": self.fields["manifest"]["host"],
+        }  # type: Unfinished
+        marker["handed_down"] = {"former": overwritten, "destinations": self.fields["destinations"]}
+        if REBUILD in self.fields["manifest"]:
+            marker["rebuild"] = True
+        write_json(self._marker, dict(marker), durable=True)
         files.sync_path(self.state_dir)
 
     def handed_down(self):
-        # type: () -> Dict[str, Any]
+        # type: () -> HandedDown
         """Return what only an unfinished restore knows of the node before it. This outlasts discard()."""
-        return read_json(self._marker).get("handed_down") or {"former": {}, "destinations": []}
+        nothing = {"former": {}, "destinations": []}  # type: HandedDown
+        return read_json(self._marker).get("handed_down", nothing)
 
     def mark_finished(self):
         # type: () -> None
@@ -169,7 +190,7 @@ class Record(object):
         # type: () -> None
         """Forget the restore. What it has moved aside stays."""
         if self.fields:
-            self.save(done=[])
+            self.save({"done": []})
         self.discard_copies()
         self._latest.remove()
         self.fields = {}

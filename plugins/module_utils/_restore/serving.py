@@ -5,7 +5,7 @@
 """Tells what has become of the data that the last restore or rebuild has put in place. Read-only.
 
 A finished restore stays finished, whatever clients have written since, and through restarts and upgrades. It ends when
-its data is gone: the server is a new one, or has lost all shards that have not expired (identity.py). Anything between
+its data is gone: the server is a new one, or has lost all shards that have not expired. Anything between
 needs the operator's decision, and so does a backup whose restore was since undone or replaced by another. The decision
 names the latest restore by its time, so a job that has it does not repeat the restore in turn.
 """
@@ -22,13 +22,14 @@ from .._evidence import REPEATED_AFTER
 from .._host.paths import list_dir, os_path
 from .._host.undo_points import UNDO
 from .._swap.places import LOST_AND_FOUND
-from . import history, identity, states
+from . import history, states
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import List  # noqa: F401 (read by type comments)
 
     from .host import Host  # noqa: F401
     from .record import Record  # noqa: F401
+    from .records import Backup, Earlier  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -41,26 +42,26 @@ GONE = "gone"
 
 
 def finished_restore(backup, record, host, is_drill, accept):
-    # type: (Dict[str, Any], Record, Host, bool, List[str]) -> Dict[str, Any]
+    # type: (Backup, Record, Host, bool, List[str]) -> Earlier
     """Describe the finished restore that one of this backup would repeat or replace. Return {} if it may begin."""
     if not is_drill and _was_superseded(backup, record):
-        return _superseded_restore(backup, record, accept)
-    if not states.is_finished(record) or UNDO in record["manifest"] or UNDO in backup["manifest"]:
+        return _superseded_restore(backup, record, host, accept)
+    if not states.is_finished(record) or UNDO in record.fields["manifest"] or UNDO in backup["manifest"]:
         return {}
     is_rebuild = REBUILD in backup["manifest"]
-    if is_rebuild != (REBUILD in record["manifest"]):
+    if is_rebuild != (REBUILD in record.fields["manifest"]):
         return {}
     if record.fields.get("is_drill", False) != is_drill:  # a drill copy is not the real server, nor the reverse
         return {}
-    decision = time.strftime(REPEATED_AFTER, time.gmtime(record["stopped_at"]))
+    decision = time.strftime(REPEATED_AFTER, time.gmtime(record.fields["stopped_at"]))
     if decision in accept:
         return {}
     condition = _condition(record, host)
     if condition == GONE:
         return {}
     return {
-        "name": record["name"],
-        "time": record["stopped_at"],
+        "name": record.fields["name"],
+        "time": record.fields["stopped_at"],
         "is_same": is_rebuild or record.is_about(backup),  # a rebuild takes no data from its backup
         "condition": condition,
         "decision": decision,
@@ -68,21 +69,21 @@ def finished_restore(backup, record, host, is_drill, accept):
 
 
 def _was_superseded(backup, record):
-    # type: (Dict[str, Any], Record) -> bool
+    # type: (Backup, Record) -> bool
     """Return whether the backup was restored here before, and the record no longer describes that restore."""
     if UNDO in backup["manifest"] or REBUILD in backup["manifest"] or record.is_unfinished():
         return False
-    if states.is_finished(record) and UNDO not in record["manifest"] and record.is_about(backup):
+    if states.is_finished(record) and UNDO not in record.fields["manifest"] and record.is_about(backup):
         return False
     return bool(history.restores_of(record.state_dir, backup["manifest"]))
 
 
-def _superseded_restore(backup, record, accept):
-    # type: (Dict[str, Any], Record, List[str]) -> Dict[str, Any]
+def _superseded_restore(backup, record, host, accept):
+    # type: (Backup, Record, Host, List[str]) -> Earlier
     manifest = backup["manifest"]
     latest = history.restores(record.state_dir, manifest)[-1]
     decision = time.strftime(REPEATED_AFTER, time.gmtime(latest["data"]["began"]))
-    now = identity.read(manifest)
+    now = host.product.identity()
     has_no_data = now is not None and not any(now["shards"].values())
     if decision in accept or has_no_data:
         return {}
@@ -96,7 +97,7 @@ def _superseded_restore(backup, record, accept):
 
 
 def is_restored(finished):
-    # type: (Dict[str, Any]) -> bool
+    # type: (Earlier) -> bool
     """Return whether a result of finished_restore() leaves nothing to do."""
     return bool(finished and finished["is_same"] and finished["condition"] == SERVED)
 
@@ -107,9 +108,9 @@ def _condition(record, host):
     intact = SERVED if serves else DOWN
     if host.product.superseded_data():  # InfluxDB 2 has converted the data since
         return intact
-    has_restarted = host.process() != record["process"][1:]
+    has_restarted = host.process() != record.started_process()
     before = record.fields.get("identity")
-    now = identity.read(record["manifest"])
+    now = host.product.identity()
     if not before or not now:  # 0.7.0 recorded none
         if _has_lost_directories(record):
             return GONE
@@ -127,22 +128,15 @@ def _condition(record, host):
 
 def _has_lost_directories(record):
     # type: (Record) -> bool
-    manifest = record["manifest"]
+    manifest = record.fields["manifest"]
     paths = [path for path in manifest["data"].values() if path not in manifest["absent"]]
     return was_emptied(record) or not all(os.path.exists(os_path(path)) for path in paths)
-
-
-def running_server(host):
-    # type: (Host) -> List[Any]
-    """Return the record's field "process": the installed version, followed by what identifies the server's process."""
-    version = host.current()["version"]
-    return [version] + host.process()
 
 
 def landmarks(record):
     # type: (Record) -> List[List[str]]
     """Return the top entries of each part and place of the data, without hidden ones, which a wildcard spares."""
-    tops = {os_path(path) for path in record["manifest"]["data"].values()}
+    tops = {os_path(path) for path in record.fields["manifest"]["data"].values()}
     tops.update(place.live for place in record.places())
     groups = [[top] for top in tops if os.path.isfile(top)]
     for top in filter(os.path.isdir, tops):
@@ -154,4 +148,4 @@ def landmarks(record):
 
 def was_emptied(record):
     # type: (Record) -> bool
-    return any(not any(map(os.path.lexists, group)) for group in record["landmarks"])
+    return any(not any(map(os.path.lexists, group)) for group in record.fields["landmarks"])

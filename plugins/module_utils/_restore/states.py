@@ -2,68 +2,25 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The states of a restore, an undo and a member's rebuild, and the conditions that several files derive from them.
+"""The states of a restore, an undo and a rebuild, their transitions, and the conditions that follow from them.
 
 Three things on the node hold the state (record.py):
 
-    done         the record's list of the states that were reached, in their order. Each is added after its work
+    done         the record's list of the states that were reached, in their order. Each is added after its steps
     the marker   the file restore-unfinished.json. While it exists, the other playbooks refuse the node
     failure      the record's field that is set while the node returns to what it had
 
-The values below are stored, and released versions have written them, so none may change. _host/undo_points.py,
-_host/run_state.py and _backup/damage.py read some of them too.
+Released versions have stored these values, so none may change. _host/undo_points.py, _host/run_state.py and
+_backup/damage.py read some of them too.
 
-Forward (restore.py). A caller of node_restore can ask for the states with a star.
+A repeated run continues after the last state, except in these cases:
 
-    (no record)   no restore was made, or the last one has returned or was abandoned
-    (done = [])   the backup is being copied to the node, or the record is being discarded
-  * prepared      the backup is checked and on the node. The server has not been touched
-    begun         the server is described in the field "former", for a return. The marker is written next
-  * stopped       the service cannot start, even after a reboot
-    saved         the current configuration is copied. From here on, the node's files change
-    set_aside     the current data is moved aside, or copied there if it cannot be renamed
-    cleared       what was left of it is out of the data directories
-    filled        the backup's data is in place
-    installed     the backup's package is installed
-  * replaced      the backup's configuration is in place, and all files have their owners
-    starting      recorded before the start. From here on, the server may have acknowledged writes
-  * started       the backup's version has responded. Only the history and the removal of the copies remain
-    (finished)    started, and the marker is removed
+    begun, but no marker    it continues at "prepared", because the server may have changed since
+    started, and no marker  it begins anew only if the data is gone again, or by a decision (serving.py)
+    failure and marker      it ends the return, and then begins anew
 
-An undo (undo.py) has the same states, with the server from before the restore as its backup.
-
-Return, after a failure of a single node or when an undo is abandoned. These states follow the last forward one, each
-only under its condition. Before "saved" there is nothing to put back, and none is recorded. Only until then can a
-restore be abandoned, which is such a return without the field "failure".
-
-    unfilled      in an undo between "cleared" and "filled": the partial copies are removed
-    kept          after "starting", or in an undo after "cleared": the data in place is moved or copied aside
-    emptied       after "set_aside": the data directories are empty again
-    put_back      the data that the node had is in place
-    returned      so are its package and configuration. Then its server is started, and the marker and the record go
-
-A rebuild (rebuild.py) never returns. Its call for "started" records only "starting": the member runs empty, in
-maintenance mode, and closed to clients. Three more states follow. They are not in "done", and each run repeats them.
-
-  * joined        it has its peers' administrators and other login settings. The record has the field "taken"
-  * indexed       the wait for its views has ended. The record has the field "unbuilt"
-  * rebuilt       the controller has seen it catch up, and has released it. Only this records "started", and finishes
-
-Where a repeated run continues:
-
-    no record, done = []    it copies the backup
-    prepared                it uses the copies if they are still whole, and begins
-    begun, but no marker    at "prepared", because the server may have changed since
-    begun to installed      it stops the service again, and goes on after the last state
-    replaced, starting      it starts the server
-    started                 it finishes
-    finished                it begins a new restore only if the data is gone again, or by a decision (serving.py).
-                            An undo is never repeated
-    failure and marker      it ends the return, and then begins a new restore
-
-A restore or rebuild gets a new record instead if another backup is chosen, if its copies are no longer whole before
-"saved", if restored files have gone after "replaced", or if the option "again" is set after "starting". A record that
-is made while the marker exists has the field "follows_unfinished". It cannot return: it began on the remains of another.
+A restore or rebuild also begins anew if another backup is chosen, if its copies are no longer whole before "saved", if
+restored files have gone after "replaced", or if the option "again" is set after "starting".
 """
 
 from __future__ import absolute_import, division, print_function
@@ -71,38 +28,58 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 try:
-    from typing import TYPE_CHECKING, Any, Dict  # noqa: F401 (read by type comments)
+    from typing import TYPE_CHECKING
 
     if TYPE_CHECKING:  # record.py imports this file
-        from .record import Record  # noqa: F401
+        from .record import Record  # noqa: F401 (read by type comments)
+        from .records import Backup  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-# Forward
-PREPARED = "prepared"
-BEGUN = "begun"
-STOPPED = "stopped"
-SAVED = "saved"
-SET_ASIDE = "set_aside"
-CLEARED = "cleared"
-FILLED = "filled"
-INSTALLED = "installed"
-REPLACED = "replaced"
-STARTING = "starting"
-STARTED = "started"
+PREPARED = "prepared"  # the backup is checked and on the node. The server has not been touched
+BEGUN = "begun"  # the server is described for a return. The marker is written next
+STOPPED = "stopped"  # the service cannot start, even after a reboot
+SAVED = "saved"  # the current configuration is copied. From here on, the node's files change
+SET_ASIDE = "set_aside"  # the current data is moved aside, or copied there if it cannot be renamed
+CLEARED = "cleared"  # what was left of it is out of the data directories
+FILLED = "filled"  # the backup's data is in place
+INSTALLED = "installed"  # the backup's package is installed
+REPLACED = "replaced"  # the backup's configuration is in place, and all files have their owners
+STARTING = "starting"  # from here on, the server may have acknowledged writes
+STARTED = "started"  # it has responded. Only the history and the removal of the copies remain
+FORWARD = (PREPARED, BEGUN, STOPPED, SAVED, SET_ASIDE, CLEARED, FILLED, INSTALLED, REPLACED, STARTING, STARTED)
+"""Every procedure stores these states, in this order."""
+REPEATED_UNTIL = {STOPPED: REPLACED}
+"""The steps of these states run in each process until a later one. Someone may have started the server meanwhile."""
 
-# Return
-UNFILLED = "unfilled"
-KEPT = "kept"
-EMPTIED = "emptied"
-PUT_BACK = "put_back"
-RETURNED = "returned"
+# A rebuild passes these between "starting" and "started". They are not stored, so each run repeats them.
+RUNNING = "running"  # the member runs empty, in maintenance mode. A call for "started" ends here
+JOINED = "joined"  # it has its peers' administrators and other login settings
+INDEXED = "indexed"  # the wait for its views has ended
+REBUILT = "rebuilt"  # the controller has seen it catch up, and has released it
 
-# Rebuild
-JOINED = "joined"
-INDEXED = "indexed"
-REBUILT = "rebuilt"
-REBUILD_STATES = (JOINED, INDEXED, REBUILT)
+# The way back. Before "saved", there is nothing to put back. After "returned", the marker and the record go.
+UNFILLED = "unfilled"  # the partial copies of an undo are removed
+KEPT = "kept"  # the data in place, which may be more than a copy, is moved or copied aside
+EMPTIED = "emptied"  # the data directories are empty again
+PUT_BACK = "put_back"  # the data that the node had is in place
+RETURNED = "returned"  # so are its package and configuration
+_BACK = {
+    SAVED: PUT_BACK,
+    SET_ASIDE: EMPTIED,
+    STARTING: KEPT,
+    STARTED: KEPT,
+    UNFILLED: KEPT,
+    KEPT: EMPTIED,
+    EMPTIED: PUT_BACK,
+    PUT_BACK: RETURNED,
+}
+BACK_FROM_RESTORE = {CLEARED: EMPTIED, FILLED: EMPTIED, INSTALLED: EMPTIED, REPLACED: EMPTIED}
+"""The state that follows each on the way back. Until the start, the data in place is only a copy of the backup."""
+BACK_FROM_RESTORE.update(_BACK)
+BACK_FROM_UNDO = {CLEARED: UNFILLED, FILLED: KEPT, INSTALLED: KEPT, REPLACED: KEPT}
+"""Likewise. The data that an undo places has no other copy."""
+BACK_FROM_UNDO.update(_BACK)
 
 
 def is_under_way(record):
@@ -112,7 +89,7 @@ def is_under_way(record):
 
 
 def is_resumed(record, backup):
-    # type: (Record, Dict[str, Any]) -> bool
+    # type: (Record, Backup) -> bool
     """Return whether a run with this backup continues an unfinished one."""
     return record.is_unfinished() and record.is_about(backup)
 
@@ -120,7 +97,7 @@ def is_resumed(record, backup):
 def may_have_replaced_files(record):
     # type: (Record) -> bool
     """Return whether this restore, or the unfinished one that it follows, may have changed the node's files."""
-    return record.has(SAVED) or bool(record["follows_unfinished"])
+    return record.has(SAVED) or bool(record.fields["follows_unfinished"])
 
 
 def awaits_start(record):
@@ -155,3 +132,17 @@ def reported_state(record):
         if record.has(state):
             return state
     return ""
+
+
+def can_return(record):
+    # type: (Record) -> bool
+    """Return whether there is a server to return to after a failure."""
+    former = record.fields["former"]
+    return bool(former["running"] and former["package_path"]) and not record.fields["follows_unfinished"]
+
+
+def can_cancel(record):
+    # type: (Record) -> bool
+    """Return whether the node can return without a failure: no server may have opened the placed data."""
+    has_package = bool(record.fields.get("former", {}).get("package_path"))
+    return has_package and not record.has(STARTING) and not record.fields["follows_unfinished"]

@@ -24,17 +24,18 @@ from .._errors import FleetError, name_list
 from .._host import latest, run_state, undo_points
 from .._host.paths import os_path, path_text
 from .._host.undo_points import UNDO, Points
-from .._product_names import AMBIGUOUS, COUCHDB, INFLUXDB, how_to_choose, labels
+from .._product_names import AMBIGUOUS, how_to_choose, labels, product_of
 from .._release import number
 from . import states
-from .choice import KEYS
 from .moved_files import MovedFiles
+from .products.registry import PRODUCTS
 from .states import BEGUN, SET_ASIDE, STARTED
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 
     from .record import Record  # noqa: F401
+    from .records import Backup  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -50,15 +51,15 @@ def requested_name(options, state_dir):
 
 
 def choose(name, product, record):
-    # type: (str, str, Record) -> Dict[str, Any]
-    """Return the KEYS of an undo, and let the record select its product. Raises FleetError if there can be none."""
+    # type: (str, str, Record) -> Backup
+    """Return the backup of an undo, and let the record select its product. Raises FleetError if there can be none."""
     product = product or _only_product(record)
     record.select(product)
     if states.is_under_way(record) and UNDO in record.fields.get("manifest", {}):
-        if record["name"] != name:
-            remedy = "finish it first, with -e fleet_backup_name=" + record["name"]
+        if record.fields["name"] != name:
+            remedy = "finish it first, with -e fleet_backup_name=" + record.fields["name"]
             raise FleetError("Another undo is unfinished", remedy=remedy, reason="unfinished")
-        return {key: record[key] for key in KEYS}
+        return record.backup()
 
     points = Points(record.state_dir, product)
     named = dict(points.named())
@@ -86,7 +87,8 @@ def _only_product(record):
     # type: (Record) -> str
     if record.is_unfinished() and record.fields:
         return latest.restored_product(record.fields)
-    products = [product for product in (INFLUXDB, COUCHDB) if Points(record.state_dir, product).points]
+    known = sorted({product_of(name) for name in PRODUCTS})
+    products = [product for product in known if Points(record.state_dir, product).points]
     if len(products) > 1:
         problem = "Both {0} have been restored on this host".format(labels(products))
         raise FleetError(problem, remedy=how_to_choose(products), reason=AMBIGUOUS)
@@ -98,7 +100,7 @@ def _is_data_aside(record, points):
     """Return whether an undo can take over from an unfinished restore."""
     if states.is_returning(record) or not points.points:
         return False
-    if record.has(BEGUN) and not record["follows_unfinished"]:
+    if record.has(BEGUN) and not record.fields["follows_unfinished"]:
         return record.has(SET_ASIDE)
     return bool(points.points[-1]["is_open"] or record.has(STARTED) or _was_undoing(record))
 

@@ -15,7 +15,7 @@ from ..._errors import FleetError
 from ..._host import procfs
 from ..._runtime.current import runtime
 from ..server import settings
-from ..server.reverted import TRAILING_COMMENT
+from ..server.config_file import read_text
 from ..v2 import settings as settings2
 
 try:
@@ -48,8 +48,7 @@ def of_version_1(options):
     try:
         values = settings.read(program, config, environ, runtime().account(program, service))["settings"]
     except FleetError:  # as when a file that it names is missing
-        values = settings.parse(TRAILING_COMMENT.sub("", procfs.read_text(config)), "")["settings"]
-        values = {name: value.strip("'") for name, value in values.items()}
+        values = settings.parse(read_text(config), "")["settings"]
         values.update(environ)
     in_use = {name: value for name, value in values.items() if _is_in_use(name, values)}
     directory = procfs.try_inspect(service["pid"] or "none", "cwd", os.readlink) or os.sep

@@ -123,7 +123,7 @@ def describe_server(params, service):
         "settings": dict(summary, config_files=config_candidates),
         "config_path": config_path,
         "has_config": bool(existing_configs) and os.path.getsize(config_path) > 0,
-        "use_hashed_tokens": settings.configured_flag("use-hashed-tokens", environment, procfs.read_text(config_path)),
+        "use_hashed_tokens": settings.configured_flag("use-hashed-tokens", environment, config_path),
         "other_bolt": has_other_bolt,
         "lost_bolt": was_open and not os.path.exists(bolt_path),
         "storage_error": storage_error,

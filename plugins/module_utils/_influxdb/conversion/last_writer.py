@@ -20,7 +20,7 @@ from ..._host.paths import list_dir, os_path, path_text
 from ..._host.procfs import read_text
 from ..._version_rules.influxdb import V1_PREFIX, V2_PREFIX
 from ..formats import shard
-from ..server.settings import tables
+from ..server.config_file import tables
 from ..v2 import store
 from . import guard
 
@@ -32,7 +32,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 V1_CONFIGS = ("/etc/influxdb/influxdb.conf", "/etc/influxdb/influxdb.conf.rpmsave")
 MIGRATION_COPY = re.compile(r"^(.*)\.pre-v?(\d.*)-upgrade\.backup$")
 """Before a migration, the server copies the bolt file to such a name: that of the file, and its own version."""
-TRAILING_COMMENT = re.compile(r"(?m)\s+#[^\"\n]*$")
 
 
 def last_writer(server, bolt_path, root=""):
@@ -62,7 +61,7 @@ def last_writer(server, bolt_path, root=""):
 def _data_of_1x(root):
     # type: (str) -> Optional[List[str]]
     """Return ["1.x", its data directory] if 1.x has a meta.db and shards, and no conversion has left its guard."""
-    sections = dict(tables(TRAILING_COMMENT.sub("", _v1_config(root))))
+    sections = dict(tables(_v1_config(root)))
     meta_dir = _configured_dir(sections, "meta", root)
     data_dir = _configured_dir(sections, "data", root)
     if not os.path.isfile(os.path.join(meta_dir, "meta.db")):
@@ -87,7 +86,7 @@ def _v1_config(root):
 def _configured_dir(sections, section, root):
     # type: (Dict[str, Dict[str, str]], str, str) -> str
     default = root + "/var/lib/influxdb/" + section
-    return sections.get(section, {}).get("dir", default).strip("'")
+    return sections.get(section, {}).get("dir", default)
 
 
 def _migrated_by(bolt_path, current):

@@ -21,7 +21,8 @@ import re
 from ..._host.paths import list_dir
 from ..._host.procfs import read_text
 from ..._host.store import read_json
-from .settings import DIRECTORIES, tables
+from .config_file import tables
+from .settings import DIRECTORIES
 
 try:
     from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
@@ -29,7 +30,6 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 VARIABLE = re.compile(r"""^[^#\n]*?\b(INFLUXDB_\w+)=["']?([^\s"']*)""", re.MULTILINE)
-TRAILING_COMMENT = re.compile(r"(?m)\s+#[^\"\n]*$")
 
 
 def reverted_settings(state_dir):
@@ -87,7 +87,7 @@ def _values(path, is_toml):
     if not is_toml:
         return {("environment", name): value for name, value in VARIABLE.findall(text)}
     values = {}
-    for table in tables(TRAILING_COMMENT.sub("", text)):
+    for table in tables(text):
         for key, value in table.values.items():
             values[table.section, key] = value
     return values

@@ -8,15 +8,13 @@ Settings are a flat dictionary of texts. A name is "KEY" at the top level, "[SEC
 "[[SECTION]] N: KEY" for the Nth enabled input of a kind. Only enabled inputs are counted, so the same setting has the
 same name in the output of influxd config and in SHOW DIAGNOSTICS.
 
-The parser reads only the regular TOML that influxd prints, with one line for each value. Ports and access are derived
-from the settings alone; no server is asked.
+Ports and access are derived from the settings alone; no server is asked.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import collections
 import os
 import re
 
@@ -24,6 +22,7 @@ from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ..._errors import FleetError
 from ..._service import listeners, rule
+from .config_file import read_text, tables
 from .units import nanoseconds, size_in_bytes
 
 try:
@@ -49,12 +48,25 @@ PING = "GET /ping"
 PROFILE = "GET /debug/pprof/"
 METRICS = "GET /metrics"
 
-_HEADER = re.compile(r"\s*\[\[?([\w.-]+)\]\]?\s*$")
-_ASSIGNMENT = re.compile(r'\s*"?([^\s=#"]+)"? *= *(.*?)\s*$')
-_QUOTED = re.compile(r'^"(.*)"$')
 
-Table = collections.namedtuple("Table", ["section", "values"])
-"""A section of a configuration with its values by key, both in lower case. The section of the top level is ""."""
+def variable(section, key):
+    # type: (str, str) -> str
+    """Return the variable that overrides a setting. The section of the top level is ""."""
+    words = [word for word in ("INFLUXDB", section, key) if word]
+    return "_".join(words).upper().replace("-", "_")
+
+
+class Configured(object):
+    """What the operator has set in a file and in variables, where no binary can print it. Raises FleetError."""
+
+    def __init__(self, path, variables):
+        # type: (str, Dict[str, str]) -> None
+        self._sections = dict(tables(read_text(path), path))
+        self._variables = variables
+
+    def get(self, section, key, default=""):
+        # type: (str, str, str) -> str
+        return self._variables.get(variable(section, key)) or self._sections.get(section, {}).get(key) or default
 
 
 def same(left, right):
@@ -121,29 +133,6 @@ def _section_prefix(section):
 def _input_prefix(section, number):
     # type: (str, int) -> str
     return "[[{0}]] {1}: ".format(section, number)
-
-
-def tables(text):
-    # type: (str) -> List[Table]
-    """Return the tables of a configuration in their order, beginning with the top level. Values lose their quotes."""
-    top_level = Table("", {})
-    table = top_level
-    parsed = [top_level]
-    for line in text.splitlines():
-        header = _HEADER.match(line)
-        assignment = _ASSIGNMENT.match(line)
-        if header:
-            table = Table(header.group(1).lower(), {})
-            parsed.append(table)
-        elif assignment:
-            key, value = assignment.groups()
-            table.values[key.lower()] = _QUOTED.sub(r"\1", value)
-
-    # Debian's builds have the opposite setting.
-    if "reporting-enabled" in top_level.values:
-        is_enabled = top_level.values.pop("reporting-enabled") == "true"
-        top_level.values["reporting-disabled"] = "false" if is_enabled else "true"
-    return parsed
 
 
 def apply_diagnostics(settings, rows):

@@ -14,6 +14,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import codecs
+import json
 import os
 import re
 
@@ -22,9 +23,11 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._errors import FleetError
 from ..._host import procfs
 from ..._runtime.current import runtime
+from ..server import config_file
+from ..server.settings import text_of
 
 try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -43,8 +46,10 @@ SETTING_VARIABLE = re.compile(
 
 Others, such as INFLUXD_OPTS, have no effect.
 """
-_LINE = re.compile(r"""([\w-]+): *(?:"(.*)"|'(.*)'|(.*))$""")
-"""A key, and its value in double quotes, in single quotes or in none."""
+_LINE = re.compile(r"""["']?([\w.-]+)["']?[ \t]*:(?:[ \t]+(?:"(.*?)"|'(.*?)'|([^#].*?))??)?(?:[ \t]+#.*|[ \t]*)$""")
+"""A key of YAML, its value in double quotes, in single quotes or in none, and a comment."""
+_NO_SETTING = re.compile(r"\s*(#|$)|---|\.\.\.|%|- ")
+"""A comment, a mark of the document, or an item of a list."""
 _TRUE = ("1", "t", "true")
 _ESCAPES = re.compile(r"(?:\\[ -~][0-9A-F]*)+")
 
@@ -140,27 +145,38 @@ def config_files(environment):
     return [runtime().layout.host_path(path) for path in candidates]
 
 
-def configured_flag(key, environment, config_text):
+def configured_flag(key, environment, path):
     # type: (str, Dict[str, str], str) -> Optional[bool]
     """Return a boolean setting as the operator has given it, or None if the default applies.
 
     The installed binary cannot tell: it omits the settings of later versions, and prints a default like any value.
     """
-    value = configured_value(key, environment, config_text)
+    value = environment.get(variable(key))
+    try:
+        value = value or configured(path).get(key)
+    except FleetError:  # the binary has read the file, so it is beyond this reader
+        return None
     if not value:
         return None
     return value.lower() in _TRUE
 
 
-def configured_value(key, environment, config_text):
-    # type: (str, Dict[str, str], str) -> str
-    """Return a setting of one word or number as the operator has given it, or "" if the default applies."""
-    if environment.get(variable(key)):
-        return environment[variable(key)]
-    # A key of TOML, YAML or JSON, with no comment sign before it.
-    assignment = r"""^(?:[^#\n]*[{,])?\s*["']?%s["']?\s*[=:]\s*["']?([\w.]+)""" % re.escape(key)
-    match = re.search(assignment, config_text, re.MULTILINE | re.IGNORECASE)
-    return match.group(1) if match else ""
+def configured(path, name=""):
+    # type: (str, str) -> Dict[str, str]
+    """Return the settings in a file, where no binary can print them. Raises FleetError for a line that cannot be read.
+
+    name: the path by which the server knows the file, whose ending decides the format.
+    """
+    text = config_file.read_text(path)
+    ending = os.path.splitext(name or path)[1].lower()
+    if ending == ".toml":
+        return dict(config_file.tables(text, path)[0].values)
+    if ending != ".json" and not text.lstrip().startswith("{"):
+        return parse(text, path)
+    try:
+        return {to_native(key).lower(): text_of(value) for key, value in json.loads(text or "{}").items()}
+    except (AttributeError, ValueError) as error:
+        raise config_file.unreadable(path, getattr(error, "lineno", 1), "a JSON object")
 
 
 def read(program, environment, account):
@@ -192,15 +208,39 @@ def defaults(program, account):
     return read(program, {CONFIG_PATH: os.path.join(os.sep, "nonexistent"), "PWD": os.sep}, account)
 
 
-def parse(text):
-    # type: (str) -> Dict[str, str]
-    """Parse the flat YAML that influxd prints. The indented lines of feature-flags join its value."""
+def _statements(text):
+    # type: (str) -> List[Tuple[int, str]]
+    """Return the numbered lines of YAML that begin a setting, each joined with the further lines of its value."""
+    statements = []  # type: List[Tuple[int, str]]
+    margin = 0
+    for number, line in enumerate(text.splitlines(), 1):
+        if _NO_SETTING.match(line):
+            continue
+        indentation = len(line) - len(line.lstrip())
+        if statements and indentation > margin:
+            first_number, beginning = statements.pop()
+            statements.append((first_number, beginning + " " + line.strip()))
+        else:
+            margin = indentation
+            statements.append((number, line.strip()))
+    return statements
+
+
+def parse(text, path=""):
+    # type: (str, str) -> Dict[str, str]
+    """Parse the flat YAML of influxd. The indented lines of feature-flags join its value.
+
+    A line that is no setting raises FleetError if the text is that of the file path. Otherwise it is skipped.
+    """
     settings = {}
-    for line in re.sub(r"\n +", " ", text).splitlines():
+    for number, line in _statements(text):
         match = _LINE.match(line)
+        if not match and path:
+            raise config_file.unreadable(path, number, "a setting in YAML")
         if not match:
             continue
         key, double_quoted, single_quoted, plain = match.groups("")
+        key = key.lower()
         if key == "key-name":  # an option of print-config itself
             continue
         if double_quoted:

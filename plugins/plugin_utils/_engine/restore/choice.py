@@ -12,15 +12,15 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from ....module_utils._backup.without_data import REBUILD
 from ....module_utils._errors import FleetError
 from ....module_utils._product_names import AMBIGUOUS, HAPROXY, LABELS, how_to_choose, labels
+from ....module_utils._restore.records import Found
 from ....module_utils._restore.states import REPLACED
 from ..._node.checks import finding
-from ..._records import Facts, Finding
+from ..._records import Finding
 from ..._report.formatting import names
 
-Cluster = Mapping[str, Facts]
+Cluster = Mapping[str, Found]
 """The results of node_restore, by member."""
 PASSED_OVER_SHOWN = 3
 
@@ -117,9 +117,9 @@ def _whole(cluster: Cluster) -> list[str]:
     return [name for name in _finished(cluster) if not _damage_by_member(name, cluster)]
 
 
-def _has_unfinished_restore(found: Facts) -> bool:
+def _has_unfinished_restore(found: Found) -> bool:
     """Return whether a restore is unfinished. A member's unfinished rebuild has placed none of a backup's data."""
-    return bool(found["unfinished"]) and not found["unfinished"].get(REBUILD)
+    return bool(found["unfinished"]) and not found["unfinished"].get("rebuild")
 
 
 def _members_without(backup: str, cluster: Cluster) -> list[str]:
@@ -180,11 +180,11 @@ def require_same(cluster: Cluster) -> None:
         raise FleetError(problem, remedy="choose one with -e fleet_backup_name=NAME", reason="cluster-incomplete")
 
 
-def is_resumed(found: Facts) -> bool:
+def is_resumed(found: Found) -> bool:
     return _has_unfinished_restore(found) and found["unfinished"]["name"] == found["name"]
 
 
-def _awaits_start(found: Facts) -> bool:
+def _awaits_start(found: Found) -> bool:
     """Return whether a member has an unfinished restore that has put all files in place."""
     return bool(found["unfinished"].get("state") == REPLACED)
 

@@ -2,10 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a restore does about CouchDB's replication peers. module_utils/_couchdb/peers has the mechanisms.
-
-Replications belong to a whole cluster, so its first member acts for all.
-"""
+"""What a restore does about CouchDB's replication peers. module_utils/_couchdb/peers has the mechanisms."""
 
 from __future__ import annotations
 
@@ -30,20 +27,9 @@ WAIT_SECONDS = 180
 """A job starts up to a minute after its cluster, and refreshes its count of pending changes about once a minute."""
 
 
-def _is_couchdb(node: Restore) -> bool:
-    return bool(node.server["role"] == "cloudant_db")
-
-
-def _acts(node: Restore) -> bool:
-    return _is_couchdb(node) and node.host.name == node.members[0]
-
-
 def read_sequences(node: Restore) -> None:
     """Note where the backup's shards end, which tells earlier deletions from later ones."""
-    node.sequences = ""
-    node.replications = []
-    node.deletions = ""
-    if not _is_couchdb(node) or node.keep != RESTORED or node.is_undo:
+    if node.keep != RESTORED:
         return
     directory = f"{node.found['path']}/files{node.found['manifest']['data']['database']}"
     # An unfinished restore goes on without the backup's storage. follow_up() reports what that leaves out.
@@ -80,8 +66,6 @@ def _request(node: Restore, action: str, limit: int, is_dry: bool = False, **arg
 
 
 def expected(node: Restore) -> list[Finding]:
-    if not _acts(node):
-        return []
     obstacle = "the server is not running"
     if node.found["current"]["running"]:
         connection = restored_members.connection(node, node.server)
@@ -104,7 +88,7 @@ def expected(node: Restore) -> list[Finding]:
 
 def list_deletions(node: Restore) -> None:
     """Ask the server, just before it is replaced, what it has deleted since the backup."""
-    if not _acts(node) or node.keep != RESTORED or not node.replications:
+    if node.keep != RESTORED or not node.replications:
         return
     # Without the list, the documents are brought back after their deletions have arrived.
     with suppress(FleetError):
@@ -113,9 +97,7 @@ def list_deletions(node: Restore) -> None:
 
 
 def follow_up(node: Restore) -> list[str]:
-    if not _acts(node):
-        return []
-    restored_at = (node.result or node.found)["stopped_at"]
+    restored_at = (node.result or node.found)["stopped_at"] or 0.0
     # Applying the choice again would bring back what clients have deleted since. The printed command for that accepts nothing.
     is_retry = not node.result and "restore-replaces" in node.accept
     if node.keep and is_retry and not _is_due(node, restored_at):

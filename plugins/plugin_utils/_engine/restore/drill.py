@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Words what a copy would send to others, and what a drill holds. _restore/drill/drill.py describes the input."""
+"""Words what a copy would send to others, and what a drill holds. _restore/drill.py describes the input."""
 
 from __future__ import annotations
 
@@ -10,21 +10,15 @@ from collections.abc import Iterator
 
 from ....module_utils._errors import FleetError
 from ....module_utils._host.undo_points import NO_DATA
-from ....module_utils._text import plural
+from ....module_utils._restore.records import Outlook, Sending
 from ..._ansible.invocation import given_options
-from ..._records import Facts
 from ..._report.formatting import names
 from ..playbook_command import PlaybookCommand
+from .products.registry import product_of_backup
 from .scope import Restore
 
 DRILL = "-e fleet_restore_drill=true"
 MANUAL = "docs/drill.md"
-HELD = {
-    "influxdb": "subscriptions and usage reporting",
-    "influxdb2": "replications, scrapers, tasks, checks, notification rules and usage reporting",
-    "couchdb": "replications",
-}
-"""By the backup's product."""
 
 
 def _refusal(problem: str, remedy: str) -> FleetError:
@@ -32,22 +26,17 @@ def _refusal(problem: str, remedy: str) -> FleetError:
 
 
 def require_consistent(node: Restore) -> None:
-    """Refuse a drill that the product or the other settings rule out."""
-    if node.is_online:
-        raise _refusal(
-            "InfluxDB Enterprise is restored into its running cluster, which cannot be held",
-            "unset fleet_restore_drill, and use a cluster that cannot reach the original's peers",
-        )
-    if node.keep == "newer" or (node.keep and node.backup_product == "couchdb"):
+    """Refuse a drill that the other settings rule out."""
+    if node.keep == "newer" or (node.keep and product_of_backup(node).has_peers):
         raise _refusal(
             f"fleet_restore_keep={node.keep} is about replication peers, and a drill contacts none",
             "unset one of fleet_restore_keep and fleet_restore_drill",
         )
 
 
-def require_possible(node: Restore, prediction: Facts) -> None:
+def require_possible(node: Restore, prediction: Outlook) -> None:
     """Refuse a drill that could not hold everything, or would replace the original."""
-    sending = _sending(prediction)
+    sending = prediction["sending"]
     if "problem" in sending:
         problem = f"What the backup would send could not be read: {sending['problem']}"
         raise _refusal(problem, "remove the cause, or choose another backup with fleet_backup_name")
@@ -61,7 +50,7 @@ def require_possible(node: Restore, prediction: Facts) -> None:
         )
 
 
-def require_decision(node: Restore, prediction: Facts) -> None:
+def require_decision(node: Restore, prediction: Outlook) -> None:
     """Refuse to end a drill only because its variable was left out. The original may still run."""
     if _is_drill_copy(prediction) and node.is_drill is None:
         raise FleetError(
@@ -71,14 +60,8 @@ def require_decision(node: Restore, prediction: Facts) -> None:
         )
 
 
-def _sending(prediction: Facts) -> Facts:
-    """Return the forecast. If the module has failed, the prediction has only the problem."""
-    sending: Facts = prediction.get("sending", prediction)
-    return sending
-
-
-def _is_drill_copy(outlook: Facts) -> bool:
-    return bool(outlook.get("hold", {}).get("is_marked"))
+def _is_drill_copy(outlook: Outlook) -> bool:
+    return bool(outlook["hold"].get("is_marked"))
 
 
 def _is_original(node: Restore) -> bool | None:
@@ -96,9 +79,9 @@ def _may_be_in_place(node: Restore) -> bool:
     return any(path not in node.found["manifest"]["configuration"] for path in node.found["current"]["paths"])
 
 
-def warnings(node: Restore, prediction: Facts) -> Iterator[tuple[str, str, str]]:
+def warnings(node: Restore, prediction: Outlook) -> Iterator[tuple[str, str, str]]:
     """Yield the kind, the message and the remedy of each blocker."""
-    sending = _sending(prediction)
+    sending = prediction["sending"]
     ends_drill = _is_drill_copy(prediction)
     if node.wants_drill:
         yield "drill", _announcement(node, sending, ends_drill), "for a real server, set fleet_restore_drill to false"
@@ -110,20 +93,20 @@ def warnings(node: Restore, prediction: Facts) -> Iterator[tuple[str, str, str]]
 
 
 def _held(node: Restore) -> str:
-    return HELD[node.found["manifest"]["product"]]
+    return product_of_backup(node).held
 
 
-def _announcement(node: Restore, sending: Facts, is_drill_copy: bool) -> str:
+def _announcement(node: Restore, sending: Sending, is_drill_copy: bool) -> str:
     sentences = [f"This is a drill: the server starts with its {_held(node)} held, also after a restart"]
-    if senders := _senders(node, sending):
+    if senders := product_of_backup(node).senders(sending):
         sentences.append(f"That includes: {senders}")
     if _may_be_in_place(node) and not is_drill_copy:
         sentences.append("This machine may be the original. Its clients would then use the drill copy")
     return ". ".join(sentences)
 
 
-def _about_copy(node: Restore, sending: Facts, ends_drill: bool) -> Iterator[tuple[str, str, str]]:
-    senders = _senders(node, sending)
+def _about_copy(node: Restore, sending: Sending, ends_drill: bool) -> Iterator[tuple[str, str, str]]:
+    senders = product_of_backup(node).senders(sending)
     if not senders and not ends_drill:
         return
     if ends_drill:
@@ -142,46 +125,13 @@ def _about_copy(node: Restore, sending: Facts, ends_drill: bool) -> Iterator[tup
     yield "sending", message, remedy
 
 
-def _senders(node: Restore, sending: Facts) -> str:
-    """List what the server would send, or say that it is unknown. Return "" if it sends nothing."""
-    if node.backup_product == "couchdb":
-        return _replications(node)
-    if "problem" in sending:
-        return f"whatever its metadata defines, which could not be read ({sending['problem']})"
-    return _listed(sending["senders"], sending["count"])
-
-
-def _replications(node: Restore) -> str:
-    known = node.server.get("replications")
-    if not known and len(node.members) > 1:  # one member's backup has the record for all
-        if any("replications" in found["manifest"]["server"] for found in node.found_by_member.values()):
-            return ""
-    if not known:
-        return "any replications that it has, which this backup does not record"
-    jobs = [f'replication "{job["name"]}" from {job["source"]} to {job["target"]}' for job in known["jobs"]]
-    parts = []
-    if jobs:
-        parts.append(_listed(jobs, known["job_count"]))
-    # The record does not list these, and their URLs can have the original's name.
-    if internal := known.get("internal_count"):
-        parts.append(f"{plural(internal, 'replication')} within one server, which may be the original")
-    return "; ".join(parts)
-
-
-def _listed(descriptions: list[str], count: int) -> str:
-    text = "; ".join(descriptions)
-    if count > len(descriptions):
-        text += f"; and {count - len(descriptions)} more"
-    return text
-
-
-def follow_up(node: Restore, review: Facts) -> list[str]:
+def follow_up(node: Restore, review: Outlook) -> list[str]:
     """Say that the server is held, and return the steps that end that. Raises FleetError if a drill is not."""
     if not node.wants_drill:
         if _is_drill_copy(review):
             return [f"Release the server's {_held(node)}, which a drill has held in this backup: see {MANUAL}."]
         return []
-    hold = review.get("hold", review)
+    hold = review["hold"]
     again = "stop the service, and repeat the drill"
     if "problem" in hold:
         raise FleetError(f"The drill's hold could not be verified: {hold['problem']}", remedy=again, reason="drill")

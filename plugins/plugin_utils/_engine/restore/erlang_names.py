@@ -16,6 +16,7 @@ from collections.abc import Mapping, Sequence
 
 from ....module_utils._errors import FleetError
 from ....module_utils._http.addresses import resolve
+from ....module_utils._restore.records import Found
 from ..._records import Facts
 from ..._report.formatting import names
 from .scope import Restore
@@ -27,7 +28,7 @@ BY_HAND = "docs/restore_by_hand.md#a-cluster-at-new-addresses"
 def require_fit(node: Restore) -> None:
     """Require that this member finds each of the others under its Erlang name."""
     cluster = node.found_by_member
-    if node.is_undo or all(_is_unmoved(found.get("machine")) for found in cluster.values()):
+    if all(_is_unmoved(found.get("machine")) for found in cluster.values()):
         return
     peers = {member: found for member, found in cluster.items() if member != node.host.name}
     resolved = look_up(node, [_host_part(found) for found in peers.values()])
@@ -86,7 +87,7 @@ def _is_unmoved(machine: Facts | None) -> bool:
     return not machine or (bool(machine["is_original"]) and not machine["lost_addresses"])
 
 
-def _host_part(found: Facts) -> str:
+def _host_part(found: Found) -> str:
     return str(found["manifest"]["server"]["node"].partition("@")[2])
 
 

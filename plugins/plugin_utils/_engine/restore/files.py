@@ -9,18 +9,19 @@ from __future__ import annotations
 import posixpath
 import shlex
 
+from ....module_utils._restore.records import Files
 from ....module_utils._text import plural
 from ..._node.checks import finding
-from ..._records import Facts, Finding
+from ..._records import Finding
 from ..._report.formatting import timestamp
+from .scope import Restore
 
 
-def expected(found: Facts) -> list[Finding]:
-    """Return the findings for a result of node_restore."""
-    files = found.get("files", {})
+def expected(node: Restore) -> list[Finding]:
+    files = node.found.get("files", {})
     findings = []
     if files.get("strays"):
-        findings.append(_strays(found["path"], files))
+        findings.append(_strays(node.found["path"], files))
     for file in files.get("missing", ()):
         message = f"{file['setting']} names {file['path']}, which is neither in the backup nor on this host"
         remedy = "put it there first, or the server may not start"
@@ -43,7 +44,7 @@ def expected(found: Facts) -> list[Finding]:
     return findings
 
 
-def _strays(backup: str, files: Facts) -> Finding:
+def _strays(backup: str, files: Files) -> Finding:
     paths = ", ".join(posixpath.normpath(f"{backup}/{path}") for path in files["strays"])
     if further := files["stray_count"] - len(files["strays"]):
         paths += f" and {plural(further, 'other')}"
@@ -51,7 +52,6 @@ def _strays(backup: str, files: Facts) -> Finding:
     return finding("restore-replaces", "warning", message, "nothing, if a NAS or its clients have added them")
 
 
-def follow_up(found: Facts) -> list[str]:
-    """Return the next steps for a result of node_restore."""
-    expired = found.get("files", {}).get("expired", ())
+def follow_up(node: Restore) -> list[str]:
+    expired = node.found.get("files", {}).get("expired", ())
     return [f"Renew the expired certificate {certificate['path']}, and restart the server." for certificate in expired]

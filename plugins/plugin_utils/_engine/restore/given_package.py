@@ -37,8 +37,7 @@ def check(node: Restore) -> None:
 
 
 def _is_replaceable(node: Restore) -> bool:
-    has_own_package = not node.server.get("container") and not node.server.get("binary")
-    return has_own_package and not node.is_online and not node.is_undo
+    return not node.server.get("container") and not node.server.get("binary")
 
 
 def _rival(node: Restore) -> str:

@@ -9,21 +9,21 @@ from __future__ import annotations
 from collections.abc import Iterator
 from urllib.parse import urlsplit
 
-from ....module_utils._errors import FleetError
 from ....module_utils._restore.old_settings import remedy_for
+from ....module_utils._restore.records import OldSetting
 from ..._node.checks import finding
-from ..._records import Facts, Finding
+from ..._records import Finding
 from ..._report.formatting import names
 from .scope import Restore
 
 SETTINGS_SHOWN = 20
 
 
-def _has_other_names(node: Restore) -> bool:
+def has_other_names(node: Restore) -> bool:
     return not node.found.get("machine", {}).get("has_names", True)
 
 
-def _settings(node: Restore, is_fatal: bool) -> list[Facts]:
+def _settings(node: Restore, is_fatal: bool) -> list[OldSetting]:
     settings = node.found.get("files", {}).get("old_settings", ())
     return [setting for setting in settings if setting["is_fatal"] == is_fatal]
 
@@ -42,26 +42,14 @@ def _stale_jobs(node: Restore) -> str:
     return names(stale, SETTINGS_SHOWN) if stale else ""
 
 
-def _places(settings: list[Facts]) -> str:
+def _places(settings: list[OldSetting]) -> str:
     return names([setting["place"] for setting in settings], SETTINGS_SHOWN)
-
-
-def require_supported(node: Restore) -> None:
-    """Refuse to restore InfluxDB Enterprise elsewhere: the backup has the address of the original's meta node."""
-    if node.is_online and _has_other_names(node):
-        manifest = node.found["manifest"]
-        raise FleetError(
-            f"The backup belongs to {manifest['host']}, with the host name {manifest['hostname']},"
-            " and InfluxDB Enterprise is restored only under its own names",
-            remedy="give this machine both names, or run influxd-ctl restore yourself",
-            reason="foreign",
-        )
 
 
 def expected(node: Restore) -> Iterator[Finding]:
     """Yield the blockers."""
     subjects = [node.found["name"]]
-    if _has_other_names(node):
+    if has_other_names(node):
         manifest = node.found["manifest"]
         message = f"The backup is of another machine: {manifest['host']}"
         if manifest["hostname"] != manifest["host"]:
@@ -86,7 +74,7 @@ def expected(node: Restore) -> Iterator[Finding]:
         yield _unstartable(node, fatal)
 
 
-def _unstartable(node: Restore, fatal: list[Facts]) -> Finding:
+def _unstartable(node: Restore, fatal: list[OldSetting]) -> Finding:
     message = f"The server cannot start on this machine with these settings of the backup: {_places(fatal)}"
     if node.found["current"]["running"] and len(node.members) == 1:  # it would return to the running server
         remedy = "stop the service, and run again. The restore then waits for you to change them"
@@ -96,7 +84,8 @@ def _unstartable(node: Restore, fatal: list[Facts]) -> Finding:
 
 
 def follow_up(node: Restore) -> list[str]:
-    """Return the next steps."""
+    if not node.result:  # the run that has restored the node has said this
+        return []
     steps = []
     if settings := _settings(node, is_fatal=False):
         steps.append(f"Review the settings that name the old machine: {_places(settings)}.")
@@ -104,7 +93,7 @@ def follow_up(node: Restore) -> list[str]:
         return steps
     if jobs := _stale_jobs(node):
         steps.append(f"Replace the old machine in the URLs of these replications: {jobs}.")
-    if not _has_other_names(node):
+    if not has_other_names(node):
         return steps
     erlang_name = node.server.get("node", "")
     if node.found["manifest"]["hostname"].partition(".")[0] in erlang_name:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps that rebuild one CouchDB member from its peers, in the order of the role's rebuild.yml.
+"""The rebuild of one CouchDB member from its peers: its procedure, and the steps of the role's rebuild.yml in their order.
 
 The member passes through the modes of an upgraded one (_products/cloudant_db/steps/rejoin.py). In maintenance mode, it
 catches up and answers no read from its own shards. In the mode nolb, it gets new writes directly, and catches up with
@@ -20,7 +20,8 @@ from ....module_utils._text import plural
 from ..._node.gates import fail_on, poll
 from ..._records import Facts
 from ..steps.locks import lost_lock
-from . import files, machine, wording
+from . import files, given_package, machine, rebuild_checks, repetition, wording
+from .procedure import Procedure
 from .rebuilt_cluster import RebuiltCluster
 from .scope import Restore
 
@@ -50,7 +51,7 @@ def hand_over(node: Restore) -> None:
 
 def start_empty(node: Restore) -> None:
     node.entered = True
-    node.result = node.reach("started")
+    node.reach("started")
     if not node.result["unfinished"]:  # an earlier run was interrupted in its very last records
         node.steps += [RELEASED]
 
@@ -134,13 +135,15 @@ def release(node: Restore) -> None:
     node.steps += [RELEASED]
 
 
-def finish(node: Restore) -> str:
-    """End the rebuild on the node, and return the text of its outcome."""
+def finish(node: Restore) -> None:
     if node.result["unfinished"]:
-        node.result = node.reach("rebuilt")
+        node.reach("rebuilt")
     node.notes += node.result["notes"]
     node.next_steps += _about_balancers(node)
-    node.next_steps += [*machine.follow_up(node), *files.follow_up(node.found), *_next_steps(node)]
+    node.next_steps += [*machine.follow_up(node), *files.follow_up(node), *_next_steps(node)]
+
+
+def success(node: Restore) -> str:
     version = node.found["manifest"]["version"]
     shards = plural(node.of_peers["shards"], "shard")
     return f"{version} serves again, with {shards} rebuilt from its peers.{wording.moved_aside(node.result)}"
@@ -170,14 +173,34 @@ def _next_steps(node: Restore) -> list[str]:
     return steps
 
 
-def already_rebuilt(node: Restore, how_to_repeat: str) -> str:
+def planned(node: Restore) -> str:
+    verb = "be resumed" if node.found["unfinished"] else "begin"
+    return f"The rebuild from its peers would {verb}"
+
+
+def already_done(node: Restore) -> str:
+    how_to_repeat = repetition.how_to_repeat(node.found_by_member)
     return f"Already rebuilt from its peers.{wording.moved_aside(node.found)} To rebuild it again, {how_to_repeat}"
 
 
-def after_failure(node: Restore) -> list[str]:
-    """Return the sentences about a member whose run has failed."""
+def after_failure(node: Restore) -> None:
     if RELEASED in node.steps:
-        return ["The member serves again. Run the same command again to finish its records"]
-    if node.entered or node.found["unfinished"]:
-        return ["The rebuild is unfinished. Do not take the member out of maintenance mode: this playbook does that"]
-    return []
+        node.notes += ["The member serves again. Run the same command again to finish its records"]
+    elif node.entered or node.found["unfinished"]:
+        node.notes += [
+            "The rebuild is unfinished. Do not take the member out of maintenance mode: this playbook does that"
+        ]
+
+
+PROCEDURE = Procedure(
+    choice=[rebuild_checks.choose, given_package.check],
+    requirements=[],
+    needs_decisions=lambda node: not node.found["restored"],
+    decisions=[rebuild_checks.findings, repetition.blockers],
+    preparation=[given_package.stage, lambda node: node.reach("prepared")],
+    follow_up=[],
+    planned=planned,
+    success=success,
+    already_done=already_done,
+    after_failure=after_failure,
+)

@@ -9,7 +9,6 @@ The peers are not in the run. They are queried through their APIs, at their addr
 
 from __future__ import annotations
 
-from ....module_utils._backup.without_data import REBUILD
 from ....module_utils._couchdb.config.own_settings import release
 from ....module_utils._errors import FleetError, name_list
 from ....module_utils._haproxy import statistics
@@ -18,7 +17,8 @@ from ..._node.checks import finding
 from ..._products.cloudant_db.balancers import without_login
 from ..._records import Facts, Finding
 from ..._report.formatting import names
-from . import credentials, erlang_names, files, machine, wording
+from . import erlang_names, files, machine, wording
+from .products.registry import product_of_backup
 from .rebuilt_cluster import RebuiltCluster
 from .scope import Restore
 
@@ -28,28 +28,29 @@ SHARDS_SHOWN = 20
 
 def is_meant(node: Restore) -> bool:
     """Return whether the run has selected exactly one member of a CouchDB cluster's backup."""
-    if node.server["role"] != "cloudant_db" or node.is_undo or node.is_drill:
+    if not product_of_backup(node).can_rebuild or node.is_undo or node.is_drill:
         return False
     unfinished = node.found["unfinished"]
-    if unfinished and not unfinished.get(REBUILD):  # of the whole cluster
+    if unfinished and not unfinished.get("rebuild"):  # of the whole cluster
         return False
     selected = [name for name in node.members if name in node.run.selected_hosts]
     return len(node.members) > 1 and selected == [node.host.name]
 
 
-def require_possible(node: Restore) -> None:
-    """Refuse the settings and the versions that rule out a rebuild."""
+def choose(node: Restore) -> None:
+    """Make the run a rebuild, unless the settings or the version rule that out. The backup's data need not be whole."""
     if not NODE_PROXY.applies_to(release(node.found["manifest"]["version"])):
         problem = "A member of CouchDB 2 cannot be rebuilt alone, because its API does not expose the shards"
         raise FleetError(problem, remedy=f"rebuild it by hand ({PAGE}); or {_whole(node)}", reason="member-missing")
     if node.keep:
         problem = "fleet_restore_keep does not apply to the rebuild of one member, which gets what its peers have"
         raise FleetError(problem, remedy=f"unset it; or {_whole(node)}", reason="member-missing")
-    if not {"username", "password"} <= set(credentials.of_inventory(node)):
+    if not {"username", "password"} <= set(product_of_backup(node).credentials()):
         remedy = "set cloudant_db_admin_user and cloudant_db_admin_password"
         raise FleetError(
             "The rebuild of a member needs an administrator of its peers", remedy=remedy, reason="credentials"
         )
+    node.is_rebuild = True
 
 
 def _whole(node: Restore) -> str:
@@ -74,10 +75,10 @@ def findings(node: Restore) -> list[Finding]:
         "versions": sorted(survey["versions"], key=release),
         "outdated_servers": outdated,
     }
-    if node.found["unfinished"].get(REBUILD):  # its loss was accepted, and a new database may have a shard only here
+    if node.found["unfinished"].get("rebuild"):  # its loss was accepted, and a new database may have a shard only here
         return []
     _require_shards(node, survey["lost"])
-    about_backup = [*other_version, *_other_cookie(node, survey), *files.expected(node.found)]
+    about_backup = [*other_version, *_other_cookie(node, survey), *files.expected(node)]
     blockers = [_replacement(node, cluster), *about_backup, *machine.expected(node)]
     if outdated:
         message = f"The load balancers still have the old machine's address: {names(outdated)}"
@@ -211,4 +212,6 @@ def _replacement(node: Restore, cluster: RebuiltCluster) -> Finding:
     remedy = (
         f"add {wording.REPLACES} to fleet_accept. To return the whole cluster to the backup, select all its members"
     )
-    return finding("restore-replaces", "blocker", ". ".join(sentences), remedy, subjects=[found["name"]], kind=REBUILD)
+    return finding(
+        "restore-replaces", "blocker", ". ".join(sentences), remedy, subjects=[found["name"]], kind="rebuild"
+    )

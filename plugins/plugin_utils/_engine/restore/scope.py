@@ -7,13 +7,14 @@
 from __future__ import annotations
 
 from functools import cached_property
+from typing import TypedDict, cast
 
-from ....module_utils._errors import FleetError
+from ....module_utils._errors import FleetError, error_in
 from ....module_utils._host.undo_points import UNDO
 from ....module_utils._product_names import product_of
+from ....module_utils._restore.records import Found, Outlook
 from ..._node.fleet import Fleet
-from ..._products.influxdb_enterprise.steps import cluster_restore
-from ..._records import Facts, Result
+from ..._records import Facts
 from ..._records.full_backup import Replications
 from ..._report.formatting import names
 from ..._steps.scope import Fact
@@ -28,11 +29,20 @@ SEQUENCES = "__restore_sequences"
 SOURCE = "__restore_source"
 
 
+class Peers(TypedDict, total=False):
+    """What the peers of a member have shown before its rebuild."""
+
+    shards: int  # of the member
+    is_connected: bool  # it still runs in their cluster
+    versions: list[str]  # oldest first
+    outdated_servers: list[str]  # in load balancers, with the old machine's address
+
+
 class Restore(Fleet):
     """One node in a restore. The fact steps lists what it has reached in this run."""
 
-    found = Fact[Result]({}, FOUND)  # the result of node_restore before any change
-    result = Fact[Result]({}, RESULT)  # that of the start
+    found = Fact[Found]({}, FOUND)  # the result of node_restore before any change
+    result = Fact[Found]({}, RESULT)  # that of the start
     cause = Fact("", CAUSE)  # the id of what has stopped it
     notes = Fact[list[str]]([], "__restore_notes")  # further sentences for the verdict
     next_steps = Fact[list[str]]([], NEXT_STEPS)  # what is left to the operator
@@ -41,7 +51,7 @@ class Restore(Fleet):
     source = Fact("", SOURCE)  # the inventory name whose backup it gets
     given_package = Fact[Facts]({}, "__restore_package")  # fleet_package, if it takes the place of the backup's
     is_rebuild = Fact(False, IS_REBUILD)  # it gets the data of its peers, which are not in the run
-    of_peers = Fact[Facts]({}, "__restore_peers")  # in a rebuild, what they have shown
+    of_peers = Fact[Peers]({}, "__restore_peers")  # in a rebuild
     turns = Fact[list[str]]([], "__restore_turns")  # its cluster's first member, "" for a single node, or none
 
     # Of CouchDB. The large ones are JSON, because Ansible renders every item of a fact.
@@ -76,13 +86,8 @@ class Restore(Fleet):
         return {name: self.host.hostvars[name].get(SOURCE) or name for name in self.run.selected_hosts}
 
     @cached_property
-    def found_by_member(self) -> dict[str, Facts]:
+    def found_by_member(self) -> dict[str, Found]:
         return {name: self.host.hostvars[name][FOUND] for name in self.members}
-
-    @property
-    def is_online(self) -> bool:
-        """Whether the vendor's tool restores the data into the running cluster."""
-        return bool(self.server["role"] == "influxdb_enterprise")
 
     @property
     def is_undo(self) -> bool:
@@ -95,10 +100,10 @@ class Restore(Fleet):
         is_resumed = self.found.get("unfinished", {}).get("is_drill")
         return bool(self.is_drill or is_resumed) and not self.is_undo
 
-    def latest_result(self, member: str) -> Facts:
+    def latest_result(self, member: str) -> Found:
         """Return what node_restore has last said about a member."""
         facts = self.host.hostvars[member]
-        return dict(facts.get(RESULT) or facts[FOUND])
+        return facts.get(RESULT) or facts[FOUND]
 
     def members_before(self, step: str) -> list[str]:
         """Return the members that have not reached a step."""
@@ -111,40 +116,39 @@ class Restore(Fleet):
 
     def inspect(self, name: str) -> None:
         """Read a backup's manifest. Without a name, it is that of an unfinished restore, or else the newest."""
-        self.found = self.host.call("node_restore", state="inspected", **self._options(name))
+        self.found = cast(Found, self.host.call("node_restore", state="inspected", **self._options(name)))
         if not self.is_undo:
             self.source = self.found["manifest"]["host"]
 
     def check(self) -> None:
         """Run the checks that need no copy."""
-        if self.is_online:
-            self.found = {**self.found, "restored": not cluster_restore.is_needed(self, self.found)}
-        else:
-            checked = self.host.dry_run.call("node_restore", state="prepared", **self._options(self.found["name"]))
-            self.found = {**self.found, "files": checked.get("files", {})}
-            if self.is_rebuild:  # the inspection was that for a restore
-                self.found = {**self.found, "restored": checked["restored"], "earlier": checked["earlier"]}
+        options = self._options(self.found["name"])
+        checked = cast(Found, self.host.dry_run.call("node_restore", state="prepared", **options))
+        self.found = {**self.found, "files": checked.get("files", {})}
+        if self.is_rebuild:  # the inspection was that for a restore
+            self.found = {**self.found, "restored": checked["restored"], "earlier": checked["earlier"]}
 
-    def reach(self, state: str, again: bool = False) -> Result:
+    def reach(self, state: str, again: bool = False) -> None:
         """Bring the node to a state of node_restore."""
-        result: Result = {}
-        if not self.is_online:
-            options = self._options(self.found["name"])
-            result = self.host.call("node_restore", state=state, again=again, members=self.backup_members, **options)
-        elif state == "replaced":
-            cluster_restore.restore(self, self.found)
+        options = self._options(self.found["name"])
+        result = self.host.call("node_restore", state=state, again=again, members=self.backup_members, **options)
+        if state in ("started", "rebuilt"):
+            self.result = cast(Found, result)
         self.steps += [state]
-        return result
 
-    def outlook(self, state: str, credentials: Facts) -> Result:
-        """Return the result of node_restore about retention and logins, also if it has failed."""
+    def outlook(self, state: str, credentials: Facts) -> Outlook:
+        """Return what the node reads in the server's files. If the module fails, that is only the problem."""
         options = {**self._options(self.found["name"]), "credentials": credentials}
-        return self.host.attempt("node_restore", state=state, **options)
+        result = self.host.attempt("node_restore", state=state, **options)
+        if result.get("failed"):
+            problem = error_in(result).problem
+            return {"problem": problem, "sending": {"problem": problem}, "hold": {"problem": problem}}
+        return cast(Outlook, result["outlook"])
 
-    def try_cookie(self, peers: list[str]) -> Facts:
+    def try_cookie(self, peers: list[str]) -> dict[str, bool | None]:
         """Return whether each of these Erlang nodes accepts the backup's cookie, or None where that is unknown."""
         result = self.host.call("node_restore", state="predicted", peers=peers, **self._options(self.found["name"]))
-        return dict(result["outlook"]["cookie"])
+        return cast(Outlook, result["outlook"])["cookie"]
 
     def _rebuild_credentials(self) -> Facts | None:
         if not self.is_rebuild:

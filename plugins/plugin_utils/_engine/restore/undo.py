@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the playbooks say about the undo of a restore, and what they require of a cluster for it.
+"""The undo of a restore: its procedure, and what the other playbooks say about it.
 
-node_restore presents the server before a restore as a backup with the name "undo", so the steps are those of a restore.
+node_restore presents the server before a restore as a backup with the name "undo".
 """
 
 from __future__ import annotations
@@ -14,20 +14,23 @@ from collections.abc import Sequence
 from ....module_utils._errors import FleetError
 from ....module_utils._host.undo_points import NO_DATA, UNDO
 from ....module_utils._product_names import LABELS, product_of
+from ....module_utils._restore.records import Found
 from ..._ansible.invocation import given_options
 from ..._node.checks import finding
 from ..._node.fleet import Fleet
 from ..._node.product import role_record
 from ..._records import Facts, Finding
-from ..._report.formatting import clause, names, seconds, timestamp
+from ..._report.formatting import clause, names, timestamp
 from ..playbook_command import PlaybookCommand
-from .choice import Cluster
+from . import common
+from .procedure import Procedure
 from .scope import Restore
-from .wording import moved_aside, version_change
+from .wording import moved_aside, serves, version_change
 
 
-def require_same_moment(cluster: Cluster) -> None:
+def require_same_moment(node: Restore) -> None:
     """Refuse members that would return to the time before different restores, because their data would mix."""
+    cluster = node.found_by_member
     undos = {member: found["manifest"][UNDO] for member, found in cluster.items()}
     if not set.intersection(*(set(undo["backups"]) for undo in undos.values())):
         listed = [f"{names(undo['backups'])} on {member}" for member, undo in undos.items()]
@@ -42,7 +45,7 @@ def require_same_moment(cluster: Cluster) -> None:
             raise FleetError(problem, remedy=remedy, reason="cluster-incomplete")
 
 
-def loss(node: Restore) -> Finding:
+def loss(node: Restore) -> list[Finding]:
     """Return the blocker of an undo. Members that are alike get the same text."""
     found = node.found
     undo = found["manifest"][UNDO]
@@ -64,25 +67,29 @@ def loss(node: Restore) -> Finding:
             f". For the data before the earlier restore of {offer['backup']}, use fleet_backup_name={offer['name']}"
         )
     subject = f"{UNDO} {undo['backups'][-1]}"
-    return finding("restore-replaces", "blocker", ". ".join(sentences), remedy, subjects=[subject])
+    return [finding("restore-replaces", "blocker", ". ".join(sentences), remedy, subjects=[subject])]
 
 
 def _earlier_offers(offers: Sequence[Facts], moment: float) -> list[Facts]:
     return [offer for offer in offers if offer["time"] < moment][:1]
 
 
-def success(found: Facts, result: Facts) -> str:
-    text = f"{found['manifest']['version']} serves the data from before {_restore_of(found)}."
-    if result.get("downtime") is not None:
-        text += f" Downtime: {seconds(result['downtime'])}."
-    return text + moved_aside(result)
+def success(node: Restore) -> str:
+    return serves(node, f"the data from before {_restore_of(node.found)}")
 
 
-def already_undone(found: Facts) -> str:
-    return f"An earlier run has undone {_restore_of(found)}.{moved_aside(found)}"
+def already_done(node: Restore) -> str:
+    return f"An earlier run has undone {_restore_of(node.found)}.{moved_aside(node.found)}"
 
 
-def _restore_of(found: Facts) -> str:
+def after_failure(node: Restore) -> None:
+    if common.can_abandon(node, last_chance="replaced"):  # until one may have started on the former data
+        common.abandon(node, "The undo was then canceled, and the restored data is in place")
+    else:
+        common.note_state(node, "undo", success(node))
+
+
+def _restore_of(found: Found) -> str:
     return f"the restore of {names(found['manifest'][UNDO]['backups'])}"
 
 
@@ -136,3 +143,17 @@ def _step(fleet: Fleet, purpose: str, offer: Facts) -> str:
         "fleet_backup_name": offer["name"],
     }
     return PlaybookCommand(given_options(), fleet.variables).restore_step(purpose, choice)
+
+
+PROCEDURE = Procedure(
+    choice=[common.choose_with_members, Restore.check],
+    requirements=[common.require_same_choice, require_same_moment, common.require_cluster],
+    needs_decisions=common.loses_data,
+    decisions=[loss, common.about_peers],
+    preparation=[common.copy_backup, common.ask_replaced_server],
+    follow_up=[common.verify_cluster, common.follow_up_product, next_steps],
+    planned=lambda node: common.would(node, "The undo"),
+    success=success,
+    already_done=already_done,
+    after_failure=after_failure,
+)

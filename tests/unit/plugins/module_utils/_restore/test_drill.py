@@ -12,31 +12,24 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.protobuf import encode
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.drill import drill, senders
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.drill.couchdb_hold import CouchDBHold
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.drill.influxdb_hold import InfluxDBHold
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.drill.variables import OfUnit
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook import outlook
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook.server_files import ServerFiles
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import drill, outlook
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products.couchdb import CouchDB
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products.influxdb import senders
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products.influxdb1 import InfluxDB1
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.record import Record as Stored
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.server_files import ServerFiles
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.variables import OfUnit
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._restore import test_node_restore
 
+quick = test_node_restore.quick
 SUBSCRIPTION = 'subscription "alerts" on "db"."rp"'
 REPORTING = "usage reporting"
 
 
-class Record(dict):
-    save = dict.update
-
-
-class Host:
-    def __init__(self, process):
-        self._process = process
-        self.is_stopped = False
-
-    def process(self):
-        return self._process
-
-    def stop(self):
-        self.is_stopped = True
+class Record(object):
+    def __init__(self, **fields):
+        self.fields = fields
+        self.save = fields.update
 
 
 def metastore(destinations):
@@ -67,7 +60,7 @@ class Influx:
         return ServerFiles(self.manifest, [str(path) for path in [self.unit, self.default] + drop_ins])
 
     def hold(self, has_place=False):
-        return InfluxDBHold(self.files(), OfUnit(str(self.drop_ins)) if has_place else None)
+        return InfluxDB1(self.manifest, None, "").hold(self.files(), OfUnit(str(self.drop_ins)) if has_place else None)
 
 
 @pytest.mark.parametrize(
@@ -121,7 +114,7 @@ def test_the_hold_overrides_the_services_own_variables(tmpdir):
     assert one.hold().gaps() == []
     assert one.hold().is_marked()
     assert one.hold(has_place=True).is_applied()
-    assert sorted(record["saved"]) == sorted(map(str, one.drop_ins.listdir()))
+    assert sorted(record.fields["saved"]) == sorted(map(str, one.drop_ins.listdir()))
     assert one.config.read() == ""
 
 
@@ -142,10 +135,12 @@ def test_reporting_that_cannot_be_turned_off_is_refused(tmpdir):
 
 
 def test_a_server_whose_process_is_not_found_is_stopped(tmpdir):
-    host = Host(process=[])
+    server = test_node_restore.Server(tmpdir)
+    server.process = list
+    work = server.call("started", drill=True)._work_on({"manifest": Influx(tmpdir).manifest}, Stored(str(tmpdir)), None)
     with pytest.raises(FleetError, match="may have started without the drill's hold"):
-        drill.verify_after_start(Influx(tmpdir).files, host)
-    assert host.is_stopped
+        drill.verify_hold(work)
+    assert not server.is_running
 
 
 def couchdb(tmpdir, version="3.5.2", is_replaced=True, **server):
@@ -153,7 +148,7 @@ def couchdb(tmpdir, version="3.5.2", is_replaced=True, **server):
     etc.ensure("local.ini")
     manifest = {"product": "couchdb", "version": version, "data": {}, "server": dict(server, etc_dir=str(etc))}
     manifest["configuration"] = [str(etc)] if is_replaced else []
-    return CouchDBHold(ServerFiles(manifest, []))
+    return CouchDB(manifest, None, "").hold(ServerFiles(manifest, []), None)
 
 
 def test_couchdb_is_held_in_the_ini_file_that_it_reads_last(tmpdir):
@@ -181,13 +176,11 @@ def test_couchdb_without_a_scheduler_is_refused(tmpdir):
 
 @pytest.mark.parametrize("was_drill", [False, True])
 def test_a_drill_copy_with_damaged_files_is_known_by_its_record(tmpdir, monkeypatch, was_drill):
-    def damaged(_self):
+    def damaged(_backup):
         raise FleetError("meta.db is damaged")
 
-    record = Record()
-    record.state_dir = str(tmpdir)
-    monkeypatch.setattr(outlook.Outlook, "_node_files", damaged)
-    monkeypatch.setattr(outlook.run_state, "is_drill", lambda _state_dir, product: was_drill and product == "influxdb")
-    backup = {"manifest": {"product": "influxdb2"}, "path": str(tmpdir), "directory": str(tmpdir)}
-    hold = outlook.Outlook(backup, record, Host(None)).predict({})["hold"]
+    server = test_node_restore.Server(tmpdir)
+    server.server_files = damaged
+    monkeypatch.setattr(outlook.run_state, "is_drill", lambda _state_dir, product: was_drill and product == "couchdb")
+    hold = server.call("predicted").outlook(check_mode=False)["outlook"]["hold"]
     assert hold == {"problem": "meta.db is damaged", "is_marked": was_drill}

@@ -32,7 +32,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import (
     record,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.call import Call
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products import CouchDB, InfluxDB, Product
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products.couchdb import CouchDB
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products.influxdb1 import InfluxDB1
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products.product import Product
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.start_bar import ScriptBar, UnitBar
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.interruption import (
     contents,
@@ -72,11 +74,19 @@ class Anything(object):
         return 0
 
 
+class Plain(Product):
+    """Leaves the records in the state directory as CouchDB does."""
+
+    can_rebuild = True
+    end_changes = vars(CouchDB)["end_changes"]
+
+
 class Server(host.Host):
     """Has taken the backup "first" of version 1 with OLD, and serves version 2 with NEW."""
 
     prefers_inside = False
     responds = True
+    product_class = Plain
 
     def __init__(self, top, members=("db1",), mounts=(), linked=False):  # pylint: disable=super-init-not-called
         self.top = top
@@ -84,6 +94,7 @@ class Server(host.Host):
         self.state = top.mkdir("state")
         self.node = Anything()
         self.start_bar = UnitBar(str(self.root / "etc/unit.d"))
+        self._drop_ins = str(self.root / "etc/unit.d")
         self.members = list(members)
         self.fails = ""
         self.starts = 0
@@ -145,11 +156,11 @@ class Server(host.Host):
             "name": None,
             "again": False,
         }
-        self.product = Product({"data": {}}, self.node, "")
         return Call(dict(defaults, state=state, **options), self.for_manifest)
 
     def for_manifest(self, manifest, _state_dir):
         self.manifest = manifest
+        self.product = self.product_class(manifest, self.node, str(self.state))
         return self
 
     def restore(self, state="started", **options):
@@ -190,7 +201,7 @@ class Server(host.Host):
         return [self.starts]
 
     def observe(self, directories):
-        return dict(self.current(), owners=[], enabled=self.version == "1")
+        return dict(self.current(), owners=[], answers={}, enabled=self.version == "1")
 
     def service_files(self):
         return []
@@ -281,7 +292,7 @@ def test_a_file_that_is_a_mount_point_is_refused_before_the_stop(tmpdir):
 
 @pytest.mark.parametrize("path, is_refused", [("/d/db/rp/7", True), ("/d/db", False), ("/wal/db/7", False)])
 def test_influxdb_cannot_keep_the_empty_mount_point_of_a_shard(path, is_refused):
-    product = InfluxDB({"data": {"data": "/d"}}, Anything(), "")
+    product = InfluxDB1({"data": {"data": "/d"}, "server": {}}, Anything(), "")
     if is_refused:
         with pytest.raises(FleetError, match="unmount the shard"):
             product.refuse_empty_mount(path)
@@ -544,10 +555,10 @@ def test_the_files_of_2x_do_not_block_another_conversion(tmpdir, monkeypatch):
     for path in ("bolt", "sqlite", "data/bucket/autogen/1/1.tsm", "wal/bucket/autogen/1/1.wal"):
         tmpdir.ensure("v2", path)
     monkeypatch.setattr(change_record, "read", lambda _state_dir: {"changes": [{"moved": {"new": new}}]})
-    monkeypatch.setattr(InfluxDB, "_has_2x", lambda _self: False)
-    call = server.call("replaced")
-    server.product.superseded_data = InfluxDB({"data": old}, server.node, "").superseded_data
-    call.work(Meter())
+    monkeypatch.setattr(InfluxDB1, "_has_2x", lambda _self: False)
+    influxdb = InfluxDB1({"data": old, "server": {}}, server.node, "")
+    monkeypatch.setattr(Plain, "superseded_data", influxdb.superseded_data)
+    server.restore("replaced")
     assert conversion.obstacle(old, new) == ""
 
 

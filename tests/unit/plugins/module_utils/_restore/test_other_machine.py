@@ -8,10 +8,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import base64
 import collections
 import json
 import socket
+import subprocess
 
 import pytest
 
@@ -178,7 +178,7 @@ def test_a_file_never_goes_to_the_account_that_now_has_its_number(name, number, 
 )
 def test_the_owner_of_the_data_must_exist_unless_the_package_creates_it(tmpdir, user, server, is_missing):
     tmpdir.join("entries.jsonl").write(json.dumps({"path": "files/data", "user": user}) + "\n")
-    missing = accounts.missing_users(str(tmpdir), {"server": server, "data": {"data": "/data"}})
+    missing = accounts.missing_users(str(tmpdir), {"product": "couchdb", "server": server, "data": {"data": "/data"}})
     assert missing == ([user] if is_missing else [])
 
 
@@ -227,15 +227,22 @@ def test_the_settings_that_name_the_old_machine(tmpdir, monkeypatch, name, text,
     assert settings_in(tmpdir, monkeypatch, name, text) == expected
 
 
-def pem_for(name):
-    """Return as much of a certificate as its alternative name."""
-    der = b"\x30\x10\x82" + bytes(bytearray([len(name)])) + name + b"\x30\x0d"
-    return "-----BEGIN CERTIFICATE-----\n{0}\n-----END CERTIFICATE-----".format(base64.b64encode(der).decode())
-
-
-@pytest.mark.parametrize(("name", "is_listed"), [(b"old.example.com", True), (b"older.example.com", False)])
-def test_a_certificate_for_the_old_name_is_listed(tmpdir, monkeypatch, name, is_listed):
-    assert bool(settings_in(tmpdir, monkeypatch, "tls.pem", pem_for(name))) == is_listed
+@pytest.mark.parametrize(
+    ("names", "is_listed"),
+    [
+        ("-subj /CN=old.example.com", True),
+        ("-subj /CN=db -addext subjectAltName=DNS:OLD.internal", True),
+        ("-subj /CN=db -addext subjectAltName=IP:" + LOST, True),
+        ("-subj /CN=old.example.com -addext subjectAltName=DNS:new.example.com", False),
+        ("-subj /CN=older.example.com", False),
+        ("-subj /CN=old2.example.com", False),
+        ("-subj /O=old/CN=db", False),
+    ],
+)
+def test_a_certificate_for_the_old_name_is_listed(tmpdir, monkeypatch, names, is_listed):
+    command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout /dev/null " + names
+    pem = subprocess.check_output(command.split()).decode("ascii")
+    assert bool(settings_in(tmpdir, monkeypatch, "tls.pem", pem)) == is_listed
 
 
 def test_a_container_that_publishes_on_the_old_address_is_refused(tmpdir, monkeypatch):

@@ -15,15 +15,10 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.protobuf import encode
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.raw_request import Response
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook import (
-    couchdb_state,
-    durations,
-    influxdb_state,
-    logins,
-    retention,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook.outlook import Outlook
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook.server_files import BackupFiles
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import logins, retention
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products import influxdb1
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products.registry import PRODUCTS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.server_files import BackupFiles
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._restore import test_node_restore, test_undo
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._restore.test_node_restore import Server
 
@@ -49,6 +44,19 @@ def backup_of(tmpdir, texts, data=None, links=None, **server):
     return BackupFiles(manifest, str(tmpdir))
 
 
+def product_of(name, data=None):
+    """Return a product in a container, because that asks no package manager."""
+    return PRODUCTS[name]({"data": data or {}, "server": {"container": True}}, None, "")
+
+
+def read(name, files):
+    return product_of(name, files.data).read_state(files)
+
+
+def own(restored, **credentials):
+    return product_of(restored["product"]).own_login(credentials)
+
+
 def state(days=7, ages=(), interval=1800, **fields):
     """Return a state with one policy, whose shards have ended so many days ago."""
     shards = [{"id": age, "start": NOW - (age + 1) * DAY, "end": NOW - age * DAY} for age in ages]
@@ -67,7 +75,12 @@ def with_users(product="influxdb", **secrets):
 
 
 def differences(restored, former, **credentials):
-    return {kind: value for kind, value in logins.differences(restored, former, credentials).items() if value}
+    return noted(logins.differences(restored, former, own(restored, **credentials)))
+
+
+def noted(changes):
+    flat = dict(changes.pop("names"), **changes)
+    return {kind: value for kind, value in flat.items() if value}
 
 
 # Retention
@@ -140,13 +153,13 @@ def test_only_live_shards_with_files_count(tmpdir):
     metastore += database(b"db", group(1) + group(2, deleted=5) + group(3)) + database(b"_internal", group(4))
     texts = dict.fromkeys(["/db/data/db/rp/1/f", "/db/data/db/rp/2/f", "/db/data/_internal/rp/4/f"], "")
     texts["/db/meta/meta.db"] = metastore
-    [policy] = influxdb_state.read(backup_of(tmpdir, texts))["policies"]
+    [policy] = read("influxdb", backup_of(tmpdir, texts))["policies"]
     assert (policy["name"], policy["duration"], policy["shards"]) == ("db/rp", 3600, [{"id": 1, "start": 0, "end": 1}])
 
 
 def test_a_name_stays_a_name_in_the_statement():
     policy = {"database": u'"\xfc"; x'.encode("utf-8"), "policy": "rp"}
-    assert durations.statement(policy, 0) == u'ALTER RETENTION POLICY "rp" ON "\\"\xfc\\"; x" DURATION INF'
+    assert influxdb1.statement(policy, 0) == u'ALTER RETENTION POLICY "rp" ON "\\"\xfc\\"; x" DURATION INF'
 
 
 # Settings
@@ -176,7 +189,7 @@ def test_a_name_stays_a_name_in_the_statement():
     ],
 )
 def test_the_interval_of_1x(tmpdir, texts, interval):
-    assert influxdb_state.read(backup_of(tmpdir, texts))["check_interval"] == interval
+    assert read("influxdb", backup_of(tmpdir, texts))["check_interval"] == interval
 
 
 @pytest.mark.parametrize(
@@ -189,18 +202,18 @@ def test_the_interval_of_1x(tmpdir, texts, interval):
     ],
 )
 def test_the_interval_of_2x(tmpdir, texts, interval):
-    assert influxdb_state.read(backup_of(tmpdir, texts, V2))["check_interval"] == interval
+    assert read("influxdb2", backup_of(tmpdir, texts, V2))["check_interval"] == interval
 
 
 def test_a_link_leads_to_the_file_in_the_backup(tmpdir):
     files = backup_of(tmpdir, {"/srv/real": "[http]\nauth-enabled = true"}, links={CONFIG: "/srv/real"})
-    assert influxdb_state.read(files)["requires_login"]
+    assert read("influxdb", files)["requires_login"]
 
 
 def test_couchdb_has_the_admins_of_its_last_file(tmpdir):
     texts = {"/etc/c/local.ini": "[admins]\na = one\n;b = two", "/etc/c/local.d/z.ini": "[admins]\na = " + SHA1}
     texts["/etc/c/default.d/x.ini"] = "[chttpd]\nrequire_valid_user = true"
-    found = couchdb_state.read(backup_of(tmpdir, texts, etc_dir="/etc/c"))
+    found = read("couchdb", backup_of(tmpdir, texts, etc_dir="/etc/c"))
     assert found["logins"] == with_users("couchdb", a=SHA1)["logins"]
     assert (found["requires_login"], found["recovery"]) == (True, {"file": "/etc/c/local.d/z.ini"})
 
@@ -211,10 +224,10 @@ def test_a_container_gets_its_admin_from_variables(tmpdir):
     texts = {"/view/etc/local.d/docker.ini": "[admins]\nb = only in the container"}
     files = backup_of(tmpdir, texts, etc_dir="/view/etc", container={"selection": {"root": "/view"}})
     files.manifest["configuration"] = []
-    found = couchdb_state.read(files)
+    found = read("couchdb", files)
     assert list(found["logins"]) == ['admin "a"']
     assert "secret" not in found["logins"]['admin "a"']["secret"]
-    assert not logins.will_be_rejected(found, {"username": "a", "password": "secret"})
+    assert not logins.will_be_rejected(found, own(found, username="a", password="secret"))
 
 
 # Logins
@@ -242,7 +255,7 @@ def test_users_matter_only_with_authentication():
     assert differences(with_users(a="1"), dict(with_users(a="1"), **without)) == {"closes": True}
     assert differences(with_users(a="1"), wiped) == {}
     assert differences(wiped, state(policies=[])) == {"opens": True}
-    assert not logins.will_be_rejected(wiped, {"username": "a"})
+    assert not logins.will_be_rejected(wiped, own(wiped, username="a"))
 
 
 def test_a_rehashed_password_is_no_change():
@@ -263,14 +276,15 @@ def test_a_rehashed_password_is_no_change():
 )
 @pytest.mark.parametrize("secret", [SHA1, SHA256, logins.stored_password("secret")])
 def test_the_inventorys_password_is_checked_against_the_hash(secret, credentials, is_rejected):
-    assert logins.will_be_rejected(with_users("couchdb", a=secret), credentials) == is_rejected
+    restored = with_users("couchdb", a=secret)
+    assert logins.will_be_rejected(restored, own(restored, **credentials)) == is_rejected
 
 
 def test_what_the_operator_has_repaired_is_not_repeated():
     restored = with_users(dropped="1", reset="2")
     former = with_users(reset="3", created="4")
-    assert logins.open_differences(restored, former, restored, {})["returning"] == ['user "dropped"']
-    assert not any(logins.open_differences(restored, former, with_users(reset="5", created="6"), {}).values())
+    assert noted(logins.open_differences(restored, former, restored, own(restored)))["returning"] == ['user "dropped"']
+    assert not noted(logins.open_differences(restored, former, with_users(reset="5", created="6"), own(restored)))
 
 
 @pytest.mark.parametrize(
@@ -286,23 +300,35 @@ def test_what_the_operator_has_repaired_is_not_repeated():
 )
 def test_one_attempt(product, response, verdict):
     responses = [response]
-    credentials = {"username": "a", "password": "x"}
-    assert logins.attempt(with_users(product, a="1"), credentials, lambda *_args, **_more: responses.pop()) == verdict
-    assert logins.attempt(with_users(product, a="1"), {}, None) == ""
+    restored = with_users(product, a="1")
+    login = own(restored, username="a", password="x")
+    assert product_of(product).try_login(login, restored, lambda *_args, **_more: responses.pop()) == verdict
+    assert not own(restored).headers
 
 
 def test_an_empty_server_is_no_matter_of_the_token():
     responses = [Response(200, '{"allowed": true}'), Response(401, "")]
+    restored = state(product="influxdb2")
     with pytest.raises(FleetError, match="empty"):
-        logins.attempt(state(product="influxdb2"), {"token": "t"}, lambda *_args, **_more: responses.pop())
+        product_of("influxdb2").try_login(own(restored, token="t"), restored, lambda *_args, **_more: responses.pop())
 
 
 # In a restore
 
 
+class Expiring(test_node_restore.Plain):
+    """Has a shard that its retention would delete."""
+
+    has_retention = True
+
+    def read_state(self, files):
+        return state(7, [40])
+
+
 @pytest.fixture
 def server(tmpdir):
     found = Server(tmpdir)
+    found.product_class = Expiring
     found.write({"etc/local.ini": b"old"})
     found.back_up("influx", product="influxdb")
     return found
@@ -310,7 +336,7 @@ def server(tmpdir):
 
 def test_a_resumed_restore_still_keeps_the_data_before_it_starts_the_server(server, monkeypatch):
     starts = []
-    monkeypatch.setattr(Outlook, "_lengthen_offline", lambda _self: starts.append(server.starts))
+    monkeypatch.setattr(Expiring, "lengthen_offline", lambda *_arguments: starts.append(server.starts))
     server.restore("replaced", name="influx", keep_expired=True)
     server.boot = lambda: setattr(server, "is_running", True)
     server.restore(name="influx")
@@ -318,10 +344,10 @@ def test_a_resumed_restore_still_keeps_the_data_before_it_starts_the_server(serv
 
 
 def test_a_server_whose_data_cannot_be_kept_is_not_started(server, monkeypatch):
-    def fail(_self):
+    def fail(*_arguments):
         raise FleetError("It broke")
 
-    monkeypatch.setattr(Outlook, "_lengthen_offline", fail)
+    monkeypatch.setattr(Expiring, "lengthen_offline", fail)
     server.is_running = False
     server.boot = lambda: None
     assert server.error(name="influx", keep_expired=True)["reason"] == "retention"
@@ -332,12 +358,13 @@ def test_a_server_whose_data_cannot_be_kept_is_not_started(server, monkeypatch):
 
 def test_an_undo_changes_no_duration(tmpdir, monkeypatch):
     server = test_undo.Server(tmpdir)
+    server.product_class = Expiring
     server.write({"etc/local.ini": b"old"})
     server.back_up("influx", product="influxdb")
     server.boot = lambda: setattr(server, "is_running", True)
     server.require_former = lambda *_arguments: None
     calls = []
-    monkeypatch.setattr(Outlook, "_lengthen_offline", calls.append)
+    monkeypatch.setattr(Expiring, "lengthen_offline", lambda *arguments: calls.append(arguments))
     server.restore("replaced", name="influx", keep_expired=True)
     server.restore(name="undo")
     assert calls == []

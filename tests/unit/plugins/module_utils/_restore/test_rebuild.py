@@ -111,7 +111,7 @@ class Member(Server):
 
 @pytest.fixture(autouse=True)
 def simulated(monkeypatch):
-    monkeypatch.setattr(rebuild.Rebuild, "_client", lambda work: work.host)
+    monkeypatch.setattr(rebuild, "_client", lambda work: work.host)
     monkeypatch.setattr(live_file, "SETTLE", 0)
 
 

@@ -11,7 +11,7 @@ import collections
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products import CouchDB
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products.couchdb import CouchDB
 
 Node = collections.namedtuple("Node", ["run_command"])
 NOUVEAU = "couchdb-nouveau.service"

@@ -23,7 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import run_s
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import obstacles, preparation
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.host import Host
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products import Product
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products.product import Product
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._restore import test_node_restore as restores
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.interruption import contents, each_kill, lost
 
@@ -417,16 +417,15 @@ def test_a_failed_restore_does_not_end_the_undo_of_the_one_before(tmpdir):
     server.assert_undone()
 
 
-def test_an_upgrade_since_the_restore_is_undone_too(tmpdir):
+def test_an_upgrade_since_the_restore_is_undone_too(tmpdir, monkeypatch):
     server = restored(tmpdir)
     server.version = "3"
     server.state.ensure("backup/couchdb-1-3/swap/started")
     converted = tmpdir.ensure("converted/1")
     converted.write("only in 3")
     assert server.call("inspected", name="undo").inspect()["current"]["has_rollback"]
-    call = server.call("started", name="undo")
-    server.product.superseded_data = lambda: [converted.dirname]
-    call.work(Meter())
+    monkeypatch.setattr(Product, "superseded_data", lambda _self: [converted.dirname])
+    server.restore(name="undo")
     server.assert_undone()
     assert not converted.exists() and lost([b"only in 3"], [tmpdir]) == []
     assert run_state.state(server.state_dir)["backups"] == []

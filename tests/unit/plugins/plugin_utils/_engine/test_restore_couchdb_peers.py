@@ -25,8 +25,8 @@ RESYNCED.update(job_problems=[], uuid_error="", is_repeat=False)
 DENIED = {"failed": True, "msg": "401", "reason": "credentials"}
 
 
-def restore(recorded, *responses, running=False, role="cloudant_db", keep="", sequences=None, accept=()):
-    server = {"role": role, "members": ["a"], "node": "couchdb@a", "container": {}}
+def restore(recorded, *responses, running=False, keep="", sequences=None, accept=()):
+    server = {"role": "cloudant_db", "members": ["a"], "node": "couchdb@a", "container": {}}
     if recorded:
         server["replications"] = recorded
     manifest = {"server": server, "hostname": "a.example", "data": {"database": "/data"}}
@@ -39,9 +39,7 @@ def restore(recorded, *responses, running=False, role="cloudant_db", keep="", se
     return node
 
 
-def test_other_products_and_plain_servers_get_no_blocker():
-    assert couchdb_peers.expected(restore(None, role="influxdb")) == []
-    assert couchdb_peers.follow_up(restore(None, role="influxdb", keep="restored")) == []
+def test_plain_servers_get_no_blocker():
     assert couchdb_peers.expected(restore(PLAIN)) == []
     assert couchdb_peers.expected(restore(None, {"survey": PLAIN}, running=True)) == []
 

@@ -7,7 +7,7 @@
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import outlook
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import online, outlook
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._engine.test_restore_outlook import node_with
 
 SENDER = 'subscription "alerts"'
@@ -25,6 +25,7 @@ def spare(found=None, product="influxdb", is_original=False, **variables):
 
 
 def blockers(node):
+    outlook.require_drill(node)
     return {finding["kind"]: finding for finding in outlook.expected(node)}
 
 
@@ -60,12 +61,16 @@ def test_a_drill_does_not_replace_the_running_original():
     [
         ("influxdb", "newer", "about replication peers"),
         ("couchdb", "restored", "about replication peers"),
-        ("influxdb_enterprise", "", "running cluster"),
     ],
 )
 def test_a_drill_that_needs_peers_is_refused(product, keep, problem):
     with pytest.raises(FleetError, match=problem):
         blockers(spare(product=product, fleet_restore_keep=keep, **DRILL))
+
+
+def test_a_running_cluster_cannot_be_held():
+    with pytest.raises(FleetError, match="running cluster"):
+        online.refuse_drill(spare(product="influxdb_enterprise", **DRILL))
 
 
 def test_a_drill_ends_only_by_a_decision():
@@ -79,7 +84,9 @@ def test_the_backup_of_a_drill_copy_is_a_blocker():
 
 
 def test_a_backup_without_a_record_of_replications_may_have_some():
-    assert "does not record" in blockers(spare(product="couchdb"))["sending"]["message"]
+    node = spare(product="couchdb")
+    node.found_by_member = {"a": node.found}
+    assert "does not record" in blockers(node)["sending"]["message"]
 
 
 @pytest.mark.parametrize("hold", [{"problem": "It broke"}, {**HELD, "gaps": [SENDER]}])

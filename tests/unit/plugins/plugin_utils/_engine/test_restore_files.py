@@ -2,6 +2,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
+from types import SimpleNamespace
+
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import files
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.full_backup import _with_left_out
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.full_backup import verification
@@ -11,7 +13,7 @@ PLAIN = {"strays": [], "stray_count": 0, "expired": [], "missing": []}
 
 
 def found(**surveyed):
-    return {"path": "/backups/db1/first", "files": {**PLAIN, **surveyed}}
+    return SimpleNamespace(found={"path": "/backups/db1/first", "files": {**PLAIN, **surveyed}})
 
 
 def test_a_plain_backup_gets_no_remark():

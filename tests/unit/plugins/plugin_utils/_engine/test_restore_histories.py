@@ -20,6 +20,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import wri
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import meta_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import choice
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products.couchdb import CouchDB
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products.influxdb.product import InfluxDB
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.products.influxdb1 import InfluxDB1
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import repetition
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.accept import entry_error
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb.backup import test_header as headers
@@ -33,6 +36,19 @@ packages = test_undo.packages
 MOVES = ["restore", "decide", "undo", "repeat", "write", "restart", "stop", "upgrade", "wipe", "lose_shard"]
 
 
+class WithShardMap(test_node_restore.Plain):
+    identity = CouchDB.identity
+
+
+class WithMetastore(InfluxDB):
+    has_retention = False
+    metadata_file = InfluxDB1.metadata_file
+    read_metastore = InfluxDB1.read_metastore
+
+
+IDENTIFYING = {"couchdb": WithShardMap, "influxdb": WithMetastore}
+
+
 class Server(test_undo.Server):
     """Has two shards and a file for each point."""
 
@@ -40,6 +56,7 @@ class Server(test_undo.Server):
 
     def __init__(self, top, product):
         self.is_couchdb = product == "couchdb"
+        self.product_class = IDENTIFYING[product]
         self.serials = itertools.count(1)
         super().__init__(top)
 
@@ -196,8 +213,8 @@ def test_a_repeated_command_loses_no_point(monkeypatch, product, moves):
 def test_shards_that_have_expired_are_not_gone(monkeypatch, tmpdir, duration, status):
     parse = meta_file.parse_metastore
 
-    def with_retention(message):
-        parsed = parse(message)
+    def with_retention(*arguments):
+        parsed = parse(*arguments)
         parsed["databases"][0]["retention_policies"][0]["duration_ns"] = duration
         return parsed
 

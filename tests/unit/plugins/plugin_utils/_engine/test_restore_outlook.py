@@ -11,31 +11,32 @@ import pytest
 from ansible.errors import AnsibleUndefinedVariable
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.outlook import logins
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import credentials, outlook
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import logins
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import outlook
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore.products.influxdb import InfluxDB2
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore.scope import Restore
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
 DAY = 86400
-SAME_LOGINS = logins.differences({}, None, {})
+SAME_LOGINS = logins.differences({}, None, None)
 UNREMARKABLE = {"threats": [], "outcomes": [], "logins": SAME_LOGINS, "will_be_rejected": False, "login": ""}
-UNREMARKABLE["checks_logins"] = False
+UNREMARKABLE.update(checks_logins=False, hold={}, sending={"senders": [], "count": 0})
 POLICY = {"name": "it's/rp", "database": "it's", "policy": "rp"}
 THREAT = {
-    **POLICY,
-    "duration": 7 * DAY,
+    "policy": {**POLICY, "duration": 7 * DAY},
     "former_duration": 0,
     "keeping": 0,
     "expired": {"start": 0, "end": DAY, "first_end": DAY},
     "expiring": {"start": DAY, "end": 3 * DAY, "first_end": 2 * DAY},
 }
+RUN = {"fleet_settings": {"plan_only": False}}
 SCHEDULE = {"check_interval": 1800, "was_disabled": False}
 
 
 def node_with(found, product="influxdb", container=None, **variables):
     """Return a node whose module returns an outlook with these fields, or calls found."""
     result = found if callable(found) else {"changed": False, "outlook": {**UNREMARKABLE, **found}}
-    node, _modules = scripted(Restore, {"node_restore": result}, direction="restore", **variables)
+    node, _modules = scripted(Restore, {"node_restore": result}, direction="restore", run=RUN, **variables)
     server = {
         "role": product,
         "service": "influxdb",
@@ -73,7 +74,7 @@ def test_only_restored_keeps_and_only_the_products_credentials_travel():
 
     def module(options):
         calls.append((options["keep_expired"], options["credentials"]))
-        return {"changed": options["keep_expired"], "outlook": UNREMARKABLE}
+        return {"outlook": {**UNREMARKABLE, "changed": options["keep_expired"]}}
 
     variables = {"influxdb_token": "t", "influxdb_admin_user": "u"}
     nodes = [node_with(module, "influxdb2", fleet_restore_keep=keep, **variables) for keep in ("newer", "restored")]
@@ -96,12 +97,12 @@ def test_credentials_that_are_undefined_count_as_missing():
     def undefined(_name):
         raise AnsibleUndefinedVariable("vault_token is undefined")
 
-    node = SimpleNamespace(found={"manifest": {"product": "influxdb2"}}, variables=SimpleNamespace(get=undefined))
-    assert credentials.of_inventory(node) == {}
+    node = SimpleNamespace(variables=SimpleNamespace(get=undefined))
+    assert InfluxDB2(node).credentials() == {}
 
 
 def test_an_infinite_duration_comes_with_the_command_that_ends_it():
-    outcome = {**POLICY, "duration": 0, "usual": DAY, "is_lengthened": True, "deleted": None}
+    outcome = {"policy": {**POLICY, "duration": 0}, "usual": DAY, "is_lengthened": True, "deleted": None}
     [step] = outlook.follow_up(node_with({"outcomes": [outcome], "checks_logins": False}))
     statement = 'ALTER RETENTION POLICY "rp" ON "it\'s" DURATION 86400s'
     expected = ["influx", "-host", "::1", "-port", "8086", "-ssl", "-unsafeSsl", "-execute", statement]

@@ -11,7 +11,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import serving
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import steps
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import couchdb_peers, steps
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore.scope import CAUSE, NEXT_STEPS, Restore
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.steps import restored_members
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
@@ -189,8 +189,8 @@ def test_a_named_backup_is_restored_only_once(cluster):
 
 
 def test_a_late_choice_replaces_nothing(cluster, monkeypatch):
-    monkeypatch.setattr(steps.couchdb_peers, "read_sequences", lambda _node: None)
-    monkeypatch.setattr(steps.couchdb_peers, "follow_up", lambda _node: ["applied"])
+    monkeypatch.setattr(couchdb_peers, "read_sequences", lambda _node: None)
+    monkeypatch.setattr(couchdb_peers, "follow_up", lambda _node: ["applied"])
     cluster.run()
     cluster.changes = []
     assert cluster.run(fleet_accept=[], fleet_restore_keep="newer") == ["nothing"] * 3

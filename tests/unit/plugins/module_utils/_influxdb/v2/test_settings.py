@@ -158,6 +158,8 @@ def test_a_named_port_is_refused():
         ("true", "", True),
     ],
 )
-def test_a_configured_flag_is_told_from_its_default(variable, config, expected):
+def test_a_configured_flag_is_told_from_its_default(tmpdir, variable, config, expected):
+    path = tmpdir.join("config.toml" if "=" in config else "config.yml")
+    path.write(config)
     environment = {"INFLUXD_USE_HASHED_TOKENS": variable}
-    assert settings.configured_flag("use-hashed-tokens", environment, config) is expected
+    assert settings.configured_flag("use-hashed-tokens", environment, str(path)) is expected

@@ -13,19 +13,21 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import fnmatch
+import io
 import os
 
-from ..._backup.manifest import FILES, PACKAGE
-from ..._container.backup import DESCRIPTION
-from ..._host import procfs, unit_files
-from ..._host.paths import os_path
-from ..._host.store import read_json
-from ..._limits import CONFIGURATION
-from ..._runtime.engine import variables
-from ..._runtime.layout import Layout, is_below
+from ansible.module_utils.common.text.converters import to_bytes
+
+from .._backup.manifest import FILES, PACKAGE
+from .._container.backup import DESCRIPTION
+from .._host import files, procfs, unit_files
+from .._host.paths import os_path
+from .._host.store import read_json
+from .._limits import CONFIGURATION
+from .._runtime.layout import Layout, is_below
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -64,6 +66,19 @@ class ServerFiles(object):
         """Return whether a file exists, and is part of the configuration that every restore replaces."""
         tops = [os_path(top) for top in self.manifest["configuration"]]
         return os.path.isfile(self.located(path)) and any(is_below(self.real_path(path), top) for top in tops)
+
+    def listed(self, endings):
+        # type: (Tuple[str, ...]) -> List[str]
+        """Return the configuration files that the backup has found with the running server."""
+        paths = [os_path(path) for path in self.manifest["configuration"]]
+        return [path for path in paths if path.endswith(endings) and "/systemd/" not in path]
+
+    def first_existing(self, paths):
+        # type: (List[str]) -> str
+        for path in paths:
+            if os.path.isabs(path) and os.path.isfile(self.located(path)):
+                return path
+        return os.devnull
 
     def text(self, path):
         # type: (str) -> str
@@ -111,6 +126,14 @@ class BackupFiles(ServerFiles):
             self.variables = invocation["environ"]
             self.arguments = invocation["args"]
 
+    def placed(self):
+        # type: () -> ServerFiles
+        """Return the node's files once these are in place, whether or not the server runs."""
+        placed = ServerFiles(self.manifest, [])
+        placed.variables = self.variables
+        placed.arguments = self.arguments
+        return placed
+
     def located(self, path):
         # type: (str) -> str
         return self._root + self.real_path(path)
@@ -139,12 +162,12 @@ def container_description(directory):
     return read_json(os.path.join(directory, PACKAGE, DESCRIPTION))
 
 
-class _RemovedContainer(ServerFiles):
+class RemovedContainer(ServerFiles):
     """The mounts of a container that is gone. Nothing shows that the rest was other than in the backup."""
 
     def __init__(self, backup_files):
         # type: (BackupFiles) -> None
-        super(_RemovedContainer, self).__init__(backup_files.manifest, [])
+        super(RemovedContainer, self).__init__(backup_files.manifest, [])
         self._backup_files = backup_files
         self.variables = backup_files.variables
         self.arguments = backup_files.arguments
@@ -156,20 +179,9 @@ class _RemovedContainer(ServerFiles):
         return self._backup_files.located(path)
 
 
-def on_node(manifest, host, backup):
-    # type: (Dict[str, Any], Any, str) -> ServerFiles
-    """Return the files of the server that the node has now. host: the restore's Host. backup: the path of a copy."""
-    if not manifest["server"].get("container"):
-        return ServerFiles(manifest, host.service_files() + host.added_files())
-    described = host.container.inspect()
-    if not described:
-        return _RemovedContainer(BackupFiles(manifest, backup))
-    found = ServerFiles(manifest, [])
-    if host.container.server():
-        invocation = host.container.invocation()
-        found.variables = invocation["environ"]
-        found.arguments = invocation["args"]
-    else:
-        found.variables = variables(described)
-        found.arguments = described["Args"]
-    return found
+def rewrite(path, text):
+    # type: (str, str) -> None
+    """Replace a file's text durably, and keep its owner and mode."""
+    owner = files.ownership(path)
+    files.write_file(io.BytesIO(to_bytes(text)), path, (owner["uid"], owner["gid"], owner["mode"]))
+    files.sync_path(os.path.dirname(os.path.realpath(path)))

@@ -13,23 +13,20 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import os
 import re
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ..._influxdb.formats import meta_file
-from ..._influxdb.schedule.script import QUIET
-from ..._influxdb.schedule.tasks import Task
-from ..._influxdb.v2 import store
-from ..._influxdb.v2.running_tasks import unfinished_runs
-from ..outlook.influxdb_state import metadata_file
-from ..outlook.temporary_server import NOWHERE
+from ...._influxdb.formats import meta_file
+from ...._influxdb.schedule.script import QUIET
+from ...._influxdb.schedule.tasks import Task
+from ...._influxdb.v2 import store
+from ...._influxdb.v2.running_tasks import unfinished_runs
+from ...variables import MARK
+from .temporary_server import NOWHERE
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-
-    from ..outlook.server_files import ServerFiles  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -38,7 +35,6 @@ REPLICATION = "replication"
 SCRAPER = "scraper"
 TASK = "task"
 
-MARK = "dbfleet-drill"
 HELD_SCHEME = MARK + "+"
 """Before the URL of a scraper or a remote. The server knows no such scheme, and so opens no connection."""
 HELD_DESTINATION = NOWHERE + "/" + MARK
@@ -85,20 +81,6 @@ def origin(url):
     if not parts or "@" in parts.group("rest"):  # that may be the end of a password with a slash
         return ""
     return str(parts.group("scheme").replace(HELD_SCHEME, "") + parts.group("host"))
-
-
-def read(files):
-    # type: (ServerFiles) -> List[Sender]
-    """Return the senders of a server. Raises FleetError if its metadata is damaged."""
-    path = files.located(metadata_file(files.data))
-    if not os.path.isfile(path):
-        return []
-    if "bolt" not in files.data:
-        return subscriptions(path)
-    found = in_bolt(path)
-    if "sqlite" in files.data:
-        found += replications(files.located(files.data["sqlite"]))
-    return found
 
 
 def subscriptions(path):

@@ -25,28 +25,28 @@ try:
 except ImportError:  # Python 2.7
     from httplib import HTTPConnection  # type: ignore[import-not-found, no-redef]
 
-from ..._container.placeholder import HeldContainer
-from ..._couchdb.backup.trial_server import IsolatedLauncher, can_isolate
-from ..._errors import FleetError
-from ..._host import files
-from ..._host.command import PATH
-from ..._host.job import finish
-from ..._host.store import make_dir
-from ..._http.ready import STARTING
-from ..._influxdb.server import rehearsal
-from ..._influxdb.trial import raw_request
-from ..._influxdb.trial.server import ISOLATED, NEVER, OWN_PATHS
-from ..._influxdb.v2 import queues, settings, store, translation
-from ..._runtime.container import network_of
-from ..._runtime.host import Launcher, Limits
-from ..._runtime.launcher import ImageLauncher
-from . import influxdb_state
-from .server_files import container_description
+from ...._container.placeholder import HeldContainer
+from ...._couchdb.backup.trial_server import IsolatedLauncher, can_isolate
+from ...._errors import FleetError
+from ...._host import files
+from ...._host.command import PATH
+from ...._host.job import finish
+from ...._host.store import make_dir
+from ...._http.ready import STARTING
+from ...._influxdb.server import rehearsal
+from ...._influxdb.trial import raw_request
+from ...._influxdb.trial.server import ISOLATED, NEVER, OWN_PATHS
+from ...._influxdb.v2 import queues, settings, store, translation
+from ...._runtime.container import network_of
+from ...._runtime.host import Launcher, Limits
+from ...._runtime.launcher import ImageLauncher
+from ...server_files import container_description
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, Optional  # noqa: F401 (read by type comments)
 
-    from .server_files import ServerFiles  # noqa: F401
+    from ...records import Recovery  # noqa: F401
+    from ...server_files import ServerFiles  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -58,12 +58,12 @@ NOWHERE = "http://127.0.0.1:0"
 WITHOUT_REQUESTS = {"HTTP_PROXY": NOWHERE, "HTTPS_PROXY": NOWHERE}
 
 
-def launcher_for(server_files, workspace):
-    # type: (ServerFiles, str) -> Any
-    """Return the launcher of the restored version, once that is installed. workspace: the restore's."""
+def launcher_for(server_files, metadata, workspace):
+    # type: (ServerFiles, str, str) -> Any
+    """Return the launcher of the restored version, once that is installed. It runs as the owner of the file metadata."""
     server = server_files.manifest["server"]
     if not server_files.is_container:
-        uid = os.stat(influxdb_state.metadata_file(server_files.data)).st_uid
+        uid = os.stat(metadata).st_uid
         launcher_class = IsolatedLauncher if can_isolate() else Launcher
         return launcher_class(server.get("binary") or PROGRAM, pwd.getpwuid(uid).pw_name, None)
     container = HeldContainer(server["container"]["selection"])
@@ -80,12 +80,27 @@ def put_back(copy, path):
     files.sync_path(os.path.dirname(path))
 
 
-def logins_of_2x(path):
-    # type: (str) -> List[Any]
-    """Return digests of the tokens, passwords and secrets in a bolt file, which a temporary server must not change."""
-    stored = store.Store(path)
-    tokens = {key: store.digest(record) for key, record in stored.each(store.TOKENS)}
-    return [tokens, sorted(stored.opaque_items())]
+def active_users(stored):
+    # type: (store.Store) -> Dict[str, Dict[str, Any]]
+    return {key: user for key, user in stored.each(store.USERS) if user.get("status") != "inactive"}
+
+
+def token_owner(stored):
+    # type: (store.Store) -> Recovery
+    """Return the names of a user and an organization for a new operator token, or {}.
+
+    The oldest token is usually the setup's. A token reaches buckets by InfluxQL only in its own organization.
+    """
+    users = active_users(stored)
+    organizations = stored.records(store.ORGANIZATIONS)
+    if not users or not organizations:
+        return {}
+    owners = [(token.get("userID", ""), token.get("orgID", "")) for _key, token in stored.each(store.TOKENS)]
+    existing = [
+        (user, organization) for user, organization in owners if user in users and organization in organizations
+    ]
+    user, organization = existing[0] if existing else (min(users), min(organizations))
+    return {"user": users[user]["name"], "organization": organizations[organization]["name"]}
 
 
 class Server(rehearsal.Sandbox):
@@ -199,7 +214,7 @@ class Server2(Server):
         # type: (str, str) -> Dict[str, Any]
         """Create an operator token in the copy, and return its record."""
         before = store.Store(copy)
-        owner = influxdb_state.token_owner(before)
+        owner = token_owner(before)
         if not owner:
             raise FleetError("The backup has no active user, who could change a bucket")
         arguments = ["recovery", "auth", "create-operator", "--bolt-path", os.path.join(home, OWN_PATHS["bolt-path"])]

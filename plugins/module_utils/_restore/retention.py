@@ -10,16 +10,17 @@ start (services/retention/service.go). Times and durations are in seconds, and a
 
 from __future__ import absolute_import, division, print_function
 
-__metaclass__ = type
-
 try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import List, Optional  # noqa: F401 (read by type comments)
+
+    from .records import Outcome, Policy, ServerState, Shard, Span, Threat  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+__metaclass__ = type
+
 INFINITE = 0
 SOON = 86400
-IDENTITY = ("name", "database", "policy")
 
 
 def is_longer(duration, other):
@@ -31,62 +32,62 @@ def is_longer(duration, other):
 
 
 def is_disabled(state):
-    # type: (Optional[Dict[str, Any]]) -> bool
+    # type: (Optional[ServerState]) -> bool
     """Return whether a state, which may be unknown, has no retention checks."""
     return bool(state and state["check_interval"] is None)
 
 
 def _expired(shards, duration, moment):
-    # type: (List[Dict[str, Any]], int, float) -> List[Dict[str, Any]]
+    # type: (List[Shard], int, float) -> List[Shard]
     if duration == INFINITE:
         return []
     return [shard for shard in shards if shard["end"] + duration < moment]
 
 
 def _span(shards):
-    # type: (List[Dict[str, Any]]) -> Optional[Dict[str, int]]
-    """Return the time range of some shards, and the end of the oldest."""
+    # type: (List[Shard]) -> Optional[Span]
     if not shards:
         return None
     ends = [shard["end"] for shard in shards]
     return {"start": min(shard["start"] for shard in shards), "end": max(ends), "first_end": min(ends)}
 
 
-def _counterpart(policy, state, product):
-    # type: (Dict[str, Any], Optional[Dict[str, Any]], str) -> Optional[Dict[str, Any]]
-    """Return the same policy in another state. A conversion to 2.x names its bucket DATABASE/POLICY."""
+def _counterpart(policy, restored, state):
+    # type: (Policy, ServerState, Optional[ServerState]) -> Optional[Policy]
+    """Return a restored policy as another state has it. A conversion to 2.x names its bucket DATABASE/POLICY."""
     if not state:
         return None
-    keys = ("database", "policy") if state["product"] == product else ("name",)
     for other in state["policies"]:
-        if all(other[key] == policy[key] for key in keys):
-            return dict(other)
+        if state["product"] != restored["product"] and other["name"] == policy["name"]:
+            return other
+        if (other["database"], other["policy"]) == (policy["database"], policy["policy"]):
+            return other
     return None
 
 
-def _identity(policy):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
-    return {key: policy[key] for key in IDENTITY}
+def _without_shards(policy):
+    # type: (Policy) -> Policy
+    short = policy.copy()
+    short["shards"] = []
+    return short
 
 
 def _former_duration(policy, restored, former):
-    # type: (Dict[str, Any], Dict[str, Any], Optional[Dict[str, Any]]) -> Optional[int]
-    replaced = _counterpart(policy, former, restored["product"])
+    # type: (Policy, ServerState, Optional[ServerState]) -> Optional[int]
+    replaced = _counterpart(policy, restored, former)
     return replaced["duration"] if replaced else None
 
 
 def threats(restored, former, now):
-    # type: (Dict[str, Any], Optional[Dict[str, Any]], float) -> List[Dict[str, Any]]
+    # type: (ServerState, Optional[ServerState], float) -> List[Threat]
     """Describe each policy that deletes restored shards at once, or sooner than before the restore.
 
     Without a former duration, a day counts as at once.
-
-    expired: the span that the first check deletes. expiring: the span that follows. keeping: a duration that keeps both.
     """
     interval = restored["check_interval"]
     if interval is None:
         return []
-    found = []
+    found = []  # type: List[Threat]
     for policy in restored["policies"]:
         duration = policy["duration"]
         if duration == INFINITE:
@@ -109,49 +110,51 @@ def threats(restored, former, now):
         keeping = INFINITE
         if was_longer and former_duration and not _expired(shards, former_duration, now + SOON):
             keeping = former_duration
-        threat = _identity(policy)
-        threat.update(duration=duration, former_duration=former_duration, keeping=keeping)
-        threat.update(expired=_span(expired), expiring=_span(expiring))
-        found.append(threat)
+        found.append(
+            {
+                "policy": _without_shards(policy),
+                "former_duration": former_duration,
+                "expired": _span(expired),
+                "expiring": _span(expiring),
+                "keeping": keeping,
+            }
+        )
     return found
 
 
 def remaining(restored, current):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    # type: (ServerState, ServerState) -> ServerState
     """Return the restored state with the current durations, and with only the shards that still exist."""
-    policies = []
+    left = restored.copy()
+    left["policies"] = []
     for policy in restored["policies"]:
-        present = _counterpart(policy, current, restored["product"])
+        present = _counterpart(policy, restored, current)
         if present:
             ids = {shard["id"] for shard in present["shards"]}
-            shards = [shard for shard in policy["shards"] if shard["id"] in ids]
-            policies.append(dict(policy, duration=present["duration"], shards=shards))
-    return dict(restored, policies=policies)
+            kept = present.copy()
+            kept["shards"] = [shard for shard in policy["shards"] if shard["id"] in ids]
+            left["policies"].append(kept)
+    return left
 
 
 def outcomes(restored, former, current, now):
-    # type: (Dict[str, Any], Optional[Dict[str, Any]], Dict[str, Any], float) -> List[Dict[str, Any]]
-    """Describe each policy that is longer than in the backup, or whose expired shards are gone.
-
-    deleted: the span of those shards. usual: the duration from before the restore, or else the backup's.
-    """
-    left = remaining(restored, current)
-    found = []
+    # type: (ServerState, Optional[ServerState], ServerState, float) -> List[Outcome]
+    """Describe each policy that is longer than in the backup, or whose expired shards are gone."""
+    found = []  # type: List[Outcome]
     for policy in restored["policies"]:
-        present = _counterpart(policy, left, restored["product"])
+        present = _counterpart(policy, restored, current)
         if not present:
             continue
         ids = {shard["id"] for shard in present["shards"]}
         expired = _expired(policy["shards"], policy["duration"], now)
-        deleted = [shard for shard in expired if shard["id"] not in ids]
+        deleted = _span([shard for shard in expired if shard["id"] not in ids])
         is_lengthened = is_longer(present["duration"], policy["duration"])
         if not deleted and not is_lengthened:
             continue
         usual = policy["duration"]
         former_duration = _former_duration(policy, restored, former)
-        if is_longer(former_duration, usual):
+        if former_duration is not None and is_longer(former_duration, usual):
             usual = former_duration
-        outcome = _identity(policy)
-        outcome.update(duration=present["duration"], usual=usual, is_lengthened=is_lengthened, deleted=_span(deleted))
-        found.append(outcome)
+        short = _without_shards(present)
+        found.append({"policy": short, "usual": usual, "is_lengthened": is_lengthened, "deleted": deleted})
     return found

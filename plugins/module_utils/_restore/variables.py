@@ -17,19 +17,18 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ..._host import files, links, service
-from ..._host.procfs import read_text
-from .. import listing
-from ..outlook.server_files import container_description
-from .senders import MARK
+from .._host import files, links
+from .._host.procfs import read_text
+from . import listing
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 
-    from ..record import Record  # noqa: F401
+    from .record import Record  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+MARK = "dbfleet-drill"
 MARK_VARIABLE = "DBFLEET_DRILL"
 DROP_IN = """# This server is a drill copy, and sends nothing to others. See docs/drill.md of dbfleet.upgrade.
 [Service]
@@ -37,46 +36,23 @@ EnvironmentFile={0}
 """
 
 
-def place_for(host, backup):
-    # type: (Any, str) -> Any
-    """Return the place for a server's variables, or None. host: the restore's Host. backup: the path of a copy."""
-    if host.manifest["server"].get("container"):
-        if container_description(backup)["files"]:
-            return None
-        return OfContainer(host)
-    if isinstance(host.node.service, service.Sysv):
-        return None
-    return _of_unit(host.manifest)
-
-
-def _of_unit(manifest):
-    # type: (Dict[str, Any]) -> OfUnit
-    return OfUnit(service.DROP_INS.format("/etc", service.unit_name(manifest["server"]["service"])))
-
-
-def tidy(manifest):
-    # type: (Dict[str, Any]) -> None
-    """Remove what a restore has left of an earlier drill. The saved configuration has it, for an undo."""
-    if manifest["server"].get("service") and not manifest["server"].get("container"):
-        _of_unit(manifest).tidy()
-
-
-class OfContainer(object):
-    def __init__(self, host):
-        # type: (Any) -> None
-        self._host = host
+class VariablePlace(object):
+    def pending(self):
+        # type: () -> Dict[str, str]
+        """Return the variables of the next start that no file of the service has."""
+        return {}
 
     def has(self, variables):
         # type: (Dict[str, str]) -> bool
-        current = self._host.next_variables()
-        return all(current.get(name) == value for name, value in variables.items())
+        pending = self.pending()
+        return all(pending.get(name) == value for name, value in variables.items())
 
     def give(self, variables, record):
         # type: (Dict[str, str], Record) -> None
-        self._host.add_variables(variables)
+        raise NotImplementedError
 
 
-class OfUnit(object):
+class OfUnit(VariablePlace):
     """directory: that of the unit's drop-ins. Only an environment file overrides the unit's other ones, if it is the last."""
 
     def __init__(self, directory):
@@ -97,8 +73,9 @@ class OfUnit(object):
     def give(self, variables, record):
         # type: (Dict[str, str], Record) -> None
         # As saved paths, they get their former state back in a return after a failure, and in an undo.
-        unsaved = [path for path in (self._drop_in, self._environment) if not listing.is_covered(path, record["saved"])]
-        record.save(saved=record["saved"] + unsaved)
+        saved = record.fields["saved"]
+        unsaved = [path for path in (self._drop_in, self._environment) if not listing.is_covered(path, saved)]
+        record.save({"saved": saved + unsaved})
         links.make_dirs(self._directory, 0o755)
         for path, text in self._texts(variables):
             files.write_file(io.BytesIO(to_bytes(text)), path, (-1, -1, 0o644))

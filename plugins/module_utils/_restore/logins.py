@@ -1,0 +1,217 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Compares the logins of two states of a server, and tests the inventory's credentials.
+
+A login has a name for messages, a secret, and rights. The secret is a digest, or for CouchDB the stored hash; it never
+reaches a result. A salted hash shows that a password was set again, but not whether it is another one.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import binascii
+import collections
+import hashlib
+import re
+
+from ansible.module_utils.common.text.converters import to_bytes, to_native
+
+from .._errors import FleetError
+from .._http.client import basic_auth
+
+try:
+    from typing import Any, Dict, List, Optional, Sequence  # noqa: F401 (read by type comments)
+
+    from .records import Login, LoginChanges, ServerState  # noqa: F401
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+ADMINISTRATOR = "administrator"
+ACCEPTED = "accepted"
+REJECTED = "rejected"
+LOCKED = "locked"
+
+# How a login can differ after a restore.
+RETURNING = "returning"  # revoked or dropped since the backup
+PROMOTED = "promoted"
+CHANGED = "changed"  # with another secret
+REHASHED = "rehashed"  # perhaps with another secret
+LOST = "lost"  # created since
+DEMOTED = "demoted"
+KINDS = (RETURNING, PROMOTED, CHANGED, REHASHED, LOST, DEMOTED)
+
+OwnLogin = collections.namedtuple("OwnLogin", ["key", "password", "headers"])
+"""The inventory's login: its key among those of a state, and the headers of a request. All are empty without one."""
+
+# CouchDB's formats (couch_passwords.erl), and ours for a password that the server has yet to hash.
+_PBKDF2 = re.compile(r"-pbkdf2(?::(sha\d*))?-([0-9a-f]+),([^,]+),(\d+)\Z")
+_SIMPLE = re.compile(r"-hashed-([0-9a-f]+),(.+)\Z")
+_UNHASHED = "-unhashed-"
+MAX_ITERATIONS = 10**7
+
+
+def label(kind, name):
+    # type: (str, str) -> str
+    return '{0} "{1}"'.format(kind, to_native(name))
+
+
+def add(logins, name, secret, rights=()):
+    # type: (Dict[str, Login], str, str, Sequence[str]) -> None
+    logins[name] = {"name": name, "secret": secret, "rights": list(rights)}
+
+
+def with_password(kind, credentials):
+    # type: (str, Dict[str, Any]) -> OwnLogin
+    if not credentials.get("username"):
+        return OwnLogin("", "", {})
+    headers = basic_auth(credentials["username"], credentials.get("password"))
+    return OwnLogin(label(kind, credentials["username"]), credentials.get("password") or "", headers)
+
+
+def verdict(response):
+    # type: (Any) -> str
+    """Judge the response to a request that only an administrator may make."""
+    if response.status in (401, 403):
+        return REJECTED
+    if response.status != 200:
+        raise FleetError("The server responds with status {0}".format(response.status))
+    return ACCEPTED
+
+
+def digest(secret):
+    # type: (Any) -> str
+    return hashlib.sha256(to_bytes(secret)).hexdigest()
+
+
+def stored_password(value):
+    # type: (str) -> str
+    """Return the secret for a value in CouchDB's [admins]."""
+    if value.startswith(("-pbkdf2", "-hashed-")):
+        return value
+    return _UNHASHED + digest(value)
+
+
+def _matches(secret, password):
+    # type: (str, str) -> Optional[bool]
+    """Return whether a secret is that of a password, or None if that cannot be computed, as for InfluxDB's bcrypt."""
+    if secret.startswith(_UNHASHED):
+        return secret == _UNHASHED + digest(password)
+    simple = _SIMPLE.match(secret)
+    if simple:
+        expected, salt = simple.groups()
+        return hashlib.sha1(to_bytes(password) + to_bytes(salt)).hexdigest() == expected
+    derived = _PBKDF2.match(secret)
+    if not derived or not hasattr(hashlib, "pbkdf2_hmac"):  # before Python 2.7.8
+        return None
+    function, expected, salt, iterations = derived.groups()
+    if not 0 < int(iterations) <= MAX_ITERATIONS:
+        return None
+    if function in (None, "sha"):
+        function = "sha1"
+    key = hashlib.pbkdf2_hmac(function, to_bytes(password), to_bytes(salt), int(iterations))
+    return bool(to_native(binascii.hexlify(key)) == expected)
+
+
+def _format(secret):
+    # type: (str) -> List[Optional[str]]
+    """Return how a secret was hashed. CouchDB 3.4 hashes a password again, with a new salt, if that is outdated."""
+    derived = _PBKDF2.match(secret)
+    if derived:
+        return [derived.group(1), derived.group(4)]
+    if secret.startswith("-"):
+        return [secret.split("-")[1]]
+    return []
+
+
+def will_be_rejected(restored, own):
+    # type: (ServerState, OwnLogin) -> bool
+    """Return whether the files show that the inventory's login is not an administrator's."""
+    if not own.key or not restored["checks_logins"]:
+        return False
+    login = restored["logins"].get(own.key)
+    if not login or ADMINISTRATOR not in login["rights"]:
+        return True
+    return _matches(login["secret"], own.password) is False
+
+
+def differences(restored, former, own):
+    # type: (ServerState, Optional[ServerState], OwnLogin) -> LoginChanges
+    """Name the logins that a restore changes. former: the state that it replaces, or None if there is none."""
+    names = {kind: [] for kind in KINDS}  # type: Dict[str, List[str]]
+    found = {
+        "names": names,
+        "has_own_changed": False,
+        "opens": False,
+        "closes": False,
+        "is_other_product": False,
+    }  # type: LoginChanges
+    if not former:
+        return found
+    found["opens"] = _is_stricter(former, restored)
+    if not former["logins"] and not former["policies"]:  # a wiped server
+        return found
+    found["closes"] = _is_stricter(restored, former)
+    found["is_other_product"] = former["product"] != restored["product"]
+    if found["is_other_product"] or not restored["checks_logins"] or not former["checks_logins"]:
+        return found
+
+    names[LOST] = sorted(login["name"] for key, login in former["logins"].items() if key not in restored["logins"])
+    for key, login in sorted(restored["logins"].items(), key=lambda item: item[1]["name"]):
+        replaced = former["logins"].get(key)
+        if not replaced:
+            names[RETURNING].append(login["name"])
+            continue
+        password = own.password if key == own.key else None
+        change = _change_of_secret(login["secret"], replaced["secret"], password)
+        if change:
+            names[change].append(login["name"])
+        if change == CHANGED and key == own.key:
+            found["has_own_changed"] = True
+        if _exceeds(login["rights"], replaced["rights"]):
+            names[PROMOTED].append(login["name"])
+        if _exceeds(replaced["rights"], login["rights"]):
+            names[DEMOTED].append(login["name"])
+    return found
+
+
+def _is_stricter(state, other):
+    # type: (ServerState, ServerState) -> bool
+    return state["checks_logins"] > other["checks_logins"] or state["requires_login"] > other["requires_login"]
+
+
+def open_differences(restored, former, current, own):
+    # type: (ServerState, Optional[ServerState], ServerState, OwnLogin) -> LoginChanges
+    """Like differences(), without those that the operator has dealt with since the restore."""
+    with_current_settings = current.copy()
+    with_current_settings["logins"] = restored["logins"]
+    found = differences(with_current_settings, former, own)
+    untouched = [login["name"] for key, login in restored["logins"].items() if current["logins"].get(key) == login]
+    present = [login["name"] for login in current["logins"].values()]
+    for kind, names in found["names"].items():
+        if kind == LOST:
+            names[:] = [name for name in names if name not in present]
+        else:
+            names[:] = [name for name in names if name in untouched]
+    return found
+
+
+def _change_of_secret(restored, former, password):
+    # type: (str, str, Optional[str]) -> str
+    """Return CHANGED, REHASHED or "". password: the inventory's, if this is its login."""
+    if restored == former:
+        return ""
+    if password:
+        matches = [_matches(restored, password), _matches(former, password)]
+        if all(matches):
+            return ""
+        if any(matches):
+            return CHANGED
+    return CHANGED if _format(restored) == _format(former) else REHASHED
+
+
+def _exceeds(rights, others):
+    # type: (List[str], List[str]) -> bool
+    return ADMINISTRATOR not in others and bool(set(rights) - set(others))

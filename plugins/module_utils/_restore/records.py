@@ -1,0 +1,283 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The records that a restore stores on the node, and that node_restore returns. The controller uses these types too.
+
+They are plain dictionaries, so only mypy checks them. A record that is built in steps, that is {} until it is known, or
+whose fields an earlier release lacks, has total=False. Times are Unix times, and durations are in seconds.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+try:
+    from typing import Any, Dict, List, Optional, TypedDict  # noqa: F401 (named in the quoted types)
+except ImportError:  # before Python 3.8
+
+    def TypedDict(name, _fields, total=True):  # type: ignore[misc, no-untyped-def]
+        return type(name, (dict,), {})
+
+
+# What the server's files say
+
+Shard = TypedDict("Shard", {"id": int, "start": int, "end": int})
+Policy = TypedDict("Policy", {"name": str, "database": str, "policy": str, "duration": int, "shards": "List[Shard]"})
+"""Only the shards with files. For a bucket of InfluxDB 2, database is its id."""
+Login = TypedDict("Login", {"name": str, "secret": str, "rights": "List[str]"})
+Recovery = TypedDict(
+    "Recovery",
+    {
+        "file": str,  # with the settings for logins
+        "needs_variables": bool,  # they override that file
+        "user": str,  # with organization, the owner of a new operator token
+        "organization": str,
+        "has_systemd": bool,
+        "image": str,
+        "is_removed_at_stop": bool,
+    },
+    total=False,
+)
+"""What the procedure for lost credentials depends on."""
+ServerState = TypedDict(
+    "ServerState",
+    {
+        "problem": str,  # alone, if the files cannot be read
+        "product": str,
+        "policies": "List[Policy]",  # without the server's own
+        "check_interval": "Optional[float]",  # between retention checks, if there are any
+        "logins": "Dict[str, Login]",
+        "checks_logins": bool,  # they have any effect
+        "requires_login": bool,  # anonymous requests are refused
+        "recovery": Recovery,
+    },
+    total=False,
+)
+Identity = TypedDict(
+    "Identity",
+    {
+        "server": str,  # the id that the metadata got when it was created, or "" without that file
+        "shards": "Dict[str, str]",  # a mark for each with users' data, and "" for one that is listed but has none
+        "expiry": "Dict[str, int]",  # when retention deletes a shard
+    },
+)
+"""What tells a server's data from that of a new one. Writes, restarts, compactions and upgrades change no id or mark."""
+
+# restore.json
+
+Installation = TypedDict(
+    "Installation",
+    {
+        "package": str,
+        "version": str,
+        "running": bool,
+        "serves": bool,
+        "served_version": str,
+        # Only in the result:
+        "paths": "List[str]",  # those that a restore replaces
+        "has_rollback": bool,
+        # Only in the record, because package scripts overwrite them:
+        "answers": "Dict[str, str]",  # of debconf
+        "enabled": "Optional[bool]",
+        "runtime": "List[Any]",
+        "owners": "List[Dict[str, Any]]",
+        "logs": "List[Dict[str, Any]]",
+        "model": "Dict[str, Any]",  # of a container
+        "package_path": str,  # its package or image, or "" if that could not be kept
+    },
+    total=False,
+)
+Backup = TypedDict(
+    "Backup",
+    {
+        "name": str,
+        "directory": str,
+        "path": str,
+        "manifest": "Dict[str, Any]",  # see _backup/manifest.py
+        "backups": "List[str]",  # the host's finished ones, oldest first
+        "incomplete": "List[str]",
+        "damaged": "Dict[str, List[str]]",  # why any of them is not whole
+        "own_backup": str,  # this host's newest, if it is newer than the chosen one of another host
+    },
+    total=False,
+)
+"""The chosen backup, or the server before a restore that is undone."""
+_Progress = TypedDict(
+    "_Progress",
+    {
+        "done": "List[str]",  # the states that were reached, in their order
+        "follows_unfinished": bool,  # it began on the remains of another restore, so it cannot return
+        "keeps_expired": bool,
+        "is_drill": bool,
+        "notes": "List[str]",
+        # From "prepared" on:
+        "places": "List[Dict[str, Any]]",  # see survey.py
+        "works_inside": bool,
+        "in_the_way": "List[str]",  # each lost+found that the server would take for a database
+        # From "begun" on:
+        "former": Installation,
+        "former_state": "Optional[ServerState]",
+        "mounts": "List[str]",  # the mount points that hold the data
+        "suffix": str,  # of what is moved aside
+        "destinations": "List[str]",  # where former files go, also those of the restores that it follows
+        "stopped_at": float,
+        # From "saved" on:
+        "saved": "List[str]",  # the saved configuration
+        "kept": "List[str]",  # the part of it that stays
+        "placed": "List[str]",  # the part from the backup
+        "kept_certificates": "List[str]",
+        "kept_links": "List[str]",
+        # From "replaced" on:
+        "aside": "List[str]",  # the destinations that have got files
+        "landmarks": "List[List[str]]",  # the top entries of the data at the start
+        "restored_state": ServerState,
+        "downtime": "Optional[float]",
+        "process": "List[Any]",  # the version, which nothing reads, and then what identifies the server's process
+        "identity": "Optional[Identity]",
+        # In a return:
+        "failure": "Optional[Dict[str, Any]]",
+        "failed_suffix": str,  # of the data with which the server has failed
+        # In a rebuild:
+        "taken": "List[str]",  # the settings that came from the peers
+        "differing": "List[str]",  # others that differ from theirs
+        "unbuilt": "List[str]",  # the design documents that are not known to be built
+    },
+    total=False,
+)
+
+
+class Stored(Backup, _Progress):
+    """The content of restore.json."""
+
+
+HandedDown = TypedDict("HandedDown", {"former": Installation, "destinations": "List[str]"})
+Unfinished = TypedDict(
+    "Unfinished",
+    {
+        "name": str,
+        "directory": str,
+        "host": str,
+        "rebuild": bool,
+        "handed_down": HandedDown,  # only stored: what a restore that follows this one cannot observe
+        "state": str,  # only returned, like is_drill
+        "is_drill": bool,
+    },
+    total=False,
+)
+"""The content of restore-unfinished.json."""
+
+# The result
+
+Earlier = TypedDict(
+    "Earlier", {"name": str, "time": float, "is_same": bool, "condition": str, "decision": str}, total=False
+)
+"""A finished restore that the run would repeat or replace. See serving.py."""
+OldSetting = TypedDict("OldSetting", {"place": str, "is_fatal": bool, "change": str})
+ExpiredCertificate = TypedDict("ExpiredCertificate", {"path": str, "time": float})
+Files = TypedDict(
+    "Files",
+    {
+        "strays": "List[str]",
+        "stray_count": int,
+        "expired": "List[ExpiredCertificate]",
+        "missing": "List[Dict[str, str]]",
+        "missing_groups": "List[Dict[str, str]]",
+        "missing_users": "List[str]",
+        "old_settings": "List[OldSetting]",
+    },
+    total=False,
+)
+_Node = TypedDict(
+    "_Node",
+    {
+        "changed": bool,
+        "finished": bool,
+        "current": Installation,
+        "machine": "Dict[str, Any]",  # see _backup/machine.py
+        "unfinished": Unfinished,
+        "restored": bool,
+        "restarted": bool,
+        "earlier": Earlier,
+        "undo": "List[Dict[str, Any]]",  # see _host/undo_points.py
+        "undo_obstacle": str,
+        "files": Files,
+        "aside": "List[str]",
+        "notes": "List[str]",
+        "downtime": "Optional[float]",
+        "stopped_at": "Optional[float]",
+        "bytes": int,
+        "seconds": float,
+    },
+    total=False,
+)
+
+
+class Found(Backup, _Node):
+    """The result of node_restore, which documents the fields."""
+
+
+# The result outlook
+
+Span = TypedDict("Span", {"start": int, "end": int, "first_end": int})
+"""The time range of some shards, and the end of the oldest."""
+Threat = TypedDict(
+    "Threat",
+    {
+        "policy": Policy,  # as in the backup
+        "former_duration": "Optional[int]",
+        "expired": "Optional[Span]",  # what the first check deletes
+        "expiring": "Optional[Span]",  # what follows
+        "keeping": int,  # a duration that keeps both
+    },
+)
+Outcome = TypedDict("Outcome", {"policy": Policy, "usual": int, "is_lengthened": bool, "deleted": "Optional[Span]"})
+"""A policy as it is after the restore. usual: the longer of its durations in the backup and before the restore."""
+LoginChanges = TypedDict(
+    "LoginChanges",
+    {
+        "names": "Dict[str, List[str]]",  # by the kinds in logins.py
+        "has_own_changed": bool,  # the inventory's password
+        "opens": bool,
+        "closes": bool,
+        "is_other_product": bool,
+    },
+)
+Sending = TypedDict(
+    "Sending",
+    {
+        "problem": str,
+        "senders": "List[str]",  # the first few of count
+        "count": int,
+        "is_marked": bool,  # it is the backup of a drill copy
+        "obstacle": "Dict[str, str]",  # the problem that rules out a drill, and its remedy
+    },
+    total=False,
+)
+Holding = TypedDict("Holding", {"problem": str, "is_marked": bool, "gaps": "List[str]"}, total=False)
+"""Whether the node's server is a drill copy, and what is not held."""
+Outlook = TypedDict(
+    "Outlook",
+    {
+        "problem": str,  # with this, it has only sending and hold
+        "hold": Holding,
+        "threats": "List[Threat]",
+        "check_interval": "Optional[float]",
+        "was_disabled": bool,  # retention, before the restore
+        "logins": LoginChanges,
+        "checks_logins": bool,
+        # Before the restore:
+        "sending": Sending,
+        "will_be_rejected": bool,  # the inventory's login
+        "comparison_problem": str,  # why the replaced server's files cannot be read
+        "cookie": "Dict[str, Optional[bool]]",  # alone, for a rebuild
+        # After it:
+        "changed": bool,
+        "login": str,  # the result of an attempt with the inventory's
+        "login_problem": str,
+        "keep_problem": str,
+        "outcomes": "List[Outcome]",
+        "recovery": Recovery,
+    },
+    total=False,
+)

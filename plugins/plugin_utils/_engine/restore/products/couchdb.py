@@ -1,0 +1,119 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""CouchDB, whose members replicate with each other, and whose databases may with any peer."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from .....module_utils._errors import FleetError
+from .....module_utils._restore.records import Recovery, Sending
+from .....module_utils._text import plural
+from ...._products.cloudant_db.steps import restored_members
+from ...._records import Finding
+from ...._report.formatting import names
+from ... import utility
+from .. import choice, couchdb_peers, erlang_names
+from .product import Product, listed
+
+CLEAR_SEARCH = (
+    "Restart Clouseau or Nouveau, unless this run says that it did. Search indexes outside the data"
+    " directories still have the newer data: stop the service, clear its index directory, and start it."
+)
+
+
+class CouchDB(Product):
+    variables = {"username": "cloudant_db_admin_user", "password": "cloudant_db_admin_password"}  # noqa: RUF012
+    login_settings = "[admins] and [chttpd] require_valid_user"
+    examined = "admins"
+    held = "replications"
+    has_peers = True
+    can_rebuild = True
+
+    def _erlang_names(self) -> list[str]:
+        return [found["manifest"]["server"]["node"] for found in self.node.found_by_member.values()]
+
+    def _acts_for_peers(self) -> bool:
+        """Replications belong to a whole cluster, so its first member acts for all."""
+        return self.node.host.name == self.node.members[0] and not self.node.wants_drill
+
+    def read_backup(self) -> None:
+        couchdb_peers.read_sequences(self.node)
+
+    def require_cluster(self) -> None:
+        self._require_no_new_member()
+        erlang_names.require_fit(self.node)
+
+    def _require_no_new_member(self) -> None:
+        """Compare the backup's members with the inventory, and with the server's if it responds."""
+        node = self.node
+        backup = node.found["name"]
+        known = node.members
+        if not set(known) & set(node.server["members"]):  # the copy has no member that an original could reach
+            known = [*known, *node.server["members"]]
+        choice.require_known(restored_members.in_inventory(node), known, backup)
+        if not node.found["current"]["running"]:
+            return
+        try:
+            peers = restored_members.peers(node, node.server)
+        except FleetError as error:
+            node.notes += [f"Could not check for members outside the inventory: {error.problem}"]
+            return
+        choice.require_known(peers, self._erlang_names(), backup)
+
+    def about_peers(self) -> list[Finding]:
+        return couchdb_peers.expected(self.node) if self._acts_for_peers() else []
+
+    def ask_replaced_server(self) -> None:
+        if self._acts_for_peers():
+            couchdb_peers.list_deletions(self.node)
+
+    def require_connected(self) -> None:
+        node = self.node
+        expected = self._erlang_names()
+        if len(expected) == 1:
+            return
+        try:
+            connected = restored_members.wait_for(node, node.server, expected)
+        except FleetError as error:  # the inventory's credentials may be newer than the backup, or missing
+            node.notes += [f"Could not check that the members see each other: {error.problem}"]
+            return
+        if strangers := sorted(set(connected) - set(expected)):
+            raise FleetError(
+                f"The restored node is connected to {names(strangers)}, whose newer data may have mixed with the backup's",
+                remedy="stop the service there and on all members, and restore again",
+                reason="member-unknown",
+            )
+        if unseen := [name for name in expected if name not in connected]:
+            remedy = "check their names and the Erlang ports, and run again to repeat this check"
+            problem = f"The restored node is not connected to {names(unseen)}"
+            raise FleetError(problem, remedy=remedy, reason="member-down")
+
+    def follow_up(self) -> Iterator[str]:
+        if self.node.server.get("has_search"):
+            yield CLEAR_SEARCH
+        if self._acts_for_peers() and not utility.is_dry_run(self.node):
+            yield from couchdb_peers.follow_up(self.node)
+
+    def senders(self, sending: Sending) -> str:
+        """The jobs are in the vendor's data files, so only the manifest's record shows them."""
+        known = self.node.server.get("replications")
+        if not known:  # one member's backup has the record for all
+            if any("replications" in found["manifest"]["server"] for found in self.node.found_by_member.values()):
+                return ""
+            return "any replications that it has, which this backup does not record"
+        jobs = [f'replication "{job["name"]}" from {job["source"]} to {job["target"]}' for job in known["jobs"]]
+        parts = []
+        if jobs:
+            parts.append(listed(jobs, known["job_count"]))
+        # The record does not list these, and their URLs can have the original's name.
+        if internal := known.get("internal_count"):
+            parts.append(f"{plural(internal, 'replication')} within one server, which may be the original")
+        return "; ".join(parts)
+
+    def recovery(self, recovery: Recovery) -> str:
+        if not recovery["file"]:
+            return "The container's COUCHDB_USER and COUCHDB_PASSWORD have it."
+        return f"If that is lost, write NAME = PASSWORD under [admins] in {recovery['file']}, and restart the server."
