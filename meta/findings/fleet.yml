@@ -19,16 +19,36 @@ access-network:
   action: Set the bind address in the configuration or the container's definition, or accept the finding.
 access-privileges:
   severity: blocker
-  meaning: A rollback restores InfluxDB privileges that have since been revoked.
+  meaning: A rollback or a restore brings back InfluxDB privileges that have since been revoked.
   action: Accept the finding, and revoke them again afterwards.
+access-unchecked:
+  severity: blocker
+  meaning: The current or the earlier users or settings cannot be read, so a rollback or a restore may bring back revoked access or lock users out.
+  action: Accept the finding, and check the users and their privileges afterwards.
 access-unencrypted:
   severity: blocker
   meaning: A port uses TLS before the change and not after it.
   action: Enable TLS in the configuration, or accept the finding.
+access-users:
+  severity: blocker
+  meaning: A rollback or a restore brings back users, tokens or administrators that were removed since. A restore can also bring back a replaced password.
+  action: Accept the finding, and repeat those changes afterwards.
 answers-differ:
   severity: blocker
   meaning: After the change, a read through the API misses databases, points or documents that it returned before, and nothing shows that a client removed them.
   action: Check the server's log and its cluster. Accept the finding only if a client deleted that data during the run.
+backup-foreign:
+  severity: blocker
+  meaning: A restore would use the backup of the host in `fleet_backup_host`, although this host has a newer one of its own.
+  action: Unset `fleet_backup_host`, or accept the finding.
+backup-held:
+  severity: blocker
+  meaning: The backup is that of a drill copy, so the restored server would send nothing to its subscribers and peers.
+  action: Restore a backup of the original; or accept the finding, and [release the hold](../drill.md#releasing-the-hold-by-hand).
+certificate-expired:
+  severity: blocker
+  meaning: The restored server would use a certificate that has expired.
+  action: Put a valid certificate and its key in place first, or accept the finding.
 change-bypassed:
   severity: warning
   meaning: A newer version than the last run left was installed from outside.
@@ -156,6 +176,14 @@ container-unsupported:
   severity: error
   meaning: The container is rootless, belongs to an orchestrator, or has an unsupported product.
   action: Take a backup, and change the image with that system.
+cookie-rejected:
+  severity: blocker
+  meaning: The peers of a CouchDB member that is to be rebuilt reject the Erlang cookie in its backup.
+  action: Choose a newer backup. If you accept the finding, the run stops until you have given the member their cookie.
+copy-sends:
+  severity: blocker
+  meaning: A server that is restored on another machine would send to the original's subscribers, replication peers or search service.
+  action: Stop the original for good, and accept the finding. To test a backup, run a [drill](../drill.md).
 data-diverged:
   severity: error
   meaning: InfluxDB 1.x has run after the conversion to 2.x. A warning if 2.x is installed again.
@@ -168,6 +196,10 @@ data-stranded:
   severity: error
   meaning: The installed version does not read the data that another one wrote.
   action: Stop the service, and install that version again. For CouchDB, accept the finding only if you have restored the older data yourself.
+deletions-unlisted:
+  severity: blocker
+  meaning: With `fleet_restore_keep=restored`, the CouchDB server that is replaced cannot list its deletions, so they can arrive from its peers again.
+  action: Start the server, and check the login. If you accept the finding, do the steps that the result lists.
 detect-failed:
   severity: error
   meaning: Inspecting the node failed.
@@ -383,6 +415,14 @@ peer-unhealthy:
     A member of the cluster outside this run is down or unreachable, has an unfinished change, or has variables that cannot be read.
     Or an earlier node stopped during the soak time. An unhealthy member that you excluded with `fleet_hosts` causes only a warning.
   action: Repair that node first.
+peers-incomplete:
+  severity: blocker
+  meaning: After a restore of CouchDB, documents were not kept, or a replication has not started, has not caught up or cannot be checked.
+  action: Do what the message says, and repeat the run without `fleet_accept`. Or accept the finding.
+peers-skipped:
+  severity: blocker
+  meaning: A CouchDB server replicates with others. After its restore, those replications would skip documents or repeat deletions.
+  action: Set [`fleet_restore_keep`](../restore.md#couchdb-servers-that-replicate). Accept the finding only if the peers no longer matter.
 process-foreign:
   severity: error
   meaning: A process outside the service, such as a container, runs in its place.
@@ -412,9 +452,13 @@ restore-repeated:
 restore-replaces:
   severity: [blocker, warning]
   meaning: The playbook `restore` replaces the version, the configuration and the data. Everything written since the backup began leaves the server.
-    Further findings with this id say what follows, such as deletions by retention or by CouchDB's peers.
+    Accepting this finding accepts only that loss. Its warnings have details, such as the logins that were added since.
     In a rollback, the warning says that the last change is a restore, which only `restore` undoes.
-  action: Check the backup's name and time, follow each remedy that you need, and accept the finding.
+  action: Check the backup's name and time, and accept the finding.
+retention-shortened:
+  severity: blocker
+  meaning: A retention policy or bucket is shorter in the backup, and the restore cannot lengthen it before the start, as in InfluxDB 2.0.
+  action: Accept the finding, and lengthen it yourself before the first retention check.
 rollback-none:
   severity: blocker
   meaning: The package of the running version is not cached and cannot be rebuilt from the installed files.
@@ -431,6 +475,10 @@ rollouts-differ:
   severity: error
   meaning: The selected nodes would undo different rollouts, or a later rollout may have changed a node that the rollback cannot inspect.
   action: Run the printed command for the rollout that you mean.
+search-stale:
+  severity: blocker
+  meaning: A CouchDB server that is restored or rebuilt uses Clouseau or Nouveau. An index outside its data directories would miss later writes.
+  action: Stop the search service, clear its index directory, and accept the finding.
 server-interrupted:
   severity: [blocker, warning]
   meaning: >-
@@ -457,6 +505,10 @@ service-unchecked:
   severity: blocker
   meaning: Part of the service, such as its settings, ports, access rules or jobs, cannot be observed, so a change of it would go unnoticed.
   action: Fix the cause. Or accept the finding, and check that part yourself afterwards.
+settings-foreign:
+  severity: [blocker, error]
+  meaning: The backup has a setting with which the server cannot start on this machine, such as the old machine's address. An error while a server runs here.
+  action: Accept the finding. The restore stops before the start, and goes on when you have changed the setting and run it again.
 signature-expired:
   severity: blocker
   meaning: A package's signature is correct, but its key has expired since it signed.
@@ -477,6 +529,10 @@ update-unchecked:
   severity: warning
   meaning: Automatic updates may install another version. Only `status` reports it.
   action: Hold the package, or exclude it from automatic updates.
+user-missing:
+  severity: error
+  meaning: The backup's data belongs to a user that this machine lacks, and that the package does not create.
+  action: Create the user.
 verification-partial:
   severity: blocker
   meaning: Part of the data cannot be compared.

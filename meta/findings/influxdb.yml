@@ -1,10 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-access-unchecked:
-  severity: blocker
-  meaning: The current or the earlier users cannot be read, so a rollback may restore revoked access or lock users out.
-  action: Accept the finding, and check the users and their privileges afterwards.
 admin-missing:
   severity: error
   meaning: A rollback restores metadata without an administrator, and the server requires a login.

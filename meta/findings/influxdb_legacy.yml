@@ -1,10 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-access-users:
-  severity: blocker
-  meaning: A rollback restores users or administrators that were removed since the upgrade.
-  action: Accept the finding, and remove them again afterwards.
 api-credentials:
   severity: error
   meaning: The server rejects the credentials, or the user is not a cluster administrator.

@@ -300,5 +300,5 @@ def _describe(work, earlier):
         "bytes": manifest["allocated_bytes"],
         "seconds": 0.0,
     }  # type: Found
-    found.update(work.backup)  # type: ignore[arg-type]
+    found.update(work.backup)  # type: ignore[typeddict-item]
     return found

@@ -55,7 +55,7 @@ from .variables import VariablePlace
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
 
-    from .records import Installation, Recovery  # noqa: F401
+    from .records import Installation  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -194,12 +194,6 @@ class ContainerHost(Host):
         found.variables = invocation["environ"]
         found.arguments = invocation["args"]
         return found
-
-    def recovery(self):
-        # type: () -> Recovery
-        described = self.container.inspect()
-        is_removed_at_stop = bool(described.get("HostConfig", {}).get("AutoRemove"))
-        return {"image": described.get("Image", ""), "is_removed_at_stop": is_removed_at_stop}
 
     def place_for_variables(self, backup):
         # type: (str) -> Optional[VariablePlace]

@@ -15,6 +15,7 @@ from .._errors import FleetError, problem_of
 from .._host import files, links, service
 from .._host.paths import list_dir, os_path
 from .._host.store import replace
+from .._influxdb.trial import raw_request
 from .._packages import staging
 from .._packages.package_manager import Installed
 from .._runtime.layout import is_below
@@ -37,10 +38,12 @@ try:
     from typing import Any, Callable, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)
 
     from .._swap.request import Node  # noqa: F401
-    from .records import Installation, Recovery  # noqa: F401
+    from .records import Installation  # noqa: F401
     from .variables import VariablePlace  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+REQUEST_SECONDS = 30
 
 
 def swap_options(manifest, state_dir):
@@ -138,11 +141,6 @@ class Host(object):
         # type: (str) -> ServerFiles
         """Return the files of the server that the node has now. backup: the path of the backup, or of its copy."""
         return ServerFiles(self.manifest, self.service_files() + self.added_files())
-
-    def recovery(self):
-        # type: () -> Recovery
-        """Return what the commands that stop and start the server depend on."""
-        return {"has_systemd": os.path.isdir("/run/systemd/system")}
 
     def place_for_variables(self, backup):
         # type: (str) -> Optional[VariablePlace]
@@ -375,6 +373,11 @@ class Host(object):
             manager.reset_start_timeout(0.0)
             raise error.with_facts(**dict(error.facts, reason="start"))
         return float(responded_at)
+
+    def send(self, method, path, **request):
+        # type: (str, str, Any) -> Any
+        probe = self.node.probe
+        return raw_request.send_through(lambda: probe.connection(REQUEST_SECONDS), probe.url, method, path, **request)
 
     def stays_up(self):
         # type: () -> bool

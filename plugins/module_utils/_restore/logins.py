@@ -19,20 +19,16 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from .._errors import FleetError
 from .._http.client import basic_auth
 
 try:
     from typing import Any, Dict, List, Optional, Sequence  # noqa: F401 (read by type comments)
 
-    from .records import Login, LoginChanges, ServerState  # noqa: F401
+    from .records import Login, ServerState  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ADMINISTRATOR = "administrator"
-ACCEPTED = "accepted"
-REJECTED = "rejected"
-LOCKED = "locked"
 
 # How a login can differ after a restore.
 RETURNING = "returning"  # revoked or dropped since the backup
@@ -41,7 +37,6 @@ CHANGED = "changed"  # with another secret
 REHASHED = "rehashed"  # perhaps with another secret
 LOST = "lost"  # created since
 DEMOTED = "demoted"
-KINDS = (RETURNING, PROMOTED, CHANGED, REHASHED, LOST, DEMOTED)
 
 OwnLogin = collections.namedtuple("OwnLogin", ["key", "password", "headers"])
 """The inventory's login: its key among those of a state, and the headers of a request. All are empty without one."""
@@ -69,16 +64,6 @@ def with_password(kind, credentials):
         return OwnLogin("", "", {})
     headers = basic_auth(credentials["username"], credentials.get("password"))
     return OwnLogin(label(kind, credentials["username"]), credentials.get("password") or "", headers)
-
-
-def verdict(response):
-    # type: (Any) -> str
-    """Judge the response to a request that only an administrator may make."""
-    if response.status in (401, 403):
-        return REJECTED
-    if response.status != 200:
-        raise FleetError("The server responds with status {0}".format(response.status))
-    return ACCEPTED
 
 
 def digest(secret):
@@ -137,27 +122,22 @@ def will_be_rejected(restored, own):
     return _matches(login["secret"], own.password) is False
 
 
-def differences(restored, former, own):
-    # type: (ServerState, Optional[ServerState], OwnLogin) -> LoginChanges
-    """Name the logins that a restore changes. former: the state that it replaces, or None if there is none."""
-    names = {kind: [] for kind in KINDS}  # type: Dict[str, List[str]]
-    found = {
-        "names": names,
-        "has_own_changed": False,
-        "opens": False,
-        "closes": False,
-        "is_other_product": False,
-    }  # type: LoginChanges
+def opens(restored, former):
+    # type: (ServerState, Optional[ServerState]) -> bool
+    """Return whether a restore admits anonymous clients to more. former: the state that it replaces, if there is one."""
     if not former:
-        return found
-    found["opens"] = _is_stricter(former, restored)
-    if not former["logins"] and not former["policies"]:  # a wiped server
-        return found
-    found["closes"] = _is_stricter(restored, former)
-    found["is_other_product"] = former["product"] != restored["product"]
-    if found["is_other_product"] or not restored["checks_logins"] or not former["checks_logins"]:
-        return found
+        return False
+    return former["checks_logins"] > restored["checks_logins"] or former["requires_login"] > restored["requires_login"]
 
+
+def differences(restored, former, own):
+    # type: (ServerState, Optional[ServerState], OwnLogin) -> Dict[str, List[str]]
+    """Name the logins that a restore changes, by kind."""
+    if not former or not (former["logins"] or former["policies"]):  # a wiped server
+        return {}
+    if former["product"] != restored["product"] or not restored["checks_logins"] or not former["checks_logins"]:
+        return {}
+    names = collections.defaultdict(list)  # type: Dict[str, List[str]]
     names[LOST] = sorted(login["name"] for key, login in former["logins"].items() if key not in restored["logins"])
     for key, login in sorted(restored["logins"].items(), key=lambda item: item[1]["name"]):
         replaced = former["logins"].get(key)
@@ -168,34 +148,11 @@ def differences(restored, former, own):
         change = _change_of_secret(login["secret"], replaced["secret"], password)
         if change:
             names[change].append(login["name"])
-        if change == CHANGED and key == own.key:
-            found["has_own_changed"] = True
         if _exceeds(login["rights"], replaced["rights"]):
             names[PROMOTED].append(login["name"])
         if _exceeds(replaced["rights"], login["rights"]):
             names[DEMOTED].append(login["name"])
-    return found
-
-
-def _is_stricter(state, other):
-    # type: (ServerState, ServerState) -> bool
-    return state["checks_logins"] > other["checks_logins"] or state["requires_login"] > other["requires_login"]
-
-
-def open_differences(restored, former, current, own):
-    # type: (ServerState, Optional[ServerState], ServerState, OwnLogin) -> LoginChanges
-    """Like differences(), without those that the operator has dealt with since the restore."""
-    with_current_settings = current.copy()
-    with_current_settings["logins"] = restored["logins"]
-    found = differences(with_current_settings, former, own)
-    untouched = [login["name"] for key, login in restored["logins"].items() if current["logins"].get(key) == login]
-    present = [login["name"] for login in current["logins"].values()]
-    for kind, names in found["names"].items():
-        if kind == LOST:
-            names[:] = [name for name in names if name not in present]
-        else:
-            names[:] = [name for name in names if name in untouched]
-    return found
+    return dict(names)
 
 
 def _change_of_secret(restored, former, password):

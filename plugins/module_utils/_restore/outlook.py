@@ -2,38 +2,35 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a restore means for retention and logins: predicted before it, prevented where asked, and reviewed afterwards.
+"""What a restore means for retention and logins: predicted before it, and acted on before the start.
 
-Everything follows from three states of the server, each read from files: the former one, the restored one, and the current
-one. The restore's record keeps the first two, so a resumed run needs neither the former files nor the backup's storage.
-A state that cannot be read never stops a restore here, unless expired data is to be kept.
+Everything follows from the server's state in the backup and in the files that it replaces. The restore's record keeps
+the latter, so a resumed run does not need the former files.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import functools
 import time
 
 from .._backup.job import bounded
 from .._errors import FleetError, problem_of
 from .._host import run_state
 from .._host.paths import os_path
-from .._influxdb.trial import raw_request
 from .._product_names import product_of
-from . import drill, logins, retention
+from . import drill, logins, relocation, retention
 from .server_files import BackupFiles
 
 try:
     from typing import Any, Callable, List, Optional  # noqa: F401 (read by type comments)
 
     from .procedure import Work  # noqa: F401
-    from .records import Holding, Outlook, ServerState, Threat  # noqa: F401
+    from .records import Forecast, Holding, Outlook, ServerState  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-REQUEST_SECONDS = 30
+SHORTENED = "retention-shortened"
 
 
 def _attempt(read):
@@ -74,11 +71,6 @@ def former_state(work):
     return state
 
 
-def _current_state(work):
-    # type: (Work) -> ServerState
-    return _attempt(lambda: work.host.product.read_state(work.node_files()))
-
-
 def predict(work):
     # type: (Work) -> Outlook
     """Return the result outlook of state=predicted."""
@@ -94,113 +86,63 @@ def predict(work):
 
     former = former_state(work)
     own = product.own_login(work.options["credentials"] or {})
-    prediction.update(_about_retention(restored, _known(former)))
-    prediction["logins"] = logins.differences(restored, _known(former), own)
+    prediction["retention"] = retention.forecasts(restored, _known(former), time.time(), work.keeps_expired)
+    prediction["can_lengthen"] = product.can_lengthen()
+    prediction["logins"] = {}
+    if not relocation.is_other_machine(work.manifest):  # whose own server has never had the backup's logins
+        prediction["logins"] = logins.differences(restored, _known(former), own)
+    prediction["opens"] = logins.opens(restored, _known(former))
     prediction["checks_logins"] = restored["checks_logins"]
     prediction["will_be_rejected"] = logins.will_be_rejected(restored, own)
-    if former and "problem" in former and restored["checks_logins"]:
+    if former and "problem" in former:
         prediction["comparison_problem"] = former["problem"]
     return prediction
 
 
-def _about_retention(restored, former):
-    # type: (ServerState, Optional[ServerState]) -> Outlook
-    return {
-        "threats": retention.threats(restored, former, time.time()),
-        "check_interval": restored["check_interval"],
-        "was_disabled": retention.is_disabled(former),
-    }
-
-
-# Steps
-
-
-def note_restored_state(work):
-    # type: (Work) -> None
-    work.record.fields["restored_state"] = _current_state(work)
+def _due(work, keeps_expired):
+    # type: (Work, bool) -> List[Forecast]
+    """Return the policies in place that need a longer duration."""
+    current = work.host.product.read_state(work.node_files())
+    former = _known(work.record.fields.get("former_state"))
+    return retention.lengthened(retention.forecasts(current, former, time.time(), keeps_expired))
 
 
 def keep_retention(work):
     # type: (Work) -> None
-    """Lengthen the policies that would delete restored data, if that was asked for."""
+    """Before the start, lengthen the policies that would delete points which the server has had, or is asked to keep."""
     record = work.record
-    product = work.host.product
-    if not work.keeps_expired or not product.has_retention:
+    former = _known(record.fields.get("former_state"))
+    if not work.host.product.has_retention or not (work.keeps_expired or (former and former["policies"])):
         return
     try:
-        files = work.node_files()
-        threats = retention.threats(product.read_state(files), _known(record.fields.get("former_state")), time.time())
-        if threats:
+        due = _due(work, work.keeps_expired)
+        if due:
+            record.save({"lengthened": due})
             work.host.stop()  # an interrupted attempt may have started it
-            product.lengthen_offline(files, threats, record.workspace)
+            work.host.product.lengthen_offline(work.node_files(), due, record.workspace)
     except (FleetError, EnvironmentError) as error:
-        record.save({"keeps_expired": False})  # so that the remedy works
-        problem = "The server was not started, because its expired data could not be kept: " + problem_of(error)
-        raise FleetError(problem, remedy="remove the cause, or unset fleet_restore_keep", reason="retention")
-
-
-# After the restore
+        record.save({"lengthened": [], "keeps_expired": False})  # so that the remedy works
+        if work.keeps_expired or SHORTENED not in work.options.get("accept", ()):
+            problem = "The server was not started, because its retention could not be lengthened: " + problem_of(error)
+            remedy = "remove the cause; or unset fleet_restore_keep, and add {0} to fleet_accept".format(SHORTENED)
+            raise FleetError(problem, remedy=remedy, reason=SHORTENED)
 
 
 def review(work, check_mode):
     # type: (Work, bool) -> Outlook
-    """Return the result outlook of state=reviewed. It has "changed" if a policy was lengthened."""
+    """Return the result outlook of state=reviewed. Keep expired data, if the restore itself was not asked to."""
+    record = work.record
     product = work.host.product
-    credentials = work.options["credentials"] or {}
-    recorded = work.record.fields if work.record.is_about(work.backup) else {}
-    restored = recorded.get("restored_state") or _of_backup(work, product.read_state)
-    former = _known(recorded.get("former_state"))
-    current = _current_state(work)
-    result = {"hold": _attempt(lambda: drill.inspect(work))}  # type: Outlook
-    for state in (restored, current):
-        if "problem" in state:
-            result["problem"] = state["problem"]
-            return result
-
-    result.update(_try_login(work, current))
-    threats = retention.threats(retention.remaining(restored, current), former, time.time())
-    if threats and work.options["keep_expired"] and check_mode:
-        result["changed"] = True
-    elif threats and work.options["keep_expired"]:
-        result.update(_lengthen_online(work, current, threats, result["login"]))
-        current = _known(_current_state(work)) or current
-
-    result.update(_about_retention(retention.remaining(restored, current), former))
-    result["outcomes"] = retention.outcomes(restored, former, current, time.time())
-    result["logins"] = logins.open_differences(restored, former, current, product.own_login(credentials))
-    result["checks_logins"] = current["checks_logins"]
-    result["recovery"] = work.host.recovery()
-    result["recovery"].update(current["recovery"])
+    result = {"hold": _attempt(lambda: drill.inspect(work)), "retention": []}  # type: Outlook
+    if not record.is_about(work.backup):
+        return result
+    if work.options["keep_expired"] and product.has_retention and not record.fields.get("keeps_expired"):
+        due = _due(work, keeps_expired=True)
+        result["changed"] = bool(due)
+        if not check_mode:
+            headers = product.own_login(work.options["credentials"] or {}).headers
+            for forecast in due:
+                product.lengthen(forecast, work.host.send, headers)
+            record.save({"keeps_expired": True, "lengthened": record.fields.get("lengthened", []) + due})
+    result["retention"] = record.fields.get("lengthened", [])
     return result
-
-
-def _sender(work):
-    # type: (Work) -> Callable[..., Any]
-    """Return a function that sends a request to the server from its own node, with the inventory's login."""
-    probe = work.host.node.probe
-    return functools.partial(raw_request.send_through, lambda: probe.connection(REQUEST_SECONDS), probe.url)
-
-
-def _try_login(work, current):
-    # type: (Work, ServerState) -> Outlook
-    """Log in once. CouchDB counts failures by address, so this brings the controller no closer to a lockout."""
-    own = work.host.product.own_login(work.options["credentials"] or {})
-    if not own.headers or not current["checks_logins"]:
-        return {"login": ""}
-    try:
-        return {"login": work.host.product.try_login(own, current, _sender(work))}
-    except FleetError as error:
-        return {"login": "", "login_problem": error.problem}
-
-
-def _lengthen_online(work, current, threats, login):
-    # type: (Work, ServerState, List[Threat], str) -> Outlook
-    product = work.host.product
-    if current["checks_logins"] and login != logins.ACCEPTED:
-        return {"keep_problem": "The inventory has no credentials that the server accepts"}
-    try:
-        for threat in threats:
-            product.lengthen(threat, _sender(work), product.own_login(work.options["credentials"] or {}).headers)
-    except FleetError as error:
-        return {"keep_problem": error.problem, "changed": _current_state(work) != current}
-    return {"changed": True}

@@ -89,11 +89,12 @@ def prepare_anew(work, plan, copy):
     # type: (Work, Callable[[], Stored], Callable[[Work], None]) -> None
     """Replace any earlier record and its copies. plan() returns the fields about the places."""
     record = work.record
+    former_state = record.fields.get("former_state") if record.is_unfinished() else None  # its files have moved
     keep_point(record)
     record.discard()
     fields = plan()  # now, because the earlier copies took space
-    fields.update(work.backup)  # type: ignore[arg-type]
-    fields.update({"done": [], "notes": [], "follows_unfinished": record.is_unfinished()})
+    fields.update(work.backup)  # type: ignore[typeddict-item]
+    fields.update({"done": [], "notes": [], "follows_unfinished": record.is_unfinished(), "former_state": former_state})
     record.save(fields)
     try:
         history.announce_leftovers(record.state_dir, work.manifest, record.bases())

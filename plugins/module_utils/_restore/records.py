@@ -26,20 +26,6 @@ Shard = TypedDict("Shard", {"id": int, "start": int, "end": int})
 Policy = TypedDict("Policy", {"name": str, "database": str, "policy": str, "duration": int, "shards": "List[Shard]"})
 """Only the shards with files. For a bucket of InfluxDB 2, database is its id."""
 Login = TypedDict("Login", {"name": str, "secret": str, "rights": "List[str]"})
-Recovery = TypedDict(
-    "Recovery",
-    {
-        "file": str,  # with the settings for logins
-        "needs_variables": bool,  # they override that file
-        "user": str,  # with organization, the owner of a new operator token
-        "organization": str,
-        "has_systemd": bool,
-        "image": str,
-        "is_removed_at_stop": bool,
-    },
-    total=False,
-)
-"""What the procedure for lost credentials depends on."""
 ServerState = TypedDict(
     "ServerState",
     {
@@ -50,10 +36,12 @@ ServerState = TypedDict(
         "logins": "Dict[str, Login]",
         "checks_logins": bool,  # they have any effect
         "requires_login": bool,  # anonymous requests are refused
-        "recovery": Recovery,
     },
     total=False,
 )
+Forecast = TypedDict("Forecast", {"policy": Policy, "usual": int, "duration": int})
+"""policy: as in the backup, with only the shards that the first check deletes. usual: the longer of its durations in the
+backup and before the restore. duration: the one that the restore gives it."""
 Identity = TypedDict(
     "Identity",
     {
@@ -131,7 +119,7 @@ _Progress = TypedDict(
         # From "replaced" on:
         "aside": "List[str]",  # the destinations that have got files
         "landmarks": "List[List[str]]",  # the top entries of the data at the start
-        "restored_state": ServerState,
+        "lengthened": "List[Forecast]",
         "downtime": "Optional[float]",
         "process": "List[Any]",  # the version, which nothing reads, and then what identifies the server's process
         "identity": "Optional[Identity]",
@@ -219,30 +207,6 @@ class Found(Backup, _Node):
 
 # The result outlook
 
-Span = TypedDict("Span", {"start": int, "end": int, "first_end": int})
-"""The time range of some shards, and the end of the oldest."""
-Threat = TypedDict(
-    "Threat",
-    {
-        "policy": Policy,  # as in the backup
-        "former_duration": "Optional[int]",
-        "expired": "Optional[Span]",  # what the first check deletes
-        "expiring": "Optional[Span]",  # what follows
-        "keeping": int,  # a duration that keeps both
-    },
-)
-Outcome = TypedDict("Outcome", {"policy": Policy, "usual": int, "is_lengthened": bool, "deleted": "Optional[Span]"})
-"""A policy as it is after the restore. usual: the longer of its durations in the backup and before the restore."""
-LoginChanges = TypedDict(
-    "LoginChanges",
-    {
-        "names": "Dict[str, List[str]]",  # by the kinds in logins.py
-        "has_own_changed": bool,  # the inventory's password
-        "opens": bool,
-        "closes": bool,
-        "is_other_product": bool,
-    },
-)
 Sending = TypedDict(
     "Sending",
     {
@@ -261,23 +225,17 @@ Outlook = TypedDict(
     {
         "problem": str,  # with this, it has only sending and hold
         "hold": Holding,
-        "threats": "List[Threat]",
-        "check_interval": "Optional[float]",
-        "was_disabled": bool,  # retention, before the restore
-        "logins": LoginChanges,
-        "checks_logins": bool,
+        "retention": "List[Forecast]",  # after the restore, only the lengthened policies
+        "changed": bool,
         # Before the restore:
         "sending": Sending,
+        "can_lengthen": bool,
+        "logins": "Dict[str, List[str]]",  # the names of those that differ, by the kinds in logins.py
+        "opens": bool,  # to anonymous clients
+        "checks_logins": bool,
         "will_be_rejected": bool,  # the inventory's login
         "comparison_problem": str,  # why the replaced server's files cannot be read
         "cookie": "Dict[str, Optional[bool]]",  # alone, for a rebuild
-        # After it:
-        "changed": bool,
-        "login": str,  # the result of an attempt with the inventory's
-        "login_problem": str,
-        "keep_problem": str,
-        "outcomes": "List[Outcome]",
-        "recovery": Recovery,
     },
     total=False,
 )

@@ -28,6 +28,11 @@ def store_options(work):
         work.record.save({"is_drill": work.is_drill, "keeps_expired": work.keeps_expired})
 
 
+def verify_data(work):
+    # type: (Work) -> None
+    work.host.product.require_own_data(work.host.send)
+
+
 def log(work):
     # type: (Work) -> None
     detail = "restored {version} from the backup {name}".format(**work.manifest)
@@ -87,7 +92,7 @@ PROCEDURE = Procedure(
             [steps.place_configuration, steps.give_owners, steps.adapt_service, steps.note_moved_files],
             checks=[steps.require_copied_data, steps.require_startable],
         ),
-        Stage(states.STARTING, [steps.discard_spare_copies, steps.note_landmarks, outlook.note_restored_state]),
+        Stage(states.STARTING, [steps.discard_spare_copies, steps.note_landmarks]),
         Stage(
             states.STARTED,
             [
@@ -95,6 +100,7 @@ PROCEDURE = Procedure(
                 outlook.keep_retention,
                 steps.start_service,
                 drill.verify_hold,
+                verify_data,
                 steps.note_process,
                 steps.note_landmarks,
             ],

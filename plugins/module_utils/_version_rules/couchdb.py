@@ -85,6 +85,9 @@ NODE_VERSIONS = V3_2.begins("/_node/{name}/_versions exists, and reports the Jav
 PROMETHEUS = V3_2.begins("The Prometheus endpoint exists, and can have a port of its own.")
 SHARD_UUIDS = V3_2.begins("A sequence has the uuids of the shards, and so shows that a database was recreated.")
 LIMITED_ATTACHMENTS = V3_2.begins("By default, attachments over 1 GiB are rejected.")
+SYNC_KEEPS_PROPS = V3_2.begins(
+    "A shard that internal replication creates gets its database's props, such as partitioned."
+)
 
 V3_3 = TABLE.row((3, 3), new_disk_format=False, new_password_hash=False)
 LAST_KEY_WINS = V3_3.begins("The last of an ini file's repeated keys counts. Before, and in Cloudant Local, the first.")

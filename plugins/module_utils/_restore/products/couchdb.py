@@ -10,18 +10,18 @@ __metaclass__ = type
 
 import binascii
 import contextlib
-import json
 import os
+import re
 
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._couchdb.api.api import api_version
 from ..._couchdb.backup import header
 from ..._couchdb.backup.losses import SHARD, SHARD_MAP
-from ..._couchdb.config import ini
+from ..._couchdb.config import config, ini
 from ..._errors import FleetError
 from ..._host import files as host_files
-from ..._host.paths import matches, os_path, path_text
+from ..._host.paths import os_path, path_text
 from ..._version_rules.couchdb import SCHEDULER
 from .. import logins
 from ..server_files import rewrite
@@ -41,7 +41,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 DEBCONF_QUESTION = "couchdb/mode"
 SEARCH_UNITS = ("couchdb-nouveau.service", "clouseau.service")
-INI_PATTERNS = ("default.d/*.ini", "default.d/.*.ini", "local.d/*.ini", "local.d/.*.ini")
 LOGIN_SECTIONS = ("chttpd", "couch_httpd_auth")
 LOGIN_KEYS = ("require_valid_user", "require_valid_user_except_for_up")
 
@@ -56,6 +55,9 @@ HOLD = {
 """max_jobs = 0 starts no job. But the replicator still logs in to the source of a filtered job, and fetches the filter to
 compute the job's id (couch_replicator_ids.erl). So it is also told to wait for years before it reads any _replicator
 database (couch_replicator_clustering.erl; since 3.4, couch_replicator_doc_processor.erl)."""
+NOUVEAU = ("nouveau", "enable")
+"""A copy would write to the original's indexes there, and delete them with a database (nouveau_api.erl)."""
+OWN_NOUVEAU = re.compile(r"\w+://(localhost|127\.[\d.]+|\[::1\])([:/]|$)")
 
 
 class CouchDB(Product):
@@ -106,12 +108,8 @@ class CouchDB(Product):
         """Remove the links to nothing that CouchDB takes for ini files, such as an editor's lock in the backup."""
         if self.is_in_container:  # where a link may lead somewhere
             return
-        ini_paths = []  # type: List[str]
         for directory in self.manifest["configuration"]:
-            for pattern in INI_PATTERNS:
-                ini_paths += matches(os_path(directory), pattern)
-        for path in ini_paths:
-            if os.path.islink(path) and not os.path.exists(path):
+            for path in config.dangling_ini_links(os_path(directory)):
                 host_files.remove_file(path)
                 note("{0} was not restored: CouchDB does not start with that dangling link".format(path_text(path)))
         self.restart_companions(note)
@@ -156,21 +154,11 @@ class CouchDB(Product):
             "logins": found,
             "checks_logins": bool(passwords),
             "requires_login": "true" in required,
-            "recovery": {"file": couchdb_files.last_with_admins(files)},
         }
 
     def own_login(self, credentials):
         # type: (Dict[str, Any]) -> OwnLogin
         return logins.with_password("admin", credentials)
-
-    def try_login(self, own, state, send):
-        # type: (OwnLogin, ServerState, Callable[..., Any]) -> str
-        response = send("GET", "/_session", headers=own.headers)
-        if response.status == 403:
-            return logins.LOCKED
-        if response.status == 200 and "_admin" not in json.loads(response.text)["userCtx"]["roles"]:
-            return logins.REJECTED
-        return logins.verdict(response)
 
     def hold(self, files, place):
         # type: (ServerFiles, Optional[VariablePlace]) -> Hold
@@ -186,13 +174,21 @@ def _uuid(path, needs_updates):
 
 
 class _Hold(Hold):
-    """Puts HOLD into the last ini file."""
+    """Puts HOLD into the last ini file, and disables a Nouveau on another machine."""
 
     def __init__(self, files):
         # type: (ServerFiles) -> None
         self._files = files
         self._settings = couchdb_files.settings(files)
         self._editable = [path for path in couchdb_files.ini_files(files) if files.is_replaced(path)]
+        self._wanted = {} if self._has_nothing_to_hold() else dict(HOLD)
+        url = self._settings.get(("nouveau", "url"), "http://127.0.0.1")
+        if self._settings.get(NOUVEAU) == "true" and not OWN_NOUVEAU.match(url):
+            self._wanted[NOUVEAU] = "false"
+
+    def named(self):
+        # type: () -> List[str]
+        return ["the search service Nouveau"] if NOUVEAU in self._wanted else []
 
     def is_marked(self):
         # type: () -> bool
@@ -200,9 +196,7 @@ class _Hold(Hold):
 
     def gaps(self):
         # type: () -> List[str]
-        if self._has_nothing_to_hold():
-            return []
-        return [ini.label(name) for name, value in sorted(HOLD.items()) if self._settings.get(name) != value]
+        return [ini.label(name) for name, value in sorted(self._wanted.items()) if self._settings.get(name) != value]
 
     def _has_nothing_to_hold(self):
         # type: () -> bool
@@ -226,7 +220,7 @@ class _Hold(Hold):
         path = self._editable[-1]
         before = self._files.text(path)
         text = before
-        for name, value in sorted(HOLD.items()):
+        for name, value in sorted(self._wanted.items()):
             text = ini.put(text, name, value)
-        ini.require_same(path, before, text, HOLD)
+        ini.require_same(path, before, text, self._wanted)
         rewrite(path, text)

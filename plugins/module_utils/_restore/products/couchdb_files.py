@@ -69,15 +69,6 @@ def _usual_ini_files(files):
     return paths + [path for path in files.listed((".ini",)) if path not in paths]  # which -couch_ini has named
 
 
-def last_with_admins(files):
-    # type: (ServerFiles) -> str
-    """Return the last file that names an admin, or "" if none does."""
-    for path in reversed(ini_files(files)):
-        if any(line.key and line.section == "admins" for line in ini.scan(files.text(path))):
-            return path
-    return ""
-
-
 def settings(files):
     # type: (ServerFiles) -> Dict[Tuple[str, str], str]
     return ini.effective([files.text(path) for path in ini_files(files)], api_version(files.manifest))

@@ -12,8 +12,9 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ..._errors import FleetError
 from ..._host import change_record, procfs
-from ..._host.paths import os_path, path_text
+from ..._host.paths import os_path
 from ..._influxdb.api.metadata import INTERNAL, version_tuple
 from ..._influxdb.api.query import FORM, encode_form, parse_series, quote
 from ..._influxdb.formats import meta_file
@@ -35,7 +36,7 @@ try:
 
     from ..._swap.hooks import Hooks  # noqa: F401
     from ..logins import OwnLogin  # noqa: F401
-    from ..records import Login, Policy, ServerState, Threat  # noqa: F401
+    from ..records import Forecast, Login, Policy, ServerState  # noqa: F401
     from ..server_files import ServerFiles  # noqa: F401
     from ..variables import VariablePlace  # noqa: F401
     from .influxdb.senders import Sender  # noqa: F401
@@ -49,7 +50,6 @@ GUARD_NOTE = (
     "The start script's compaction of series files can corrupt a tsi1 index, so {0} now skips it"
     " (docs/influxdb_indexes.md)"
 )
-ACCESS_VARIABLES = ("INFLUXDB_HTTP_AUTH_ENABLED", "INFLUXDB_HTTP_BIND_ADDRESS")
 GRANTED = {"READ": ["READ"], "WRITE": ["WRITE"], "ALL PRIVILEGES": ["READ", "WRITE"]}
 
 
@@ -115,10 +115,16 @@ class InfluxDB1(InfluxDB):
     def read_replaced_state(self, files):
         # type: (ServerFiles) -> ServerState
         parts = self._parts_of_2x()
-        if not parts:
+        if parts:
+            files.data = parts
+            return read_state_of_2x(files)
+        try:
             return self.read_state(files)
-        files.data = parts
-        return read_state_of_2x(files)
+        except FleetError:  # without authentication, damaged metadata hides nothing that lost metadata would not
+            state = self._read_state(files, metadata="")
+            if state["requires_login"]:
+                raise
+            return state
 
     # Its own
 
@@ -143,15 +149,17 @@ class InfluxDB1(InfluxDB):
 
     def read_state(self, files):
         # type: (ServerFiles) -> ServerState
-        config = _config(files)
-        configured = settings.Configured(files.located(config), files.variables)
+        return self._read_state(files, files.located(self.metadata_file()))
+
+    def _read_state(self, files, metadata):
+        # type: (ServerFiles, str) -> ServerState
+        configured = settings.Configured(files.located(_config(files)), files.variables)
         policies = []  # type: List[Policy]
         found = {}  # type: Dict[str, Login]
-        path = files.located(self.metadata_file())
-        if os.path.isfile(path):
-            metastore = meta_file.load(path)
+        if os.path.isfile(metadata):
+            metastore = meta_file.load(metadata)
             policies = list(_policies(files, metastore))
-            digests = meta_file.password_digests(path)
+            digests = meta_file.password_digests(metadata)
             for user in metastore["users"]:
                 logins.add(found, logins.label("user", user["name"]), digests[user["name"]], _rights(user))
         if found and configured.get("http", "shared-secret"):
@@ -161,7 +169,6 @@ class InfluxDB1(InfluxDB):
         if configured.get("retention", "enabled", "true").lower() in TRUE:
             interval = check_interval(configured.get("retention", "check-interval"))
         requires_login = configured.get("http", "auth-enabled").lower() in TRUE
-        needs_variables = files.is_container or any(map(files.variables.get, ACCESS_VARIABLES)) or config == os.devnull
         return {
             "product": "influxdb",
             "policies": policies,
@@ -169,22 +176,17 @@ class InfluxDB1(InfluxDB):
             "logins": found,
             "checks_logins": requires_login,
             "requires_login": requires_login,
-            "recovery": {"needs_variables": needs_variables, "file": path_text(config)},
         }
 
     def own_login(self, credentials):
         # type: (Dict[str, Any]) -> OwnLogin
         return logins.with_password("user", credentials)
 
-    def try_login(self, own, state, send):
-        # type: (OwnLogin, ServerState, Callable[..., Any]) -> str
-        return logins.verdict(send("GET", "/query?q=SHOW+USERS", headers=own.headers))
-
-    def lengthen(self, threat, send, headers):
-        # type: (Threat, Callable[..., Any], Dict[str, str]) -> None
-        body = encode_form({"q": statement(threat["policy"], threat["keeping"])})
+    def lengthen(self, forecast, send, headers):
+        # type: (Forecast, Callable[..., Any], Dict[str, str]) -> None
+        body = encode_form({"q": statement(forecast["policy"], forecast["duration"])})
         response = send("POST", "/query", body=body, headers=dict(headers, **FORM))
-        require_lengthened(threat, response)
+        require_lengthened(forecast, response)
         list(parse_series([to_bytes(response.text)], "ALTER RETENTION POLICY"))  # raises the statement's error
 
     def hold(self, files, place):

@@ -16,6 +16,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..._couchdb.backup.trial_server import can_isolate
 from ..._errors import FleetError, name_list
+from ..._host.paths import list_dir
 from ..._influxdb.api.metadata import version_tuple
 from ..._influxdb.v2 import settings, store
 from ..._node_state import APPLIED
@@ -29,7 +30,7 @@ try:
 
     from ..._swap.hooks import Hooks  # noqa: F401
     from ..logins import OwnLogin  # noqa: F401
-    from ..records import Login, ServerState, Threat  # noqa: F401
+    from ..records import Forecast, Login, ServerState  # noqa: F401
     from ..server_files import ServerFiles  # noqa: F401
     from ..variables import VariablePlace  # noqa: F401
     from .influxdb.senders import Sender  # noqa: F401
@@ -62,6 +63,13 @@ class InfluxDB2(InfluxDB):
         # type: () -> Hooks
         return hooks_of_2x(self.data)
 
+    def require_own_data(self, send):
+        # type: (Callable[..., Any]) -> None
+        setup = send("GET", "/api/v2/setup")
+        if setup.status == 200 and json.loads(setup.text).get("allowed") and list_dir(self.data["data"]):
+            problem = "The server is empty, and lets anyone set it up"
+            raise FleetError(problem, remedy="correct its bolt-path and engine-path", reason="settings")
+
     def end_changes(self, record):
         # type: (Dict[str, Any]) -> List[Dict[str, Any]]
         """After a conversion, the data of 1.x is still there, for cleanup to remove and for status to watch."""
@@ -79,34 +87,19 @@ class InfluxDB2(InfluxDB):
             return logins.OwnLogin("", "", {})
         return logins.OwnLogin(logins.digest(store.hashed(token)), "", {"Authorization": "Token " + to_native(token)})
 
-    def try_login(self, own, state, send):
-        # type: (OwnLogin, ServerState, Callable[..., Any]) -> str
-        response = send("GET", "/api/v2/orgs?limit=1", headers=own.headers)
-        if response.status == 401:  # no token would help if the server runs on other files than the restored ones
-            setup = send("GET", "/api/v2/setup")
-            if setup.status == 200 and json.loads(setup.text).get("allowed"):
-                raise FleetError("The server is empty, and lets anyone set it up. Check its bolt-path and engine-path")
-        verdict = logins.verdict(response)
-        login = state["logins"].get(own.key)
-        if login and logins.ADMINISTRATOR not in login["rights"]:  # any token may list organizations
-            return logins.REJECTED
-        return verdict
+    def can_lengthen(self):
+        # type: () -> bool
+        return RECOVERY_COMMAND.applies_to(version_tuple(self.manifest["version"]))
 
-    def lengthen(self, threat, send, headers):
-        # type: (Threat, Callable[..., Any], Dict[str, str]) -> None
-        path = "/api/v2/buckets/" + threat["policy"]["database"]
-        body = to_bytes(bucket_update(threat["keeping"]))
-        require_lengthened(threat, send("PATCH", path, body=body, headers=headers))
+    def lengthen(self, forecast, send, headers):
+        # type: (Forecast, Callable[..., Any], Dict[str, str]) -> None
+        path = "/api/v2/buckets/" + forecast["policy"]["database"]
+        body = to_bytes(json.dumps({"retentionRules": [{"type": "expire", "everySeconds": forecast["duration"]}]}))
+        require_lengthened(forecast, send("PATCH", path, body=body, headers=headers))
 
     def hold(self, files, place):
         # type: (ServerFiles, Optional[VariablePlace]) -> Hold
         return _Hold(files, place)
-
-
-def bucket_update(duration):
-    # type: (int) -> str
-    """Return the body of the request that gives a bucket a duration."""
-    return json.dumps({"retentionRules": [{"type": "expire", "everySeconds": duration}]}, sort_keys=True)
 
 
 def _config(files):
@@ -125,7 +118,7 @@ def _setting(files, key):
 
 def read_state(files):
     # type: (ServerFiles) -> ServerState
-    state = {"product": "influxdb2", "policies": [], "logins": {}, "recovery": {}}  # type: ServerState
+    state = {"product": "influxdb2", "policies": [], "logins": {}}  # type: ServerState
     state.update({"checks_logins": True, "requires_login": True})
     state["check_interval"] = check_interval(_setting(files, "storage-retention-check-interval"))
     path = files.located(files.data["bolt"])
@@ -139,7 +132,6 @@ def read_state(files):
             if bucket and bucket["name"] not in SYSTEM_BUCKETS:
                 state["policies"].append(policy_of(files, bucket["name"], bucket_id, policy))
     state["logins"] = _logins(stored)
-    state["recovery"] = temporary_server.token_owner(stored)
     return state
 
 

@@ -24,7 +24,7 @@ try:
 
     from ..._swap.request import Node  # noqa: F401
     from ..record import Record  # noqa: F401
-    from ..records import Identity, ServerState, Threat  # noqa: F401
+    from ..records import Forecast, Identity, ServerState  # noqa: F401
     from ..server_files import ServerFiles  # noqa: F401
     from ..variables import VariablePlace  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
@@ -101,6 +101,10 @@ class Product(object):
         # type: (Callable[[str], None]) -> None
         """Restart the other services that have files of the replaced data open."""
 
+    def require_own_data(self, send):
+        # type: (Callable[..., Any]) -> None
+        """Raise FleetError if the started server shows that it runs on other files than the restored ones."""
+
     def end_changes(self, record):
         # type: (Dict[str, Any]) -> List[Dict[str, Any]]
         """Close what is open in the record of _host/change_record.py, and return the changes that outlast a restore."""
@@ -123,18 +127,18 @@ class Product(object):
         """credentials: the option of node_restore."""
         return OwnLogin(key="", password="", headers={})
 
-    def try_login(self, own, state, send):
-        # type: (OwnLogin, ServerState, Callable[..., Any]) -> str
-        """Return a verdict of logins.py. Raises FleetError if the response shows none."""
+    def can_lengthen(self):
+        # type: () -> bool
+        """With has_retention, return whether this version allows lengthen_offline()."""
+        return True
+
+    def lengthen(self, forecast, send, headers):
+        # type: (Forecast, Callable[..., Any], Dict[str, str]) -> None
+        """With has_retention, give a running server's policy its new duration."""
         raise NotImplementedError
 
-    def lengthen(self, threat, send, headers):
-        # type: (Threat, Callable[..., Any], Dict[str, str]) -> None
-        """With has_retention, give a running server's policy the duration that keeps its shards."""
-        raise NotImplementedError
-
-    def lengthen_offline(self, files, threats, workspace):
-        # type: (ServerFiles, List[Threat], str) -> None
+    def lengthen_offline(self, files, forecasts, workspace):
+        # type: (ServerFiles, List[Forecast], str) -> None
         """Likewise for a stopped server. Raises FleetError, and then changes nothing."""
         raise NotImplementedError
 

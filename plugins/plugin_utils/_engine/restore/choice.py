@@ -131,14 +131,22 @@ def _damage_by_member(backup: str, cluster: Cluster) -> dict[str, list[str]]:
     return {member: member_causes for member, member_causes in causes.items() if member_causes}
 
 
+def _is_newer(name: str, other: str, cluster: Cluster) -> bool:
+    """The nodes know the order of finished backups. For any other, only its name has a time."""
+    for found in cluster.values():
+        if name in found["backups"] and other in found["backups"]:
+            return found["backups"].index(name) > found["backups"].index(other)
+    return name > other
+
+
 def passed_over(chosen: str, cluster: Cluster, with_cause: bool = False) -> list[str]:
-    """Describe the newer backups that are unfinished or not whole, newest first. A name begins with its run's time."""
+    """Describe the newer backups that are unfinished or not whole, newest first."""
     known: set[str] = set()
     for found in cluster.values():
         known.update(found["backups"], found.get("incomplete", ()))
     described = []
     for name in sorted(known, reverse=True):
-        if name <= chosen:
+        if not _is_newer(name, chosen, cluster):
             continue
         if lacking := _members_without(name, cluster):
             described.append(f"{name} (not finished on {names(lacking)})")
@@ -159,7 +167,7 @@ def blockers(member: str, cluster: Cluster, is_named: bool) -> list[Finding]:
         message = f"{chosen} is not the newest backup. Passed over: {names(newer, PASSED_OVER_SHOWN)}"
         remedy = "to restore another backup, pass -e fleet_backup_name=NAME. A damaged one also needs data-damaged in fleet_accept"
         findings.append(finding("restore-replaces", "blocker", message, remedy, subjects=[chosen]))
-    if is_named and (newer := [name for name in _whole(cluster) if name > chosen]):
+    if is_named and (newer := [name for name in _whole(cluster) if _is_newer(name, chosen, cluster)]):
         message = f"{chosen} is not the newest whole backup. That is {newer[-1]}"
         remedy = "to restore that one, leave out fleet_backup_name"
         findings.append(finding("restore-replaces", "blocker", message, remedy, subjects=[chosen]))

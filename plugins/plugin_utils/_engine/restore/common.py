@@ -75,8 +75,8 @@ def require_cluster(node: Restore) -> None:
     product_of_backup(node).require_cluster()
 
 
-def about_peers(node: Restore) -> list[Finding]:
-    return product_of_backup(node).about_peers()
+def about_product(node: Restore) -> list[Finding]:
+    return product_of_backup(node).decisions()
 
 
 def ask_replaced_server(node: Restore) -> None:

@@ -12,7 +12,6 @@ from contextlib import suppress
 from ....module_utils._couchdb.peers.resync import RESTORED, mark_of
 from ....module_utils._errors import FleetError
 from ..._ansible.invocation import given_options
-from ..._node.checks import finding
 from ..._products.cloudant_db import replications
 from ..._products.cloudant_db.steps import restored_members
 from ..._records import Facts, Finding, Result
@@ -25,6 +24,11 @@ from .scope import SEQUENCES, Restore
 LIST_SECONDS = 300
 WAIT_SECONDS = 180
 """A job starts up to a minute after its cluster, and refreshes its count of pending changes about once a minute."""
+OUTCOME = "restore-peers.json"
+"""In the state directory: how the last resync has ended, so that a retry fails for the same reason."""
+SKIPPED = "peers-skipped"
+UNLISTED = "deletions-unlisted"
+INCOMPLETE = "peers-incomplete"
 
 
 def read_sequences(node: Restore) -> None:
@@ -74,16 +78,15 @@ def expected(node: Restore) -> list[Finding]:
             obstacle = ""
         except FleetError as error:
             obstacle = error.problem
-    records = _records(node)
-    known = replications.merged(records)
-    if not records:
-        message = text.unknown(obstacle)
-    elif replications.may_have_any(known):
-        message = text.affected(known, node.keep, obstacle)
-    else:
+    known = replications.merged(_records(node))
+    if not replications.may_have_any(known):  # without any record, follow_up() asks the restored server
         return []
-    subjects = [node.found["name"]]
-    return [finding("restore-replaces", "blocker", message, text.choices(node.keep), subjects=subjects, kind="peers")]
+    message = text.affected(known, node.keep, obstacle)
+    if not node.keep:
+        return [node.finding(SKIPPED, "blocker", message, text.choices(node.keep))]
+    if node.keep == RESTORED and obstacle:
+        return [node.finding(UNLISTED, "blocker", message, text.choices(node.keep))]
+    return [node.finding("restore-replaces", "warning", message, text.choices(node.keep), kind="peers")]
 
 
 def list_deletions(node: Restore) -> None:
@@ -97,63 +100,93 @@ def list_deletions(node: Restore) -> None:
 
 
 def follow_up(node: Restore) -> list[str]:
+    """Bring the replications in step. Raises FleetError if they are not, unless the operator has accepted that."""
     restored_at = (node.result or node.found)["stopped_at"] or 0.0
+    records = _records(node)
+    known = replications.merged(records)
     # Applying the choice again would bring back what clients have deleted since. The printed command for that accepts nothing.
     is_retry = not node.result and "restore-replaces" in node.accept
-    if node.keep and is_retry and not _is_due(node, restored_at):
-        return [text.CHANGES_READERS]
     if node.keep:
-        return [*_resync(node, restored_at), text.CHANGES_READERS]
-    if _is_due(node, restored_at):
-        node.notes += [text.NOT_IN_STEP]
-        return [text.CHOOSE_NOW, text.CHANGES_READERS]
+        if not is_retry or not _is_settled(node, restored_at):
+            _resync(node, node.keep, restored_at)
+    elif SKIPPED in node.accept:
+        node.next_steps += [text.CHOOSE_NOW]
+    elif not records or replications.may_have_any(known) or known["internal_count"]:
+        _follow_up_unasked(node, restored_at)
     return [text.CHANGES_READERS]
 
 
-def _is_due(node: Restore, restored_at: float) -> bool:
-    """Return whether any replication may still be out of step."""
+def _predict(node: Restore, restored_at: float) -> Result:
     try:
-        predicted = _request(node, "resync", replications.SURVEY_SECONDS, is_dry=True, restored_at=restored_at)
-    except FleetError:
-        records = _records(node)
-        return not records or replications.may_have_any(replications.merged(records))
-    return bool(predicted["changed"])
+        return _request(node, "resync", replications.SURVEY_SECONDS, is_dry=True, restored_at=restored_at)
+    except FleetError as error:
+        raise text.not_in_step(node.keep, error) from error
 
 
-def _resync(node: Restore, restored_at: float) -> list[str]:
-    """Apply fleet_restore_keep, and return the operator's steps. Raises FleetError if the server does not allow it."""
+def _is_settled(node: Restore, restored_at: float) -> bool:
+    """Return whether an earlier run has left nothing to do. Raises FleetError for documents that it has not kept."""
+    path = f"{node.state_dir}/{OUTCOME}"
+    outcome = node.host.read_json(path) if node.host.exists(path) else {}
+    if outcome.get("restored_at") != restored_at:
+        return not _predict(node, restored_at)["changed"]
+    if outcome["left"] and node.keep == RESTORED:
+        _require_complete(node, outcome["left"])
+        return True
+    return bool(outcome["has_ended"] and not outcome["left"])
+
+
+def _follow_up_unasked(node: Restore, restored_at: float) -> None:
+    """Restart the jobs between the server's own databases, which need no choice. Any other does."""
+    if _is_settled(node, restored_at):
+        return
+    survey = _predict(node, restored_at)["survey"]
+    if replications.may_have_any(replications.merged([survey, *_records(node)])):
+        problem = "The server is restored, but its replications can skip documents, or repeat deletions"
+        raise FleetError(problem, remedy=f"{text.AGAIN} within a day, and add {text.CHOICES}", reason=SKIPPED)
+    _resync(node, "newer", restored_at)
+
+
+def _require_complete(node: Restore, left: list[str]) -> None:
+    if left and INCOMPLETE not in node.accept:
+        problem = f"The server is restored, but not in step with its peers. {' '.join(left).rstrip('.')}"
+        raise FleetError(problem, remedy=f"do that; or add {INCOMPLETE} to fleet_accept", reason=INCOMPLETE)
+    node.next_steps += left
+
+
+def _resync(node: Restore, keep: str, restored_at: float) -> None:
     deleted = json.loads(node.deletions) if node.deletions else {"documents": {}, "complete": False}
     sequences = _sequences(node)
-    arguments: Facts = {"keep": node.keep, "restored_at": restored_at, "sequences": sequences}
+    arguments: Facts = {"keep": keep, "restored_at": restored_at, "sequences": sequences}
+    path = f"{node.state_dir}/{OUTCOME}"
+    if node.result:  # the run may be killed while it waits for the jobs
+        node.host.write_json(path, {"restored_at": restored_at, "has_ended": False, "left": []})
     try:
         result = _request(node, "resync", WAIT_SECONDS, deleted=deleted["documents"], **arguments)
     except FleetError as error:
         if error.facts.get("reason") != "credentials":  # any other error may follow some writes
             node.entered = True
-        raise text.not_applied(node.keep, error) from error
+        raise text.not_in_step(node.keep, error) from error
     if result["changed"]:
         node.entered = True
         node.notes += text.done(result)
-    node.notes += text.shortfalls(result)
 
     known = replications.merged([result["survey"], *_records(node)])
-    steps = text.problems(result, node.keep)
-    if node.keep == RESTORED and known["databases"] and not sequences:
-        steps.append(text.NOT_IN_UNDO if node.is_undo else text.no_sequences(node.found["path"]))
-    command = text.peer_command(_addresses(node), known["peer_ids"], mark_of(restored_at))
-    # A job that was created after the backup has left a trace only on the replaced server.
-    is_certain = bool(node.replications) and not known["unchecked"]
-    peer_steps = text.for_peers(known, command, is_certain)
-    steps += peer_steps
-    can_revive = bool(node.keep == RESTORED and known["databases"] and sequences)
-    awaits_deletions = can_revive and not deleted["complete"] and not result["is_repeat"]
-    if awaits_deletions:
-        steps += [text.UNLISTED, _repetition(node, text.REPEAT)]
-    elif can_revive and peer_steps:
-        steps.append(_repetition(node, text.REPEAT_IF_MISSING))
-    if awaits_deletions or (peer_steps and not result["is_repeat"]):
-        node.notes += [text.NOT_IN_STEP]
-    return steps
+    left = text.problems(result, keep, bool(sequences))
+    if node.keep:
+        command = text.peer_command(_addresses(node), known["peer_ids"], mark_of(restored_at))
+        # A job that was created after the backup has left a trace only on the replaced server.
+        node.next_steps += text.for_peers(known, command, is_certain=bool(node.replications) and not known["unchecked"])
+    if keep == RESTORED and known["databases"]:
+        if deleted["complete"] or (sequences and result["is_repeat"]):
+            node.next_steps += [_repetition(node, text.REPEAT_IF_MISSING)]
+        elif not sequences:
+            left.append(text.NOT_IN_UNDO if node.is_undo else text.no_sequences(node.found["path"]))
+        else:
+            node.next_steps += [text.UNLISTED, _repetition(node, text.REPEAT)]
+            if UNLISTED not in node.accept:
+                left.append(text.AWAITS_DELETIONS)
+    node.host.write_json(path, {"restored_at": restored_at, "has_ended": True, "left": left})
+    _require_complete(node, left)
 
 
 def _repetition(node: Restore, purpose: str) -> str:

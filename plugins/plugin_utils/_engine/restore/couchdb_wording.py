@@ -33,13 +33,13 @@ CHOOSE_NOW = (
 )
 CHANGES_READERS = "Start every program that reads _changes again from sequence 0, or it can miss new writes."
 REPEAT = "REQUIRED once these have caught up, and within a day: bring back the restored documents that they delete"
-REPEAT_IF_MISSING = "If a restored document is missing once these have caught up, bring it back within a day"
+REPEAT_IF_MISSING = "If a restored document is missing once all replications have caught up, bring it back within a day"
 UNLISTED = (
     "The replaced server has not listed all its deletions, so they can be undone only when they come back from a peer."
     " For each database that a peer only receives, replicate once from that peer to this server,"
     ' with "selector": {"_deleted": true}.'
 )
-NOT_IN_STEP = "Its peers may be out of step until you have done the next steps"
+AWAITS_DELETIONS = "Deletions may still arrive from the peers: do the next steps."
 NOT_IN_UNDO = "An undo overrules only the deletions that the running server has listed. Check for missing documents."
 PEER_LOGIN = {
     "host": '{{ lookup("env", "PEER_HOST", default=undef()) }}',
@@ -48,10 +48,6 @@ PEER_LOGIN = {
     "username": '{{ lookup("env", "PEER_USER") }}',
     "password": '{{ lookup("env", "PEER_PASSWORD") }}',
 }
-
-
-def unknown(obstacle: str) -> str:
-    return f"Could not check for replications, because the backup has no record of them and {clause(obstacle)}"
 
 
 def affected(known: Replications, keep: str, obstacle: str) -> str:
@@ -110,14 +106,12 @@ def choices(keep: str) -> str:
     return f"add {CHOICES}. Beforehand, {readers}. The replications can keep running"
 
 
-def not_applied(keep: str, error: FleetError) -> FleetError:
-    remedy = f"remove the cause, and {AGAIN}"
+def not_in_step(keep: str, error: FleetError) -> FleetError:
+    remedy = "remove the cause"
     if error.facts.get("reason") == "credentials":
-        remedy = (
-            "set cloudant_db_admin_user and cloudant_db_admin_password to an administrator's from the time of the backup,"
-            f" and {AGAIN}"
-        )
-    problem = f"fleet_restore_keep={keep} could not be applied, so replications may be out of step: {error.problem}"
+        remedy = "set cloudant_db_admin_user and cloudant_db_admin_password to an administrator's from the time of the backup"
+    remedy += f", and {AGAIN}" if keep else ", and run again; or add peers-skipped to fleet_accept"
+    problem = f"The server is restored, but its replications may be out of step: {error.problem}"
     return FleetError(problem, remedy=remedy, reason=error.facts.get("reason", ""))
 
 
@@ -131,19 +125,13 @@ def done(result: Result) -> list[str]:
     return notes
 
 
-def shortfalls(result: Result) -> list[str]:
-    """Return the note on documents that a resync has not kept."""
-    if count := result["lost"]["count"] + result["rejected"]["count"]:
-        return [f"NOT kept: {plural(count, 'deleted document')}. See the next steps"]
-    return []
-
-
-def problems(result: Result, keep: str) -> list[str]:
+def problems(result: Result, keep: str, has_sequences: bool) -> list[str]:
     """Return a step for each thing that a resync could not do."""
     steps = []
     if result["job_problems"]:
         jobs = [f"{job['name']} {job['problem']}" for job in result["job_problems"]]
-        step = f"Check the replications in /_scheduler/docs: {names(jobs)}."
+        listing = "/_scheduler/docs" if result["has_scheduler"] else "/_active_tasks"
+        step = f"Check the replications in {listing}: {names(jobs)}."
         if any(job["error"] == "db_not_found" for job in result["job_problems"]):
             step += " Create the missing database, and the job fills it."
         may_lag = any(job.get("may_lag") or not job["is_done"] for job in result["job_problems"])
@@ -160,6 +148,10 @@ def problems(result: Result, keep: str) -> list[str]:
             f"Could not bring back {_documents(result['lost'])}: they were created after the backup, or a compaction"
             " has removed them. If you need them, restart CouchDB, and repeat this run with fleet_accept."
             " It restores the backup again, and then knows these deletions beforehand."
+        )
+    if result["unsearched"]["count"] and has_sequences:
+        steps.append(
+            f"Check {_documents(result['unsearched'])} for missing documents: their shards are not the backup's."
         )
     if result["uuid_error"]:
         steps.append(
@@ -191,6 +183,7 @@ def for_peers(known: Replications, command: str, is_certain: bool) -> list[str]:
     if databases := databases_with(known, POUCHDB):
         steps.append(
             f"Restart each PouchDB sync with {names(databases, SHOWN)}, for example by reloading the application."
+            f" If a proxy hides / from PouchDB, stop the syncs, {AGAIN}, and then start them."
         )
     return steps
 

@@ -10,8 +10,9 @@ from collections.abc import Iterator
 
 from ....module_utils._errors import FleetError
 from ....module_utils._host.undo_points import NO_DATA
-from ....module_utils._restore.records import Outlook, Sending
+from ....module_utils._restore.records import Holding, Outlook
 from ..._ansible.invocation import given_options
+from ..._records import Finding
 from ..._report.formatting import names
 from ..playbook_command import PlaybookCommand
 from .products.registry import product_of_backup
@@ -43,35 +44,30 @@ def require_possible(node: Restore, prediction: Outlook) -> None:
     if sending["obstacle"]:
         raise _refusal(sending["obstacle"]["problem"], sending["obstacle"]["remedy"])
     is_serving = node.found["current"]["running"] and not node.found["unfinished"]
-    if _is_original(node) and is_serving and not _is_drill_copy(prediction):
+    if is_serving and _may_be_in_place(node) and not prediction["hold"].get("is_marked"):
         raise _refusal(
-            "This machine wrote the backup, and the drill would replace its running server",
+            "This machine may have written the backup, and the drill would replace its running server",
             "run the drill on a spare, with fleet_backup_host. If this machine is the spare, stop the service first",
         )
 
 
-def require_decision(node: Restore, prediction: Outlook) -> None:
+def _require_decision(node: Restore, hold: Holding) -> None:
     """Refuse to end a drill only because its variable was left out. The original may still run."""
-    if _is_drill_copy(prediction) and node.is_drill is None:
-        raise FleetError(
-            "This server is a drill copy, and the restore would let it contact the original's peers",
-            remedy=f"add {DRILL} for another drill; or stop the original, and add -e fleet_restore_drill=false",
-            reason="drill",
-        )
-
-
-def _is_drill_copy(outlook: Outlook) -> bool:
-    return bool(outlook["hold"].get("is_marked"))
-
-
-def _is_original(node: Restore) -> bool | None:
-    is_original: bool | None = node.found.get("machine", {}).get("is_original")
-    return is_original
+    if node.is_drill is not None:
+        return
+    remedy = f"add {DRILL} for another drill; or stop the original, and add -e fleet_restore_drill=false"
+    if hold.get("is_marked"):
+        problem = "This server is a drill copy, and the restore would let it contact the original's peers"
+        raise FleetError(problem, remedy=remedy, reason="drill")
+    # On the machine that wrote the backup, the node's record of its last restore is enough.
+    if "problem" in hold and not ("is_marked" in hold and _may_be_in_place(node)):
+        problem = f"Could not check whether this server is a drill copy: {hold['problem']}"
+        raise FleetError(problem, remedy=remedy, reason="drill")
 
 
 def _may_be_in_place(node: Restore) -> bool:
     """Return whether the machine wrote the backup. If that cannot be told, having the server's data counts."""
-    is_original = _is_original(node)
+    is_original: bool | None = node.found.get("machine", {}).get("is_original")
     if is_original is not None:
         return is_original
     if node.found.get("undo_obstacle") == NO_DATA:
@@ -79,65 +75,44 @@ def _may_be_in_place(node: Restore) -> bool:
     return any(path not in node.found["manifest"]["configuration"] for path in node.found["current"]["paths"])
 
 
-def warnings(node: Restore, prediction: Outlook) -> Iterator[tuple[str, str, str]]:
-    """Yield the kind, the message and the remedy of each blocker."""
-    sending = prediction["sending"]
-    ends_drill = _is_drill_copy(prediction)
+def expected(node: Restore, prediction: Outlook) -> Iterator[Finding]:
+    """Raises FleetError if a drill is impossible, or would end unasked."""
+    product = product_of_backup(node)
+    senders = product.senders(prediction["sending"])
     if node.wants_drill:
-        yield "drill", _announcement(node, sending, ends_drill), "for a real server, set fleet_restore_drill to false"
-    elif sending.get("is_marked"):
-        message = f"This is the backup of a drill copy, so the restored server's {_held(node)} stay held"
-        yield "held-backup", message, f"restore a backup of the original, or release the hold as {MANUAL} says"
-    elif ends_drill or not _may_be_in_place(node):
-        yield from _about_copy(node, sending, ends_drill)
-
-
-def _held(node: Restore) -> str:
-    return product_of_backup(node).held
-
-
-def _announcement(node: Restore, sending: Sending, is_drill_copy: bool) -> str:
-    sentences = [f"This is a drill: the server starts with its {_held(node)} held, also after a restart"]
-    if senders := product_of_backup(node).senders(sending):
-        sentences.append(f"That includes: {senders}")
-    if _may_be_in_place(node) and not is_drill_copy:
-        sentences.append("This machine may be the original. Its clients would then use the drill copy")
-    return ". ".join(sentences)
-
-
-def _about_copy(node: Restore, sending: Sending, ends_drill: bool) -> Iterator[tuple[str, str, str]]:
-    senders = product_of_backup(node).senders(sending)
-    if not senders and not ends_drill:
+        require_possible(node, prediction)
+        message = f"This is a drill: the server starts with its {product.held} held, also after a restart"
+        if senders:
+            message += f". That includes: {senders}"
+        remedy = "for a real server, set fleet_restore_drill to false"
+        yield node.finding("restore-replaces", "warning", message, remedy, kind="drill")
         return
-    if ends_drill:
-        message = "This restore ends the drill on this machine"
-    elif _is_original(node) is None:
-        message = "This machine may not be the one that wrote the backup"
-    else:
-        message = "This machine is not the one that wrote the backup"
-    if senders:
-        message += f". The restored server will contact others as the original does: {senders}"
-    remedy = "nothing, if it replaces the original and that is stopped for good"
-    if len(node.members) > 1:
-        remedy += ". Otherwise keep the copy from its peers with a firewall"
-    else:
-        remedy += f". For a copy that sends nothing, add {DRILL}"
-    yield "sending", message, remedy
+    _require_decision(node, prediction["hold"])
+    if prediction["sending"].get("is_marked"):
+        message = f"This is the backup of a drill copy, so the restored server's {product.held} stay held"
+        remedy = f"restore a backup of the original, or release the hold as {MANUAL} says"
+        yield node.finding("backup-held", "blocker", message, remedy)
+    elif senders and (prediction["hold"].get("is_marked") or not _may_be_in_place(node)):
+        message = f"The original may still run, and this copy will contact others as it does: {senders}"
+        alternative = f"add {DRILL}" if len(node.members) == 1 else "keep it from its peers with a firewall"
+        remedy = f"stop the original for good, and add copy-sends to fleet_accept. For a copy that sends nothing, {alternative}"
+        yield node.finding("copy-sends", "blocker", message, remedy)
 
 
 def follow_up(node: Restore, review: Outlook) -> list[str]:
     """Say that the server is held, and return the steps that end that. Raises FleetError if a drill is not."""
-    if not node.wants_drill:
-        if _is_drill_copy(review):
-            return [f"Release the server's {_held(node)}, which a drill has held in this backup: see {MANUAL}."]
-        return []
+    held = product_of_backup(node).held
     hold = review["hold"]
+    if not node.wants_drill:
+        if hold.get("is_marked"):
+            return [f"Release the server's {held}, which a drill has held in this backup: see {MANUAL}."]
+        return []
     again = "stop the service, and repeat the drill"
     if "problem" in hold:
         raise FleetError(f"The drill's hold could not be verified: {hold['problem']}", remedy=again, reason="drill")
     if hold["gaps"]:
         raise FleetError(f"The drill no longer holds: {names(hold['gaps'])}", remedy=again, reason="drill")
-    node.notes += [f"This is a drill: its {_held(node)} are held"]
+    node.notes += [f"This is a drill: its {held} are held"]
     return [_ending(node), _removal(node)]
 
 

@@ -25,22 +25,22 @@ def expected(node: Restore) -> list[Finding]:
     for file in files.get("missing", ()):
         message = f"{file['setting']} names {file['path']}, which is neither in the backup nor on this host"
         remedy = "put it there first, or the server may not start"
-        findings.append(finding("restore-replaces", "blocker", message, remedy, subjects=[file["path"]]))
+        findings.append(finding("restore-replaces", "warning", message, remedy, subjects=[file["path"]]))
     for membership in files.get("missing_groups", ()):
         message = f"{membership['user']} reads files through the group {membership['group']}, which this host lacks"
         remedy = (
             "if a package provides that group, install it first."
             " Otherwise the restore creates the group, but does not give it directories that exist already"
         )
-        findings.append(finding("restore-replaces", "blocker", message, remedy, subjects=[membership["group"]]))
+        findings.append(finding("restore-replaces", "warning", message, remedy, subjects=[membership["group"]]))
     for user in files.get("missing_users", ()):
         message = f"The data belongs to the user {user}, which this host lacks and the package does not create"
         remedy = f"create it, as with useradd --system --user-group {shlex.quote(user)}"
-        findings.append(finding("restore-replaces", "error", message, remedy))
+        findings.append(finding("user-missing", "error", message, remedy))
     for certificate in files.get("expired", ()):
         message = f"The restored server's certificate {certificate['path']} expired at {timestamp(certificate['time'])}"
         remedy = "put a valid certificate and its key in place first. The restore keeps them"
-        findings.append(finding("restore-replaces", "blocker", message, remedy, subjects=[certificate["path"]]))
+        findings.append(finding("certificate-expired", "blocker", message, remedy, subjects=[certificate["path"]]))
     return findings
 
 
@@ -50,8 +50,3 @@ def _strays(backup: str, files: Files) -> Finding:
         paths += f" and {plural(further, 'other')}"
     message = f"Files that are not part of the backup are not restored: {paths}"
     return finding("restore-replaces", "warning", message, "nothing, if a NAS or its clients have added them")
-
-
-def follow_up(node: Restore) -> list[str]:
-    expired = node.found.get("files", {}).get("expired", ())
-    return [f"Renew the expired certificate {certificate['path']}, and restart the server." for certificate in expired]

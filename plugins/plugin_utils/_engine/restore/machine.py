@@ -7,11 +7,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from urllib.parse import urlsplit
 
 from ....module_utils._restore.old_settings import remedy_for
 from ....module_utils._restore.records import OldSetting
-from ..._node.checks import finding
 from ..._records import Finding
 from ..._report.formatting import names
 from .scope import Restore
@@ -28,59 +26,31 @@ def _settings(node: Restore, is_fatal: bool) -> list[OldSetting]:
     return [setting for setting in settings if setting["is_fatal"] == is_fatal]
 
 
-def _stale_jobs(node: Restore) -> str:
-    """List CouchDB's replications whose URL has a name or an address that only the old machine had."""
-    machine = node.found.get("machine", {})
-    old = set(machine.get("lost_addresses", ()))
-    hostname = node.found["manifest"].get("hostname", "")
-    if hostname and hostname != machine.get("hostname", hostname):
-        old.add(hostname.lower())
-    stale = []
-    for job in (node.server.get("replications") or {}).get("jobs", ()):
-        if old & {urlsplit(job["source"]).hostname, urlsplit(job["target"]).hostname}:
-            stale.append(job["name"])
-    return names(stale, SETTINGS_SHOWN) if stale else ""
-
-
 def _places(settings: list[OldSetting]) -> str:
     return names([setting["place"] for setting in settings], SETTINGS_SHOWN)
 
 
 def expected(node: Restore) -> Iterator[Finding]:
-    """Yield the blockers."""
-    subjects = [node.found["name"]]
     if has_other_names(node):
         manifest = node.found["manifest"]
         message = f"The backup is of another machine: {manifest['host']}"
         if manifest["hostname"] != manifest["host"]:
             message += f", with the host name {manifest['hostname']}"
-        remedy = "if that machine may come back, keep its server from starting"
-        if len(node.server["members"]) == 1:
-            remedy += ", unless this is a drill"
-        yield finding("restore-replaces", "blocker", message, remedy, subjects=subjects, kind="machine")
+        remedy = "if that machine may come back, keep its server from starting, unless this is a drill"
+        yield node.finding("restore-replaces", "warning", message, remedy, kind="machine")
     if own_backup := node.found.get("own_backup"):
-        message = f"This host has a newer backup of its own, {own_backup}"
-        remedy = "to restore that one, unset fleet_backup_host"
-        yield finding("restore-replaces", "blocker", message, remedy, subjects=subjects, kind="own-backup")
-    if settings := _settings(node, is_fatal=False):
-        message = f"These settings name the old machine, and are restored unchanged: {_places(settings)}"
-        remedy = "review them after the restore"
-        yield finding("restore-replaces", "blocker", message, remedy, subjects=subjects, kind="settings")
-    if jobs := _stale_jobs(node):
-        message = f"These replications have the old machine as their source or target: {jobs}"
-        remedy = "change their URLs after the restore"
-        yield finding("restore-replaces", "blocker", message, remedy, subjects=subjects, kind="replications")
+        message = f"fleet_backup_host selects a backup of {node.source}, but this host has a newer one of its own, {own_backup}"
+        yield node.finding("backup-foreign", "blocker", message, "to restore that one, unset fleet_backup_host")
     if fatal := _settings(node, is_fatal=True):
-        yield _unstartable(node, fatal)
-
-
-def _unstartable(node: Restore, fatal: list[OldSetting]) -> Finding:
-    message = f"The server cannot start on this machine with these settings of the backup: {_places(fatal)}"
-    if node.found["current"]["running"] and len(node.members) == 1:  # it would return to the running server
-        remedy = "stop the service, and run again. The restore then waits for you to change them"
-        return finding("restore-replaces", "error", message, remedy)
-    remedy = f"the run puts the files in place, and stops before the start. Then {remedy_for(fatal)}, and run again"
-    return finding("restore-replaces", "blocker", message, remedy, subjects=[node.found["name"]], kind="start")
+        message = f"The server cannot start on this machine with these settings of the backup: {_places(fatal)}"
+        if node.found["current"]["running"] and len(node.members) == 1:  # it would return to the running server
+            remedy = "stop the service, and run again. The restore then waits for you to change them"
+            yield node.finding("settings-foreign", "error", message, remedy)
+        else:
+            remedy = (
+                f"the run puts the files in place, and stops before the start. Then {remedy_for(fatal)}, and run again"
+            )
+            yield node.finding("settings-foreign", "blocker", message, remedy)
 
 
 def follow_up(node: Restore) -> list[str]:
@@ -89,11 +59,7 @@ def follow_up(node: Restore) -> list[str]:
     steps = []
     if settings := _settings(node, is_fatal=False):
         steps.append(f"Review the settings that name the old machine: {_places(settings)}.")
-    if node.wants_drill:
-        return steps
-    if jobs := _stale_jobs(node):
-        steps.append(f"Replace the old machine in the URLs of these replications: {jobs}.")
-    if not has_other_names(node):
+    if node.wants_drill or not has_other_names(node):
         return steps
     erlang_name = node.server.get("node", "")
     if node.found["manifest"]["hostname"].partition(".")[0] in erlang_name:

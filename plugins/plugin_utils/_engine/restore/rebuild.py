@@ -20,7 +20,7 @@ from ....module_utils._text import plural
 from ..._node.gates import fail_on, poll
 from ..._records import Facts
 from ..steps.locks import lost_lock
-from . import files, given_package, machine, rebuild_checks, repetition, wording
+from . import given_package, machine, rebuild_checks, repetition, wording
 from .procedure import Procedure
 from .rebuilt_cluster import RebuiltCluster
 from .scope import Restore
@@ -63,6 +63,7 @@ def join_peers(node: Restore) -> None:
         # To see the flag, each peer connects to the member. It has no list of them yet.
         cluster.set_mode("enabled", with_peers=True, with_balancers=True)
     except FleetError as error:
+        rebuild_checks.require_healthy(cluster.survey_peers())  # a dead peer cannot see the member either
         raise _explained(node, error) from error
     _await_membership(node, cluster)
     node.reach("joined")
@@ -94,6 +95,7 @@ def _await_membership(node: Restore, cluster: RebuiltCluster) -> None:
         return " ".join(problem["message"] for problem in problems)
 
     if error := error_of(poll(node.host, cluster.query_members, error_of, JOIN_RETRIES)):
+        rebuild_checks.require_healthy(cluster.survey_peers())
         raise FleetError(f"The member has not joined its cluster. {error}", reason="membership-differs")
 
 
@@ -140,7 +142,7 @@ def finish(node: Restore) -> None:
         node.reach("rebuilt")
     node.notes += node.result["notes"]
     node.next_steps += _about_balancers(node)
-    node.next_steps += [*machine.follow_up(node), *files.follow_up(node), *_next_steps(node)]
+    node.next_steps += [*machine.follow_up(node), *_next_steps(node)]
 
 
 def success(node: Restore) -> str:

@@ -12,12 +12,13 @@ from __future__ import annotations
 from ....module_utils._couchdb.config.own_settings import release
 from ....module_utils._errors import FleetError, name_list
 from ....module_utils._haproxy import statistics
-from ....module_utils._version_rules.couchdb import NODE_PROXY, READS_BOTH
+from ....module_utils._version_rules.couchdb import READS_BOTH, SYNC_KEEPS_PROPS
 from ..._node.checks import finding
 from ..._products.cloudant_db.balancers import without_login
 from ..._records import Facts, Finding
 from ..._report.formatting import names
 from . import erlang_names, files, machine, wording
+from .products.couchdb import about_search
 from .products.registry import product_of_backup
 from .rebuilt_cluster import RebuiltCluster
 from .scope import Restore
@@ -39,8 +40,11 @@ def is_meant(node: Restore) -> bool:
 
 def choose(node: Restore) -> None:
     """Make the run a rebuild, unless the settings or the version rule that out. The backup's data need not be whole."""
-    if not NODE_PROXY.applies_to(release(node.found["manifest"]["version"])):
-        problem = "A member of CouchDB 2 cannot be rebuilt alone, because its API does not expose the shards"
+    if not SYNC_KEEPS_PROPS.applies_to(release(node.found["manifest"]["version"])):
+        problem = (
+            "A member before CouchDB 3.2 cannot be rebuilt alone. CouchDB 2 does not expose its shards,"
+            " and 3.0 and 3.1 would create those of a partitioned database without partitions"
+        )
         raise FleetError(problem, remedy=f"rebuild it by hand ({PAGE}); or {_whole(node)}", reason="member-missing")
     if node.keep:
         problem = "fleet_restore_keep does not apply to the rebuild of one member, which gets what its peers have"
@@ -64,7 +68,8 @@ def findings(node: Restore) -> list[Finding]:
         remedy = f"add the other members to the inventory, with the fleet_cluster of {node.host.name}"
         raise FleetError("The inventory has none of the member's peers", remedy=remedy, reason="member-missing")
     survey = cluster.survey_peers()
-    _require_healthy(node, survey)
+    require_healthy(survey)
+    _require_member(node, survey)
     erlang_names.require_own_fit(node, survey["nodes"])
     _require_no_twin(node, cluster, survey["lost"])
     outdated = _check_balancers(node, cluster)
@@ -79,18 +84,21 @@ def findings(node: Restore) -> list[Finding]:
         return []
     _require_shards(node, survey["lost"])
     about_backup = [*other_version, *_other_cookie(node, survey), *files.expected(node)]
-    blockers = [_replacement(node, cluster), *about_backup, *machine.expected(node)]
+    blockers = [_replacement(node, cluster), *about_backup, *machine.expected(node), *about_search(node)]
     if outdated:
         message = f"The load balancers still have the old machine's address: {names(outdated)}"
         remedy = "change it to this machine's, now or after the rebuild"
-        blockers.append(finding("restore-replaces", "blocker", message, remedy, subjects=outdated, kind="balancer"))
+        blockers.append(finding("restore-replaces", "warning", message, remedy, subjects=outdated, kind="balancer"))
     return blockers
 
 
-def _require_healthy(node: Restore, survey: Facts) -> None:
+def require_healthy(survey: Facts) -> None:
     if problems := survey["problems"]:
         described = " ".join(problem["message"] for problem in problems)
         raise FleetError(f"A member is rebuilt only from healthy peers. {described}", reason=problems[0]["id"])
+
+
+def _require_member(node: Restore, survey: Facts) -> None:
     if not survey["lost"]["is_member"]:
         raise FleetError(
             f"The peers do not list {node.server['node']} as a member",
@@ -166,7 +174,7 @@ def _other_cookie(node: Restore, survey: Facts) -> list[Finding]:
             "choose a newer backup; or proceed, and the run stops with the member isolated in maintenance mode."
             " Then give it the peers' cookie, usually -setcookie in vm.args, restart it, and run again"
         )
-        return [finding("restore-replaces", "blocker", message, remedy, subjects=[node.found["name"]], kind="cookie")]
+        return [node.finding("cookie-rejected", "blocker", message, remedy)]
     if not any(accepted.values()):
         node.notes += ["The backup's Erlang cookie could not be tried on the peers beforehand"]
     return []

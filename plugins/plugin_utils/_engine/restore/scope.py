@@ -13,8 +13,9 @@ from ....module_utils._errors import FleetError, error_in
 from ....module_utils._host.undo_points import UNDO
 from ....module_utils._product_names import product_of
 from ....module_utils._restore.records import Found, Outlook
+from ..._node.checks import finding
 from ..._node.fleet import Fleet
-from ..._records import Facts
+from ..._records import Facts, Finding, Severity
 from ..._records.full_backup import Replications
 from ..._report.formatting import names
 from ..._steps.scope import Fact
@@ -99,6 +100,10 @@ class Restore(Fleet):
         """Whether the run asks for a drill, or resumes one."""
         is_resumed = self.found.get("unfinished", {}).get("is_drill")
         return bool(self.is_drill or is_resumed) and not self.is_undo
+
+    def finding(self, id_: str, severity: Severity, message: str, remedy: str, kind: str = "") -> Finding:
+        """Return a finding about the chosen backup."""
+        return finding(id_, severity, message, remedy, subjects=[self.found["name"]], kind=kind)
 
     def latest_result(self, member: str) -> Found:
         """Return what node_restore has last said about a member."""

@@ -137,7 +137,8 @@ def verify(node: Restore) -> None:
 
 def _follow_up(node: Restore) -> None:
     for follow_up in _procedure(node).follow_up:
-        node.next_steps = [*node.next_steps, *follow_up(node)]
+        steps = list(follow_up(node))  # first, because it may add others itself
+        node.next_steps += steps
 
 
 def finish_rebuild(node: Restore) -> None:

@@ -94,14 +94,14 @@ def _restore_of(found: Found) -> str:
 
 
 def obstacles(node: Restore) -> list[Finding]:
-    """Return the blocker for a restore that could not be undone. An empty cluster has nothing to return to."""
+    """Return the warning for a restore that could not be undone. An empty cluster has nothing to return to."""
     obstacle = node.found.get("undo_obstacle")
     is_empty = all(found.get("undo_obstacle") == NO_DATA for found in node.found_by_member.values())
     if not obstacle or is_empty:
         return []
     message = f"This restore cannot be undone with fleet_backup_name={UNDO}: {clause(obstacle)}"
     remedy = "if you may need the current data again, copy it or take a backup first"
-    return [finding("restore-replaces", "blocker", message, remedy, subjects=[node.found["name"]], kind=UNDO)]
+    return [node.finding("restore-replaces", "warning", message, remedy, kind=UNDO)]
 
 
 def next_steps(node: Restore) -> list[str]:
@@ -149,7 +149,7 @@ PROCEDURE = Procedure(
     choice=[common.choose_with_members, Restore.check],
     requirements=[common.require_same_choice, require_same_moment, common.require_cluster],
     needs_decisions=common.loses_data,
-    decisions=[loss, common.about_peers],
+    decisions=[loss, common.about_product],
     preparation=[common.copy_backup, common.ask_replaced_server],
     follow_up=[common.verify_cluster, common.follow_up_product, next_steps],
     planned=lambda node: common.would(node, "The undo"),

@@ -29,7 +29,7 @@ from . import temporary_server
 try:
     from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 
-    from ...records import Identity, Policy, Shard, Threat  # noqa: F401
+    from ...records import Forecast, Identity, Policy, Shard  # noqa: F401
     from ...server_files import ServerFiles  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
@@ -84,8 +84,8 @@ class InfluxDB(Product):
                 shards[str(number)] = "present" if os.path.isdir(directory) else ""
         return {"server": str(metastore["cluster_id"]), "shards": shards, "expiry": _expiry(metastore)}
 
-    def lengthen_offline(self, files, threats, workspace):
-        # type: (ServerFiles, List[Threat], str) -> None
+    def lengthen_offline(self, files, forecasts, workspace):
+        # type: (ServerFiles, List[Forecast], str) -> None
         """A check can come seconds after the start, and the inventory's credentials may not be the backup's.
 
         So a temporary server makes the change. Its copy replaces the metadata only if nothing else has changed.
@@ -99,9 +99,11 @@ class InfluxDB(Product):
         with server:
             copy = server.take(path)
             with server.serving() as send:
-                for threat in threats:
-                    self.lengthen(threat, send, server.headers)
-                    expected[threat["policy"]["database"], threat["policy"]["policy"]] = threat["keeping"] * BILLION
+                for forecast in forecasts:
+                    self.lengthen(forecast, send, server.headers)
+                    expected[forecast["policy"]["database"], forecast["policy"]["policy"]] = (
+                        forecast["duration"] * BILLION
+                    )
             if take_durations(self.read_metastore(copy)) != expected:
                 raise FleetError("The temporary server has not stored the new durations")
             if self.protected_content(copy) != self.protected_content(path):
@@ -157,11 +159,11 @@ def check_interval(setting):
     return seconds if seconds < NEVER else None
 
 
-def require_lengthened(threat, response):
-    # type: (Threat, Any) -> None
+def require_lengthened(forecast, response):
+    # type: (Forecast, Any) -> None
     if response.status != 200:
         problem = "The server refused to change the duration of {0}, with status {1}"
-        raise FleetError(problem.format(threat["policy"]["name"], response.status))
+        raise FleetError(problem.format(forecast["policy"]["name"], response.status))
 
 
 def hooks_of_2x(parts):

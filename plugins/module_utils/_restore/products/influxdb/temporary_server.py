@@ -45,7 +45,6 @@ from ...server_files import container_description
 try:
     from typing import Any, Callable, Dict, Iterator, Optional  # noqa: F401 (read by type comments)
 
-    from ...records import Recovery  # noqa: F401
     from ...server_files import ServerFiles  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
@@ -86,7 +85,7 @@ def active_users(stored):
 
 
 def token_owner(stored):
-    # type: (store.Store) -> Recovery
+    # type: (store.Store) -> Dict[str, str]
     """Return the names of a user and an organization for a new operator token, or {}.
 
     The oldest token is usually the setup's. A token reaches buckets by InfluxQL only in its own organization.

@@ -9,25 +9,20 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from .....module_utils._errors import FleetError
-from .....module_utils._restore.records import Recovery, Sending
+from .....module_utils._restore.records import Sending
 from .....module_utils._text import plural
 from ...._products.cloudant_db.steps import restored_members
 from ...._records import Finding
 from ...._report.formatting import names
 from ... import utility
 from .. import choice, couchdb_peers, erlang_names
+from ..scope import Restore
 from .product import Product, listed
-
-CLEAR_SEARCH = (
-    "Restart Clouseau or Nouveau, unless this run says that it did. Search indexes outside the data"
-    " directories still have the newer data: stop the service, clear its index directory, and start it."
-)
 
 
 class CouchDB(Product):
     variables = {"username": "cloudant_db_admin_user", "password": "cloudant_db_admin_password"}  # noqa: RUF012
     login_settings = "[admins] and [chttpd] require_valid_user"
-    examined = "admins"
     held = "replications"
     has_peers = True
     can_rebuild = True
@@ -63,8 +58,9 @@ class CouchDB(Product):
             return
         choice.require_known(peers, self._erlang_names(), backup)
 
-    def about_peers(self) -> list[Finding]:
-        return couchdb_peers.expected(self.node) if self._acts_for_peers() else []
+    def decisions(self) -> list[Finding]:
+        about_peers = couchdb_peers.expected(self.node) if self._acts_for_peers() else []
+        return [*about_peers, *about_search(self.node)]
 
     def ask_replaced_server(self) -> None:
         if self._acts_for_peers():
@@ -92,28 +88,33 @@ class CouchDB(Product):
             raise FleetError(problem, remedy=remedy, reason="member-down")
 
     def follow_up(self) -> Iterator[str]:
-        if self.node.server.get("has_search"):
-            yield CLEAR_SEARCH
         if self._acts_for_peers() and not utility.is_dry_run(self.node):
             yield from couchdb_peers.follow_up(self.node)
 
     def senders(self, sending: Sending) -> str:
         """The jobs are in the vendor's data files, so only the manifest's record shows them."""
         known = self.node.server.get("replications")
-        if not known:  # one member's backup has the record for all
-            if any("replications" in found["manifest"]["server"] for found in self.node.found_by_member.values()):
-                return ""
-            return "any replications that it has, which this backup does not record"
-        jobs = [f'replication "{job["name"]}" from {job["source"]} to {job["target"]}' for job in known["jobs"]]
-        parts = []
-        if jobs:
-            parts.append(listed(jobs, known["job_count"]))
-        # The record does not list these, and their URLs can have the original's name.
-        if internal := known.get("internal_count"):
-            parts.append(f"{plural(internal, 'replication')} within one server, which may be the original")
+        parts = list(sending.get("senders", []))
+        if known:
+            if jobs := [
+                f'replication "{job["name"]}" from {job["source"]} to {job["target"]}' for job in known["jobs"]
+            ]:
+                parts.append(listed(jobs, known["job_count"]))
+            # The record does not list these, and their URLs can have the original's name.
+            if internal := known.get("internal_count"):
+                parts.append(f"{plural(internal, 'replication')} within one server, which may be the original")
+        elif not any("replications" in found["manifest"]["server"] for found in self.node.found_by_member.values()):
+            parts.append("any replications that it has, which this backup does not record")
         return "; ".join(parts)
 
-    def recovery(self, recovery: Recovery) -> str:
-        if not recovery["file"]:
-            return "The container's COUCHDB_USER and COUCHDB_PASSWORD have it."
-        return f"If that is lost, write NAME = PASSWORD under [admins] in {recovery['file']}, and restart the server."
+
+def about_search(node: Restore) -> list[Finding]:
+    """An index resumes at its own sequence, which lies ahead of the shard's. A drill uses no other machine's Nouveau."""
+    if not node.server.get("has_search") or node.wants_drill:
+        return []
+    message = "Search indexes outside the data directories would keep their newer content, and then miss new writes"
+    remedy = (
+        "if Clouseau or Nouveau has its indexes there, stop it and clear its index directory first."
+        " Start it once the server's data is replaced"
+    )
+    return [node.finding("search-stale", "blocker", message, remedy)]

@@ -13,7 +13,7 @@ from collections.abc import Iterator, Mapping
 
 from ansible.errors import AnsibleError
 
-from .....module_utils._restore.records import Outcome, Policy, Recovery, Sending
+from .....module_utils._restore.records import Policy, Sending
 from ...._records import Finding
 from ..scope import Restore
 
@@ -23,10 +23,6 @@ class Product:
     """The variable of each suboption of node_restore's credentials."""
     login_settings = ""
     """Those that make the server require a login."""
-    can_check_password = True
-    """Whether the node can compare a password with the backup's hash."""
-    examined = "retention and credentials"
-    """What the node reads in the backup's files."""
     held = ""
     """What a drill holds."""
     has_peers = False
@@ -54,7 +50,8 @@ class Product:
     def require_cluster(self) -> None:
         """Raise FleetError unless the restored members would find each other, and no others."""
 
-    def about_peers(self) -> list[Finding]:
+    def decisions(self) -> list[Finding]:
+        """Return the findings about its peers and the services beside it."""
         return []
 
     def ask_replaced_server(self) -> None:
@@ -74,16 +71,12 @@ class Product:
             return f"whatever its metadata defines, which could not be read ({sending['problem']})"
         return listed(sending["senders"], sending["count"])
 
-    def recovery(self, recovery: Recovery) -> str:
-        """Describe how to regain access without the earlier credentials."""
-        raise NotImplementedError
-
     def label(self, policy: Policy) -> str:
         """Only a product with retention needs this and shortening()."""
         raise NotImplementedError
 
-    def shortening(self, outcome: Outcome, checks_logins: bool) -> str:
-        """Return the end of the sentence "Run this on the node", with the command that sets the usual duration."""
+    def shortening(self, policy: Policy, duration: int) -> str:
+        """Return the command that gives a policy a duration."""
         raise NotImplementedError
 
 

@@ -162,6 +162,17 @@ def test_couchdb_is_held_in_the_ini_file_that_it_reads_last(tmpdir):
     assert "max_jobs = 0" in last.read()
 
 
+@pytest.mark.parametrize(
+    ("url", "is_held"), [("", False), ("http://localhost:5987", False), ("http://search:5987", True)]
+)
+def test_a_drill_does_not_use_another_machines_nouveau(tmpdir, url, is_held):
+    last = tmpdir.ensure("etc", "local.d", "z.ini")
+    last.write("[nouveau]\nenable = true\nurl = {0}\n".format(url))
+    assert bool(couchdb(tmpdir).named()) == is_held
+    couchdb(tmpdir).apply(Record())
+    assert ("enable = false" in last.read(), couchdb(tmpdir).gaps()) == (is_held, [])
+
+
 def test_couchdb_without_a_file_to_edit_needs_a_record_of_no_jobs(tmpdir):
     couchdb(tmpdir, is_replaced=False, replications={"job_count": 0, "own_ids": []}).require_possible()
     for server in ({}, {"replications": {"job_count": 0, "own_ids": ["within"]}}):

@@ -75,12 +75,9 @@ def with_users(product="influxdb", **secrets):
 
 
 def differences(restored, former, **credentials):
-    return noted(logins.differences(restored, former, own(restored, **credentials)))
-
-
-def noted(changes):
-    flat = dict(changes.pop("names"), **changes)
-    return {kind: value for kind, value in flat.items() if value}
+    changes = logins.differences(restored, former, own(restored, **credentials))
+    changes["opens"] = logins.opens(restored, former)
+    return {kind: value for kind, value in changes.items() if value}
 
 
 # Retention
@@ -98,45 +95,35 @@ def noted(changes):
         (state(7), None),
     ],
 )
-def test_no_threat(restored, former):
-    assert retention.threats(restored, former, NOW) == []
+@pytest.mark.parametrize("keeps_expired", [False, True])
+def test_nothing_expires(restored, former, keeps_expired):
+    assert retention.forecasts(restored, former, NOW, keeps_expired) == []
 
 
 @pytest.mark.parametrize(
-    ("ages", "former", "expired", "expiring", "keeping"),
+    ("ages", "former", "days", "deleted", "days_to_keep_all"),
     [
-        ([1, 8, 9], None, (10, 8), None, 0),
-        ([1, 8], state(7), (9, 8), None, 0),
-        ([1, 6.5], None, None, (7.5, 6.5), 0),
-        ([1, 8], state(30), (9, 8), (2, 1), 30),
-        ([1], state(0), None, (2, 1), 0),
-        ([1], state(7, interval=None), None, (2, 1), 0),
-        ([40], state(30), (41, 40), None, 0),
-        ([], state(30), None, None, 30),
+        ([1, 8, 9], None, 7, [8, 9], 0),
+        ([1, 8], state(7), 7, [8], 0),
+        ([1, 8], state(3), 7, [8], 0),
+        ([1, 8], state(30), 30, [], 30),
+        ([1, 8], state(0), 0, [], 0),
+        ([1, 8], state(7, interval=None), 0, [], 0),
+        ([8, 40], state(30), 30, [40], 0),
+        ([], state(30), 30, [], 30),
     ],
 )
-def test_a_threat(ages, former, expired, expiring, keeping):
-    def ages_of(span):
-        return span and ((NOW - span["start"]) / DAY, (NOW - span["end"]) / DAY)
-
-    [threat] = retention.threats(state(7, ages), former, NOW)
-    assert (ages_of(threat["expired"]), ages_of(threat["expiring"])) == (expired, expiring)
-    assert threat["keeping"] == keeping * DAY
+def test_the_longer_duration_stays(ages, former, days, deleted, days_to_keep_all):
+    [forecast] = retention.forecasts(state(7, ages), former, NOW, keeps_expired=False)
+    assert (forecast["duration"] / DAY, [shard["id"] for shard in forecast["policy"]["shards"]]) == (days, deleted)
+    [forecast] = retention.forecasts(state(7, ages), former, NOW, keeps_expired=True)
+    assert (forecast["duration"] / DAY, forecast["policy"]["shards"]) == (days_to_keep_all, [])
 
 
 def test_a_converted_policy_is_found_by_the_name_of_its_bucket():
     converted = state(30, product="influxdb2")
     converted["policies"][0].update(database="0123456789abcdef", policy="autogen")
-    assert retention.threats(state(7), converted, NOW)[0]["former_duration"] == 30 * DAY
-
-
-def test_the_outcome_names_deleted_shards_and_the_usual_duration():
-    restored = state(7, [1, 40])
-    assert retention.outcomes(restored, None, restored, NOW) == []
-    [lost] = retention.outcomes(restored, None, state(7, [1]), NOW)
-    assert (lost["deleted"]["end"], lost["is_lengthened"]) == (NOW - 40 * DAY, False)
-    [kept] = retention.outcomes(restored, state(30), state(0, [1, 40]), NOW)
-    assert (kept["deleted"], kept["is_lengthened"], kept["usual"]) == (None, True, 30 * DAY)
+    assert retention.forecasts(state(7), converted, NOW, False)[0]["duration"] == 30 * DAY
 
 
 def test_only_live_shards_with_files_count(tmpdir):
@@ -215,7 +202,7 @@ def test_couchdb_has_the_admins_of_its_last_file(tmpdir):
     texts["/etc/c/default.d/x.ini"] = "[chttpd]\nrequire_valid_user = true"
     found = read("couchdb", backup_of(tmpdir, texts, etc_dir="/etc/c"))
     assert found["logins"] == with_users("couchdb", a=SHA1)["logins"]
-    assert (found["requires_login"], found["recovery"]) == (True, {"file": "/etc/c/local.d/z.ini"})
+    assert found["requires_login"]
 
 
 def test_a_container_gets_its_admin_from_variables(tmpdir):
@@ -243,7 +230,6 @@ def test_users_are_compared_by_name():
         "lost": ['user "created"'],
         "changed": ['user "reset"'],
         "promoted": ['user "demoted"'],
-        "has_own_changed": True,
     }
 
 
@@ -252,7 +238,7 @@ def test_users_matter_only_with_authentication():
     wiped = state(policies=[], **without)
     assert differences(dict(with_users(a="1"), **without), dict(with_users(b="1"), **without)) == {}
     assert differences(dict(with_users(a="1"), **without), with_users(b="1")) == {"opens": True}
-    assert differences(with_users(a="1"), dict(with_users(a="1"), **without)) == {"closes": True}
+    assert differences(with_users(a="1"), dict(with_users(a="1"), **without)) == {}
     assert differences(with_users(a="1"), wiped) == {}
     assert differences(wiped, state(policies=[])) == {"opens": True}
     assert not logins.will_be_rejected(wiped, own(wiped, username="a"))
@@ -280,37 +266,23 @@ def test_the_inventorys_password_is_checked_against_the_hash(secret, credentials
     assert logins.will_be_rejected(restored, own(restored, **credentials)) == is_rejected
 
 
-def test_what_the_operator_has_repaired_is_not_repeated():
-    restored = with_users(dropped="1", reset="2")
-    former = with_users(reset="3", created="4")
-    assert noted(logins.open_differences(restored, former, restored, own(restored)))["returning"] == ['user "dropped"']
-    assert not noted(logins.open_differences(restored, former, with_users(reset="5", created="6"), own(restored)))
+def test_an_empty_server_is_not_the_restored_one(tmpdir):
+    def send(_method, _path):
+        return Response(200, '{"allowed": true}')
 
-
-@pytest.mark.parametrize(
-    ("product", "response", "verdict"),
-    [
-        ("influxdb", Response(200, ""), logins.ACCEPTED),
-        ("influxdb", Response(403, ""), logins.REJECTED),
-        ("couchdb", Response(200, '{"userCtx": {"roles": ["_admin"]}}'), logins.ACCEPTED),
-        ("couchdb", Response(200, '{"userCtx": {"roles": []}}'), logins.REJECTED),
-        ("couchdb", Response(401, ""), logins.REJECTED),
-        ("couchdb", Response(403, ""), logins.LOCKED),
-    ],
-)
-def test_one_attempt(product, response, verdict):
-    responses = [response]
-    restored = with_users(product, a="1")
-    login = own(restored, username="a", password="x")
-    assert product_of(product).try_login(login, restored, lambda *_args, **_more: responses.pop()) == verdict
-    assert not own(restored).headers
-
-
-def test_an_empty_server_is_no_matter_of_the_token():
-    responses = [Response(200, '{"allowed": true}'), Response(401, "")]
-    restored = state(product="influxdb2")
+    product = product_of("influxdb2", {"data": str(tmpdir)})
+    product.require_own_data(send)  # the backup is that of a server which was never set up
+    tmpdir.ensure_dir("0123456789abcdef")
     with pytest.raises(FleetError, match="empty"):
-        product_of("influxdb2").try_login(own(restored, token="t"), restored, lambda *_args, **_more: responses.pop())
+        product.require_own_data(send)
+
+
+def test_damaged_metadata_hides_no_login_unless_one_is_required(tmpdir):
+    texts = {"/db/meta/meta.db": b"\xff" * 9, CONFIG: ""}
+    assert product_of("influxdb", V1).read_replaced_state(backup_of(tmpdir, texts))["logins"] == {}
+    texts[CONFIG] = "[http]\nauth-enabled = true"
+    with pytest.raises(FleetError):
+        product_of("influxdb", V1).read_replaced_state(backup_of(tmpdir, texts))
 
 
 # In a restore
@@ -350,10 +322,53 @@ def test_a_server_whose_data_cannot_be_kept_is_not_started(server, monkeypatch):
     monkeypatch.setattr(Expiring, "lengthen_offline", fail)
     server.is_running = False
     server.boot = lambda: None
-    assert server.error(name="influx", keep_expired=True)["reason"] == "retention"
+    assert server.error(name="influx", keep_expired=True)["reason"] == "retention-shortened"
     assert server.starts == 0
     server.restore(name="influx")
     assert server.starts == 1
+
+
+@pytest.fixture
+def lengthened(server, monkeypatch):
+    """The durations that the restore sets. The server has kept its points for 60 days, and the backup for 7."""
+    days = []
+    server.boot = lambda: setattr(server, "is_running", True)
+    monkeypatch.setattr(Expiring, "read_replaced_state", lambda _self, _files: state(60))
+    monkeypatch.setattr(
+        Expiring, "lengthen_offline", lambda _self, _files, due, _: days.append(due[0]["duration"] / DAY)
+    )
+    return days
+
+
+@pytest.mark.parametrize("follows_another", [False, True])
+def test_the_longer_duration_stays_unasked(server, lengthened, follows_another):
+    if follows_another:
+        server.back_up("other", product="influxdb")
+        server.restore("replaced", name="other")
+    server.restore(name="influx")
+    assert lengthened == [60]
+
+
+def test_only_a_decision_starts_the_server_with_the_shorter_duration(server, lengthened, monkeypatch):
+    def fail(*_arguments):
+        raise FleetError("It broke")
+
+    monkeypatch.setattr(Expiring, "lengthen_offline", fail)
+    assert server.error(name="influx", accept=["restore-replaces"])["reason"] == "retention-shortened"
+    assert server.version == "2"
+    assert server.restore(name="influx", accept=["retention-shortened"])["restored"]
+
+
+def test_a_late_decision_to_keep_is_applied_once(server, monkeypatch):
+    calls = []
+    monkeypatch.setattr(
+        Expiring, "lengthen", lambda _self, forecast, _send, _headers: calls.append(forecast["duration"])
+    )
+    server.boot = lambda: setattr(server, "is_running", True)
+    server.restore(name="influx")
+    review = server.call("reviewed", name="influx", keep_expired=True, credentials=None)
+    assert [review.outlook(check_mode=False)["changed"] for _run in range(2)] == [True, False]
+    assert calls == [retention.INFINITE]
 
 
 def test_an_undo_changes_no_duration(tmpdir, monkeypatch):

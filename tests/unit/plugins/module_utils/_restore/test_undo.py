@@ -16,7 +16,6 @@ import os
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _node_info
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import removal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import run_state

@@ -26,20 +26,20 @@ def spare(found=None, product="influxdb", is_original=False, **variables):
 
 def blockers(node):
     outlook.require_drill(node)
-    return {finding["kind"]: finding for finding in outlook.expected(node)}
+    return {finding.get("kind") or finding["id"]: finding for finding in outlook.expected(node)}
 
 
 def test_senders_are_named_only_on_another_machine():
     assert blockers(spare(is_original=True)) == {}
     assert blockers(spare({"sending": {**SENDING, "senders": [], "count": 0}})) == {}
-    blocker = blockers(spare())["sending"]
+    blocker = blockers(spare())["copy-sends"]
     assert SENDER in blocker["message"]
     assert "fleet_restore_drill=true" in blocker["remedy"]
 
 
 def test_unreadable_metadata_is_no_proof_of_silence():
     unreadable = {"sending": {"problem": "It is damaged"}}
-    assert "could not be read" in blockers(spare(unreadable))["sending"]["message"]
+    assert "could not be read" in blockers(spare(unreadable))["copy-sends"]["message"]
     with pytest.raises(FleetError, match="No drill is possible"):
         blockers(spare(unreadable, **DRILL))
 
@@ -76,20 +76,32 @@ def test_a_running_cluster_cannot_be_held():
 def test_a_drill_ends_only_by_a_decision():
     with pytest.raises(FleetError, match="is a drill copy"):
         blockers(spare({"hold": HELD}))
-    assert "ends the drill" in blockers(spare({"hold": HELD}, fleet_restore_drill="false"))["sending"]["message"]
+    assert SENDER in blockers(spare({"hold": HELD}, fleet_restore_drill="false"))["copy-sends"]["message"]
+
+
+@pytest.mark.parametrize(
+    ("hold", "is_original"), [({"problem": "It broke"}, True), ({"problem": "It broke", "is_marked": False}, False)]
+)
+def test_a_hold_that_cannot_be_read_may_be_there(hold, is_original):
+    with pytest.raises(FleetError, match="whether this server is a drill copy"):
+        blockers(spare({"hold": hold}, is_original=is_original))
+    blockers(spare({"hold": hold}, is_original=is_original, fleet_restore_drill="false"))
+
+
+def test_the_original_with_damaged_files_is_known_to_be_no_drill_copy():
+    assert blockers(spare({"hold": {"problem": "It broke", "is_marked": False}}, is_original=True)) == {}
 
 
 def test_the_backup_of_a_drill_copy_is_a_blocker():
-    assert list(blockers(spare({"sending": {**SENDING, "is_marked": True}}))) == ["held-backup"]
+    assert list(blockers(spare({"sending": {**SENDING, "is_marked": True}}))) == ["backup-held"]
 
 
 def test_a_backup_without_a_record_of_replications_may_have_some():
     node = spare(product="couchdb")
-    node.found_by_member = {"a": node.found}
-    assert "does not record" in blockers(node)["sending"]["message"]
+    assert "does not record" in blockers(node)["copy-sends"]["message"]
 
 
 @pytest.mark.parametrize("hold", [{"problem": "It broke"}, {**HELD, "gaps": [SENDER]}])
 def test_a_drill_fails_without_proof_of_its_hold(hold):
     with pytest.raises(FleetError, match=r"hold"):
-        outlook.follow_up(spare({"hold": hold}, **DRILL))
+        list(outlook.follow_up(spare({"hold": hold}, **DRILL)))

@@ -17,7 +17,7 @@ def found(**surveyed):
 
 
 def test_a_plain_backup_gets_no_remark():
-    assert (files.expected(found()), files.follow_up(found())) == ([], [])
+    assert files.expected(found()) == []
 
 
 def test_strays_are_a_warning():
@@ -31,7 +31,7 @@ def test_a_missing_file_and_an_expired_certificate_are_said_beforehand():
     missing, expired = files.expected(result)
     assert "typesdb names /srv/types.db" in missing["message"]
     assert "/cert.pem expired at 1970-01-02" in expired["message"]
-    assert "/cert.pem" in files.follow_up(result)[0]
+    assert (expired["id"], expired["severity"]) == ("certificate-expired", "blocker")
 
 
 def test_a_group_that_the_host_lacks_is_said_beforehand():

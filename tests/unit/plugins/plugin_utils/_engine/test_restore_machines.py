@@ -7,10 +7,10 @@
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import choice, erlang_names, machine
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore import choice, erlang_names
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore.scope import NEXT_STEPS
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._engine.test_restore_role import (
     HOSTS,
-    NO_REPLICATIONS,
     Cluster,
 )
 
@@ -47,7 +47,7 @@ class Moved(Cluster):
         return super().run(**settings)
 
     def kinds(self):
-        return {finding.get("kind"): finding for finding in self.facts["a"]["fleet_findings"]}
+        return {finding.get("kind") or finding["id"]: finding for finding in self.facts["a"]["fleet_findings"]}
 
 
 @pytest.fixture
@@ -103,23 +103,16 @@ def test_the_blocker_names_the_old_machine_and_its_settings(moved):
     assert moved.run(fleet_accept=[]) == ["restore-replaces"] * 3
     found = moved.kinds()
     assert "old-a" in found["machine"]["message"]
-    assert "r9" in found["own-backup"]["message"]
-    assert found["settings"]["message"].endswith(": one")
-    assert "Then change it, and run again" in found["start"]["remedy"]
-
-
-@pytest.mark.parametrize(("host", "is_stale"), [(OLD_ADDRESS, True), ("old-a", True), ("127.0.0.1", False)])
-def test_a_replication_with_the_old_machine_is_named(moved, monkeypatch, host, is_stale):
-    job = {"name": "_replicator/pull", "source": "http://peer:5984/db", "target": f"http://{host}:5984/db"}
-    monkeypatch.setitem(NO_REPLICATIONS, "jobs", [job])
-    moved.machine["hostname"] = "new-a"
-    moved.run(fleet_accept=[])
-    assert ("replications" in moved.kinds()) is is_stale
+    assert "r9" in found["backup-foreign"]["message"]
+    assert moved.run() == ["backup-foreign"] * 3
+    assert moved.run(fleet_accept=["restore-replaces", "backup-foreign", "settings-foreign"]) == ["done"] * 3
+    assert "name the old machine: one." in moved.facts["a"][NEXT_STEPS][0]
+    assert "Then change it, and run again" in found["settings-foreign"]["remedy"]
 
 
 def test_a_missing_user_cannot_be_accepted(moved):
     moved.more = {"files": {"missing_users": ["metrics"]}}
-    assert moved.run() == ["restore-replaces"] * 3
+    assert moved.run(fleet_accept=["restore-replaces", "user-missing"]) == ["user-missing"] * 3
     assert moved.changes == []
 
 
@@ -127,11 +120,3 @@ def test_a_missing_user_cannot_be_accepted(moved):
 def test_the_originals_may_stay_in_the_inventory_unless_one_has_a_restored_peer(moved, originals, outcome):
     moved.sources = dict(zip(HOSTS, originals, strict=True))
     assert moved.run(inventory=sorted({*HOSTS, *originals})) == [outcome] * 3
-
-
-def test_a_running_single_server_must_be_stopped_if_settings_will_have_to_change():
-    class Node:
-        members = ("a",)
-        found = {"name": "r1", "current": {"running": True}}  # noqa: RUF012 (never changed)
-
-    assert machine._unstartable(Node, [{"place": "two"}])["severity"] == "error"

@@ -18,55 +18,66 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.restore.sc
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
 DAY = 86400
-SAME_LOGINS = logins.differences({}, None, None)
-UNREMARKABLE = {"threats": [], "outcomes": [], "logins": SAME_LOGINS, "will_be_rejected": False, "login": ""}
-UNREMARKABLE.update(checks_logins=False, hold={}, sending={"senders": [], "count": 0})
-POLICY = {"name": "it's/rp", "database": "it's", "policy": "rp"}
-THREAT = {
-    "policy": {**POLICY, "duration": 7 * DAY},
-    "former_duration": 0,
-    "keeping": 0,
-    "expired": {"start": 0, "end": DAY, "first_end": DAY},
-    "expiring": {"start": DAY, "end": 3 * DAY, "first_end": 2 * DAY},
-}
+UNREMARKABLE = {"retention": [], "logins": {}, "opens": False, "will_be_rejected": False, "checks_logins": False}
+UNREMARKABLE.update(can_lengthen=True, hold={}, sending={"senders": [], "count": 0})
+POLICY = {"name": "it's/rp", "database": "it's", "policy": "rp", "duration": 7 * DAY, "shards": []}
 RUN = {"fleet_settings": {"plan_only": False}}
-SCHEDULE = {"check_interval": 1800, "was_disabled": False}
 
 
-def node_with(found, product="influxdb", container=None, **variables):
+def node_with(found, product="influxdb", **variables):
     """Return a node whose module returns an outlook with these fields, or calls found."""
     result = found if callable(found) else {"changed": False, "outlook": {**UNREMARKABLE, **found}}
     node, _modules = scripted(Restore, {"node_restore": result}, direction="restore", run=RUN, **variables)
-    server = {
-        "role": product,
-        "service": "influxdb",
-        "ready": {"url": "https://[::1]:8086/ping"},
-        "container": container,
-    }
-    manifest = {"product": product, "began": 0, "server": server, "data": {"bolt": "/db/influxd.bolt"}}
+    manifest = {"product": product, "began": 0, "server": {"role": product, "members": ["a"]}}
     node.found = {"name": "r1", "manifest": manifest, "machine": {"is_original": True}}
+    node.found_by_member = {"a": node.found}
     return node
 
 
+def stopping(node):
+    """Return the ids that a run with restore-replaces still has to accept."""
+    return [found["id"] for found in outlook.expected(node) if found["severity"] != "warning"]
+
+
 def test_a_plain_server_gets_no_sentence():
-    assert outlook.expected(node_with({})) == []
-    assert outlook.follow_up(node_with({})) == []
+    assert [*outlook.expected(node_with({})), *outlook.follow_up(node_with({}))] == []
 
 
-def test_a_failure_is_one_sentence():
-    node = node_with(lambda _options: {"failed": True, "msg": "It broke"})
-    assert [finding["kind"] for finding in outlook.expected(node)] == ["unknown"]
-    assert len(outlook.follow_up(node)) == 1
+@pytest.mark.parametrize(
+    ("found", "ids"),
+    [
+        ({"opens": True}, ["access-anonymous"]),
+        ({"logins": {logins.RETURNING: ["a"]}}, ["access-users"]),
+        ({"logins": {logins.CHANGED: ["a"]}}, ["access-users"]),
+        ({"logins": {logins.PROMOTED: ["a"]}}, ["access-privileges"]),
+        ({"logins": {logins.LOST: ["a"], logins.DEMOTED: ["b"], logins.REHASHED: ["c"]}, "will_be_rejected": True}, []),
+        ({"comparison_problem": "It is damaged"}, ["access-unchecked"]),
+        ({"problem": "It is damaged"}, ["access-unchecked"]),
+    ],
+)
+def test_each_wider_access_is_a_decision_of_its_own(found, ids):
+    assert stopping(node_with(found)) == ids
 
 
-def test_the_forecast_has_both_durations_and_the_times():
-    [blocker] = outlook.expected(node_with({"threats": [THREAT], **SCHEDULE}))
-    assert blocker["message"] == (
-        'Retention will delete restored data. The policy "it\'s"."rp" has the duration 7 d in the backup, and infinite now.'
-        " The backup's duration deletes the points from 1970-01-01 00:00:00 UTC to 1970-01-02 00:00:00 UTC at the first"
-        " check, 30 min after the start. Later points begin to expire at 1970-01-10 00:00:00 UTC"
-    )
-    assert "fleet_restore_keep=restored" in blocker["remedy"]
+@pytest.mark.parametrize(("can_lengthen", "ids"), [(True, []), (False, ["retention-shortened"])])
+def test_a_shorter_duration_needs_a_decision_only_if_it_cannot_be_lengthened(can_lengthen, ids):
+    forecast = {"policy": POLICY, "usual": 60 * DAY, "duration": 60 * DAY}
+    assert stopping(node_with({"retention": [forecast], "can_lengthen": can_lengthen})) == ids
+
+
+def test_points_that_expire_anyway_are_only_named():
+    shards = [{"start": 0, "end": DAY}, {"start": DAY, "end": 2 * DAY}]
+    forecast = {"policy": {**POLICY, "shards": shards}, "usual": 7 * DAY, "duration": 7 * DAY}
+    [warning] = outlook.expected(node_with({"retention": [forecast]}))
+    assert warning["severity"] == "warning"
+    assert warning["message"].endswith('"rp" from 1970-01-01 00:00:00 UTC to 1970-01-03 00:00:00 UTC')
+    assert "fleet_restore_keep=restored" in warning["remedy"]
+
+
+def test_a_late_decision_to_keep_that_cannot_be_applied_fails():
+    node = node_with(lambda _options: {"failed": True, "msg": "401"}, fleet_restore_keep="restored")
+    with pytest.raises(FleetError, match="could not be applied"):
+        list(outlook.follow_up(node))
 
 
 def test_only_restored_keeps_and_only_the_products_credentials_travel():
@@ -79,7 +90,7 @@ def test_only_restored_keeps_and_only_the_products_credentials_travel():
     variables = {"influxdb_token": "t", "influxdb_admin_user": "u"}
     nodes = [node_with(module, "influxdb2", fleet_restore_keep=keep, **variables) for keep in ("newer", "restored")]
     for node in nodes:
-        outlook.follow_up(node)
+        list(outlook.follow_up(node))
     assert calls == [(False, {"token": "t"}), (True, {"token": "t"})]
     assert [node.entered for node in nodes] == [False, True]
 
@@ -87,10 +98,10 @@ def test_only_restored_keeps_and_only_the_products_credentials_travel():
 @pytest.mark.parametrize(("user", "will_be_rejected"), [("admin", True), ("", False)])
 def test_couchdbs_choice_is_refused_beforehand_without_a_valid_login(user, will_be_rejected):
     found = {"checks_logins": True, "will_be_rejected": will_be_rejected}
-    outlook.expected(node_with(found, "couchdb", cloudant_db_admin_user=user))
+    stopping(node_with(found, "couchdb", cloudant_db_admin_user=user))
     with pytest.raises(FleetError, match="needs an administrator of the restored server"):
-        outlook.expected(node_with(found, "couchdb", cloudant_db_admin_user=user, fleet_restore_keep="newer"))
-    outlook.expected(node_with(found, "influxdb", influxdb_admin_user=user, fleet_restore_keep="restored"))
+        stopping(node_with(found, "couchdb", cloudant_db_admin_user=user, fleet_restore_keep="newer"))
+    stopping(node_with(found, "influxdb", influxdb_admin_user=user, fleet_restore_keep="restored"))
 
 
 def test_credentials_that_are_undefined_count_as_missing():
@@ -102,21 +113,9 @@ def test_credentials_that_are_undefined_count_as_missing():
 
 
 def test_an_infinite_duration_comes_with_the_command_that_ends_it():
-    outcome = {"policy": {**POLICY, "duration": 0}, "usual": DAY, "is_lengthened": True, "deleted": None}
-    [step] = outlook.follow_up(node_with({"outcomes": [outcome], "checks_logins": False}))
+    forecast = {"policy": POLICY, "usual": DAY, "duration": 0}
+    [step] = outlook.follow_up(node_with({"retention": [forecast]}))
     statement = 'ALTER RETENTION POLICY "rp" ON "it\'s" DURATION 86400s'
-    expected = ["influx", "-host", "::1", "-port", "8086", "-ssl", "-unsafeSsl", "-execute", statement]
-    assert shlex.split(step.splitlines()[1]) == expected
-    [step] = outlook.follow_up(node_with({"outcomes": [{**outcome, "usual": 0}]}))
+    assert shlex.split(step.splitlines()[1]) == ["influx", "-execute", statement]
+    [step] = outlook.follow_up(node_with({"retention": [{**forecast, "usual": 0}]}))
     assert "\n" not in step
-
-
-@pytest.mark.parametrize(
-    ("unit", "is_removed_at_stop", "first_commands"),
-    [("", False, ["docker stop db"]), ("db.service", True, ["systemctl stop db.service"]), ("", True, [])],
-)
-def test_the_recovery_never_removes_a_container_for_good(unit, is_removed_at_stop, first_commands):
-    recovery = {"user": "u", "organization": "o", "image": "sha256:1", "is_removed_at_stop": is_removed_at_stop}
-    container = {"selection": {"engine": "docker", "name": "db", "unit": unit}}
-    [step] = outlook.follow_up(node_with({"login": logins.REJECTED, "recovery": recovery}, "influxdb2", container))
-    assert step.splitlines()[1:2] == first_commands

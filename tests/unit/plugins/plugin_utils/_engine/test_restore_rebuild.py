@@ -169,8 +169,31 @@ def test_another_version_needs_a_decision_or_is_refused(member, version, has_new
 
 def test_a_rejected_cookie_is_named(member):
     member.cookie = {"b": False}
-    member.run(fleet_accept=[])
+    assert member.run() == "cookie-rejected"
     assert "cookie is rejected by b" in member.messages[1]
+
+
+@pytest.mark.parametrize("version", ["2.3.1", "3.0.1", "3.1.2"])
+def test_a_version_whose_new_shards_would_differ_is_refused(member, version):
+    member.found["manifest"]["version"] = version
+    member.survey["versions"] = {version: ["b", "c"]}
+    assert (member.run(), member.events) == ("member-missing", [])
+
+
+def test_search_indexes_are_cleared_before_the_member_serves(member):
+    member.found["manifest"]["server"]["has_search"] = True
+    assert (member.run(), member.events) == ("search-stale", [])
+
+
+def test_a_peer_that_dies_is_named_in_place_of_the_members_cookie(member, monkeypatch):
+    def without_a_peer(_cluster, _mode, **_options):
+        member.survey["problems"] = [{"id": "member-unreached", "message": "c does not respond."}]
+        raise FleetError("No response", seen={"peers": [{"error": "refused"}]})
+
+    monkeypatch.setattr(rebuild.RebuiltCluster, "set_mode", without_a_peer)
+    assert member.run() == "member-unreached"
+    assert "c does not respond" in member.reason
+    assert "cookie" not in member.reason
 
 
 def test_a_running_member_hands_over_its_writes_or_serves_again(member):

@@ -42,6 +42,7 @@ class Cluster:
         self.response = {"name": "a", "membership": {"cluster_nodes": HOSTS, "all_nodes": HOSTS}}
         self.running = {}
         self.damaged = {}
+        self.searching = []
         self.conditions = {}
         self.restored_at = 90000
         self.changes = []
@@ -58,7 +59,7 @@ class Cluster:
         package = {"version": "3.2.2-1"}
         server = {"role": "cloudant_db", "members": HOSTS, "node": host, "container": {}, "package": package}
         server["replications"] = NO_REPLICATIONS
-        server["has_search"] = host == "c"
+        server["has_search"] = host in self.searching
         current = {"running": running, "version": "3.3.1", "served_version": "", "paths": ["/data"]}
         manifest = {"version": "3.2.2", "began": 86400 + HOSTS.index(host), "configuration": [], "server": server}
         earlier = {}
@@ -339,9 +340,16 @@ def test_without_credentials_the_verdict_names_the_missing_check(cluster):
     assert "Could not check that the members see each other" in cluster.reason()
 
 
-def test_a_member_with_search_is_told_to_clear_its_indexes(cluster):
-    cluster.run()
-    assert [name for name in HOSTS if "clear its index directory" in str(cluster.facts[name][NEXT_STEPS])] == ["c"]
+def test_a_member_with_search_must_clear_its_indexes_first(cluster):
+    cluster.searching = ["c"]
+    assert (cluster.run(), cluster.changes) == ([INCOMPLETE, INCOMPLETE, "search-stale"], [])
+    assert cluster.run(fleet_accept=["restore-replaces", "search-stale"]) == ["done"] * 3
+
+
+def test_the_order_of_the_backups_is_the_nodes_and_not_that_of_their_names(cluster):
+    cluster.backups = {name: ["r2", "r1"] for name in HOSTS}
+    cluster.run(fleet_backup_name="r2", fleet_accept=[])
+    assert "r2 is not the newest whole backup. That is r1" in str(cluster.facts["a"]["fleet_findings"])
 
 
 @pytest.mark.parametrize(
