@@ -99,7 +99,7 @@ database-unreadable:
   action: Check the server's log.
 default-changed:
   severity: [warning, blocker]
-  meaning: "`default.ini` or `default.d` was edited, and will be replaced. It blocks if the package file shows that settings would change."
+  meaning: "`default.ini` or `default.d` was edited, and will be replaced. It blocks unless the settings are known to stay the same."
   action: Move your settings to `local.d`.
 defaults-differ:
   severity: [warning, info]
@@ -133,6 +133,10 @@ javascript-engine:
   severity: [warning, info]
   meaning: The JavaScript engine changes, or cannot be determined. It is a release note unless design documents have code that the run does not test in time.
   action: Test the named design documents on the new version.
+javascript-unsupported:
+  severity: blocker
+  meaning: Design documents have the loop `for each`, which the new JavaScript engine rejects.
+  action: Rewrite those loops, or accept if nothing uses the functions.
 logins-failing:
   severity: warning
   meaning: The log shows repeated wrong passwords for a user, and the target version has an authentication lockout.
@@ -194,8 +198,8 @@ package-system:
   meaning: The Cloudant Local installer is for another operating system.
   action: Use the matching installer, or accept.
 package-unproved:
-  severity: warning
-  meaning: The Cloudant Local installer has no checksum.
+  severity: blocker
+  meaning: The Cloudant Local installer has no checksum. A damaged one fails only after the old version is uninstalled.
   action: Set `sha256` in `fleet_package`.
 peruser-stalls:
   severity: blocker
@@ -222,12 +226,12 @@ service-unknown:
   meaning: The service does not exist.
   action: Set `cloudant_db_service`.
 settings-lost:
-  severity: warning
-  meaning: A backup has settings that an earlier release of this collection removed with its marked lines.
+  severity: [blocker, warning]
+  meaning: A backup has settings that an earlier release of this collection removed with its marked lines. It blocks an upgrade.
   action: Set them again.
 settings-misplaced:
-  severity: warning
-  meaning: Settings fell into another section when marked lines of an earlier release of this collection were removed.
+  severity: [blocker, warning]
+  meaning: Settings fell into another section when marked lines of an earlier release of this collection were removed. It blocks an upgrade.
   action: Move them back.
 settings-unsupported:
   severity: blocker
@@ -265,6 +269,10 @@ views-changed:
   severity: blocker
   meaning: A view fails or gives different results on the new version.
   action: Fix the design document and run again, or accept. If you roll back with `recover`, rebuild the index, which the new version may have updated.
+views-unbuilt:
+  severity: blocker
+  meaning: A rebuilt member serves, but could not build some views, so queries with `update=false` can miss rows.
+  action: Fix the cause in the member's log, and repeat the rebuild.
 weatherreport:
   severity: [blocker, warning]
   meaning: weatherreport printed an error or a warning.

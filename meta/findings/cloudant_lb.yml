@@ -9,6 +9,10 @@ config:
   severity: error
   meaning: The installed HAProxy rejects its configuration, and would not restart.
   action: Correct the configuration or the service's environment.
+config-unloaded:
+  severity: error
+  meaning: The configuration has other ports or servers than the running HAProxy, so a restart would fail the verification.
+  action: Reload HAProxy, or undo the edit.
 keepalived-not-running:
   severity: error
   meaning: keepalived is stopped on a balancer that has a virtual address.
@@ -30,8 +34,8 @@ package-system:
   meaning: The Cloudant Local installer is for another operating system.
   action: Use the matching installer, or accept.
 package-unproved:
-  severity: warning
-  meaning: The Cloudant Local installer has no checksum.
+  severity: blocker
+  meaning: The Cloudant Local installer has no checksum. A damaged one fails only after the old version is uninstalled.
   action: Set `sha256` in `fleet_package`.
 servers-down:
   severity: blocker

@@ -31,8 +31,8 @@ cluster-stricter:
   action: "Adapt the clients before they switch."
 data-set-aside:
   severity: warning
-  meaning: "The server has `.tsm.bad` files, which it could not open. Their values are not migrated."
-  action: Keep the files, or check whether they open after all.
+  meaning: "The server has `.tsm.bad` files, which it could not open. Their values are not migrated, and `cleanup` keeps the files."
+  action: Check whether they open after all.
 database-dropped:
   severity: [blocker, warning]
   meaning: "An earlier run copied a database that is now dropped or not selected. A warning until the finish."
@@ -86,9 +86,11 @@ late-writes:
   meaning: "The server was started again after a copy had finished, and clients have written to it."
   action: Accept this finding and `database-exists` to migrate again. Or switch the clients and stop the server, which discards those writes.
 metadata-differs:
-  severity: warning
-  meaning: "Existing metadata in the cluster differs from the server's, or the cluster is older than 1.12 and lacks `FUTURE LIMIT` and `PAST LIMIT`."
-  action: Change it manually if needed.
+  severity: [blocker, warning]
+  meaning: >-
+    The cluster's metadata will differ from the server's. At the finish and in a join, this is a blocker for a default retention policy,
+    a continuous query, a privilege, or a `FUTURE LIMIT` or `PAST LIMIT`, which need 1.12.
+  action: Make both sides agree, or accept the difference.
 name-mismatch:
   severity: blocker
   meaning: "Join: a cluster node resolves the server's name to an address that the server does not have."
@@ -134,17 +136,17 @@ source-unusable:
   meaning: The server's shards cannot be transferred, such as b1 or bz1 shards, or an option of the transfer is invalid.
   action: Fix what the message names.
 subscriptions:
-  severity: warning
-  meaning: "Subscriptions are not copied."
-  action: Create them in the cluster after the migration.
+  severity: [blocker, warning]
+  meaning: The cluster lacks subscriptions of the server, which are not copied. A warning until the finish.
+  action: Create them in the cluster just before the finish. For a join, accept the finding and create them afterwards.
 user-exists:
   severity: [blocker, warning]
   meaning: A user of the server has a namesake in the cluster, who keeps its password and gains the grants. A warning if the cluster requires no login.
   action: Rename one of them, or set the same password on both sides and give it in `influxdb_to_enterprise_passwords`.
 users-since-join:
-  severity: warning
-  meaning: "Rollback of a join: users that exist only in the cluster cannot log in to the server."
-  action: "Create them on the server."
+  severity: [blocker, warning]
+  meaning: "Rollback of a join: users that exist only in the cluster cannot log in to the server. A warning if all of them are administrators."
+  action: Accept the finding, and create them on the server afterwards.
 users-unchecked:
   severity: blocker
   meaning: No data node lists its users, so the rollback of a join may give back rights that were revoked.
@@ -164,6 +166,6 @@ values-unsent:
     and a second value for one timestamp in overlapping shards. If their shard was sent as files earlier, they have arrived, and also count as extra.
   action: Review the file that the message names, then accept it.
 writes-since-join:
-  severity: warning
-  meaning: "After the rollback of a join, later writes and changes to users are in the cluster only."
-  action: Export them if the OSS server needs them.
+  severity: blocker
+  meaning: "Rollback of a join: the server returns without the points written since, or they could not be counted. The cluster keeps them."
+  action: Export what the server needs, then accept the finding.

@@ -37,10 +37,16 @@ options:
     type: bool
     default: false
   former_formats_needed_by:
-    description: Other members that may need the formats of CouchDB 3.3. If there are any, C(00-dbfleet-rollback.ini) stays.
+    description: Other members that may need the formats of CouchDB 3.3. If there are any, C(00-dbfleet-rollback.ini) is not emptied.
     type: list
     elements: str
     default: []
+  username:
+    description: An administrator of CouchDB, to end the settings of that file in the running server.
+    type: str
+  password:
+    description: The password of O(username).
+    type: str
   accept:
     description:
       - With V(verification-partial), a change whose recorded comparison is partial counts as verified.
@@ -78,7 +84,7 @@ removed:
       description: The directory that holds it.
       type: str
     bytes:
-      description: Apparent size of its files.
+      description: Size of its files, without their holes.
       type: int
     freed_bytes:
       description: Disk space that its removal frees. A hard-linked file counts for the entry that holds its last link.
@@ -89,7 +95,7 @@ kept:
   type: list
   elements: dict
 bytes:
-  description: Total apparent size of RV(removed).
+  description: Total size of RV(removed).
   returned: success, or with RV(blockers)
   type: int
 freed_bytes:
@@ -102,6 +108,11 @@ rollback_removed:
   type: list
   elements: str
   sample: [influxdb-1.8.10-1.12.4]
+upgrades:
+  description: Each product's last change, unless it was rolled back. It has an C(id) and the selection of its C(container).
+  returned: if RV(rollback_removed) is not empty
+  type: list
+  elements: dict
 undo_removed:
   description: The backups whose restores this cleanup makes impossible to undo.
   returned: success, or with RV(blockers)
@@ -118,6 +129,10 @@ couchdb:
   description: The C(installed) version of CouchDB, empty if it is unknown, and the versions of its C(rollbacks) before this cleanup.
   returned: success, if O(products) includes CouchDB
   type: dict
+former_formats_error:
+  description: Why a running CouchDB may keep the settings of the emptied C(00-dbfleet-rollback.ini) until its next start.
+  returned: if the server could not be told
+  type: str
 blockers:
   description: Why the node still needs its backups.
   returned: when the node is locked, or a change is unfinished or unverified
@@ -130,8 +145,8 @@ reason:
 """
 
 from ..module_utils import _product_names
-from ..module_utils._cleanup.removal import clean
 from ..module_utils._errors import run_module
+from ..module_utils._operations.node_cleanup import execute
 
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
@@ -139,9 +154,11 @@ ARGUMENTS = {
     "data_dirs": {"type": "list", "elements": "path", "default": []},
     "remove_newer_data": {"type": "bool", "default": False},
     "former_formats_needed_by": {"type": "list", "elements": "str", "default": []},
+    "username": {"type": "str"},
+    "password": {"type": "str", "no_log": True},
     "accept": {"type": "list", "elements": "str", "default": []},
 }
 
 
 if __name__ == "__main__":
-    run_module(clean, ARGUMENTS)
+    run_module(execute, ARGUMENTS)

@@ -42,9 +42,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 REQUEST_SECONDS = 60
 LOCAL = "_local"
+VIEWS_UNBUILT = "views-unbuilt"
 UNBUILT = (
-    "The member has not built the views of {0}, or they could not be checked."
-    " Query one view of each, or queries with update=false can miss rows"
+    "The member has not built the views of {0}, or they could not be checked. Queries with update=false can miss rows"
 )
 
 
@@ -172,23 +172,42 @@ def _require_readable(wanted, manifest):
         raise FleetError(problem.format(manifest["version"], name_list(admins)), remedy=remedy, reason="config")
 
 
+def _view_builds(work):
+    # type: (Work) -> view_builds.ViewBuilds
+    directories = view_builds.index_dirs(work.host.product.data.values())
+    return view_builds.ViewBuilds(_client(work), work.manifest["server"]["node"], directories, work.meter)
+
+
 def await_views(work):
     # type: (Work) -> None
-    directories = view_builds.index_dirs(map(os_path, work.manifest["data"].values()))
-    builds = view_builds.ViewBuilds(_client(work), work.manifest["server"]["node"], directories, work.meter)
-    work.record.save({"unbuilt": builds.wait(monotonic, work.host.node.sleep)})
+    work.record.save({"unbuilt": _view_builds(work).wait(monotonic, work.host.node.sleep)})
+
+
+def require_in_service(work):
+    # type: (Work) -> None
+    status = _client(work).up()["status"]
+    if status != "ok" or not states.has_joined(work.record):
+        problem = "The member has not been returned to service: /_up reports {0}".format(status)
+        raise FleetError(problem, remedy="repeat the rebuild", reason="in-maintenance")
+
+
+def build_remaining_views(work):
+    # type: (Work) -> None
+    """Build the views that the indexer has left. Only a member that serves can be made to."""
+    if not work.record.fields.get("unbuilt"):
+        return
+    unbuilt = _view_builds(work).build(work.record.fields["unbuilt"], monotonic, work.host.node.sleep)
+    work.record.save({"unbuilt": unbuilt})
+    if unbuilt and VIEWS_UNBUILT not in work.options.get("accept", ()):
+        remedy = "fix the cause in the member's log, or add {0} to fleet_accept".format(VIEWS_UNBUILT)
+        raise FleetError(UNBUILT.format(name_list(unbuilt)), remedy=remedy, reason="behind")
 
 
 def remove_flags(work):
     # type: (Work) -> None
-    client = _client(work)
-    status = client.up()["status"]
-    if status != "ok" or not states.has_joined(work.record):
-        problem = "The member has not been returned to service: /_up reports {0}".format(status)
-        raise FleetError(problem, remedy="repeat the rebuild", reason="in-maintenance")
     _write(work, dict.fromkeys(shared_settings.FLAGS))
     section, key = shared_settings.REBUILDING
-    client.set_config(LOCAL, section, key, None, persist=False)
+    _client(work).set_config(LOCAL, section, key, None, persist=False)
     # An interrupted upgrade's copy of a file that is gone.
     files.remove_file(os.path.join(os_path(work.record.state_dir), "maintenance_flag.json"))
 
@@ -202,6 +221,7 @@ def conclude(work):
         record.note("These settings of the backup differ from the peers': " + name_list(record.fields["differing"]))
     if record.fields.get("unbuilt"):
         record.note(UNBUILT.format(name_list(record.fields["unbuilt"])))
+    steps.note_process(work)
     record.add(states.STARTED)
 
 
@@ -234,7 +254,7 @@ PROCEDURE = Procedure(
     sequel={
         states.JOINED: [require_running, take_shared_settings],
         states.INDEXED: [require_running, await_views],
-        states.REBUILT: [require_running, remove_flags, steps.note_process, steps.note_landmarks, conclude],
+        states.REBUILT: [require_running, require_in_service, build_remaining_views, remove_flags, conclude],
     },
     finish=[steps.keep_undo_point, steps.end_earlier_changes, log],
     way_back=None,

@@ -102,7 +102,6 @@ PROCEDURE = Procedure(
                 drill.verify_hold,
                 verify_data,
                 steps.note_process,
-                steps.note_landmarks,
             ],
         ),
     ],

@@ -222,6 +222,7 @@ def note_process(work):
     # type: (Work) -> None
     work.record.fields["process"] = [work.host.current()["version"]]
     work.record.fields["process"] += work.host.process()
+    note_landmarks(work)
 
 
 # After the start

@@ -9,6 +9,8 @@ The comparison that passes leaves the member "watch" in the baseline, so that an
     time       when it passed
     options    those of node_service that find the server
     lost_logins   whose logins may fail as announced: ALL, ANONYMOUS or ""
+    announced  the uses that the run's preflight has named. Some rollbacks keep the baseline of the upgrade
+    failures   the time and the server's totals of failed requests, if only they show a rejected writer
 """
 
 from __future__ import absolute_import, division, print_function
@@ -29,21 +31,36 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 OPTIONS = ("product", "service", "program", "config", "url", "certificate", "validate_certs", "ca_path", "timeout")
-LOGIN_BLOCKERS = ("logins-locked", "logins-lost", "passwords-short", "passwords-unchecked", "trial-logins")
+LOGIN_BLOCKERS = (
+    "logins-locked",
+    "logins-lost",
+    "metadata-since",
+    "passwords-short",
+    "passwords-unchecked",
+    "trial-logins",
+)
 """These announce failing logins, and name no client."""
 ALL = "all"
 ANONYMOUS = "anonymous"
 
 
-def new_watch(params, comparison):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
-    """Return the member "watch", given the options and the result of node_service."""
+def new_watch(params, comparison, usage, reader):
+    # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any], Any) -> Dict[str, Any]
+    """Return the member "watch", given the options and the result of node_service, and the usage before the change."""
     lost_logins = ""
     if set(accepted_ids(params["accept"])).intersection(LOGIN_BLOCKERS):
         lost_logins = ALL
     elif any(change["kind"] == "anonymous" for change in comparison["changes"]):
         lost_logins = ANONYMOUS
-    return {"time": time.time(), "options": {name: params.get(name) for name in OPTIONS}, "lost_logins": lost_logins}
+    watch = {"time": time.time(), "options": {name: params.get(name) for name in OPTIONS}, "lost_logins": lost_logins}
+    from_preflight = (params.get("clients") or {}).get("earlier") or {}
+    watch["announced"] = from_preflight.get("announced", [])
+    if reader and reader.counts_failures and "usual_failures" in usage:
+        try:
+            watch["failures"] = {"totals": list(reader.failure_totals()), "time": time.time()}
+        except FleetError:  # check() then watches for a whole window
+            pass
+    return watch
 
 
 def check(baseline, options, observer_of):
@@ -68,11 +85,16 @@ def _read(before, watch, reader, period):
     # type: (Dict[str, Any], Dict[str, Any], Any, int) -> Dict[str, Any]
     since = time.time() - period
     after = reader.read(max(since, reader.first_second()))
-    rejections = Rejections(before, after, reader, is_whole=since < reader.started < watch["time"])
+    earlier_failures = None
+    if reader.started < watch["time"]:  # a restart resets the counters
+        earlier_failures = watch.get("failures")
+    is_whole = since < reader.started < watch["time"]
+    rejections = Rejections(before, after, reader, is_whole, earlier_failures=earlier_failures)
     problems = []
     failures = []
     subjects = []
-    for use in expected_uses(before, reader):
+    announced = before.get("announced", []) + watch.get("announced", [])
+    for use in expected_uses(dict(before, announced=announced), reader):
         may_lose_login = watch["lost_logins"] == ALL or (watch["lost_logins"] == ANONYMOUS and not use["user"])
         try:
             own_problems = rejections.of(use, may_lose_login)

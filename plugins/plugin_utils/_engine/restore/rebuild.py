@@ -187,7 +187,7 @@ def already_done(node: Restore) -> str:
 
 def after_failure(node: Restore) -> None:
     if RELEASED in node.steps:
-        node.notes += ["The member serves again. Run the same command again to finish its records"]
+        node.notes += ["The member serves again. Run the same command again to finish the rebuild"]
     elif node.entered or node.found["unfinished"]:
         node.notes += [
             "The rebuild is unfinished. Do not take the member out of maintenance mode: this playbook does that"

@@ -183,7 +183,9 @@ def _finished_databases(note: Facts) -> Sequence[str]:
     """Return the databases that belong to the cluster's clients. A further copy into one is a merge."""
     if "finished" in note:
         return note["finished"]
-    return note.get("made", ()) if note.get("moved") else ()  # as 0.7.0 and earlier stored it
+    if note.get("moved"):  # as 0.7.0 and earlier stored it
+        return note.get("made", ())
+    return ()
 
 
 def left_databases(move: Migration) -> list[str]:
@@ -284,6 +286,16 @@ def transfer_summary(transfer: Facts) -> str:
 def acceptable_ids(result: Facts) -> list[str]:
     """Return the ids that accept the differences in a result of influxdb_compare."""
     return [f"values-{kind}" for kind in ("different", "extra", "unsent") if result.get(f"{kind}_values")]
+
+
+def losses(result: Facts, set_aside: Sequence[str]) -> list[str]:
+    """Describe what the cluster may lack, although a result of influxdb_compare has passed."""
+    descriptions = [f"Not compared: {gap}" for gap in result["comparison"].get("skipped", ())]
+    descriptions += [f"Not migrated: {path}" for path in set_aside]
+    for kind in ("different", "unsent"):
+        if count := result.get(f"{kind}_values"):
+            descriptions.append(f"Accepted as values-{kind}: {plural(count, 'value')}")
+    return descriptions
 
 
 def comparison_failure(result: Facts, accept: Any) -> str:

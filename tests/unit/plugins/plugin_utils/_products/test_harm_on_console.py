@@ -31,7 +31,6 @@ WARNINGS = {
     "image-moving": "the next pull upgrades unchecked",
     "image-variant": "the image has other tools",
     "logins-failing": "a user gets locked out",
-    "logrotate-removed": "the log grows without a limit",
     "node-alone": "clients get errors",
     "package-locked": "the installation has to wait",
     "password-stale": "a replaced password works again",
@@ -78,6 +77,7 @@ def test_a_harmful_difference_that_is_not_ruled_out_is_no_release_note(name, is_
 @pytest.mark.parametrize(
     ("name", "old", "new"),
     [
+        ("[chttpd_auth_lockout] mode", "off", "enforce"),
         ("[jwt_auth] required_claims", "", "exp"),
         ("[couchdb] max_document_size", "4294967296", "8000000"),
         ("[couchdb] default_security", "admin_local", "admin_only"),

@@ -26,7 +26,7 @@ HTTP = {"https": False, "address": "127.0.0.1:8086", "host": "127.0.0.1", "port"
 API = {"host": "a", "port": 8086, "ssl": False}
 SERVER = {"settings": DIRECTORIES, "service": {"name": "influxdb"}, "environment": {}, "config_path": "/c"}
 CONTEXT = {"address": "a:8088", "http": HTTP, "oss_http": HTTP, "api": API, "announced": []}
-JOIN = {"id": "j", "phase": "joined", "context": CONTEXT}
+JOIN = {"id": "j", "phase": "joined", "began": 1578355200.0, "context": CONTEXT}
 CLUSTER = {
     "members": [{"kind": "data", "address": "a:8088", "http_address": "a:8086", "https": False}],
     "meta_nodes": [{"host": "m", "port": 8091, "reached": True}],
@@ -193,9 +193,66 @@ def test_the_wait_for_dual_writes_ends_without_a_failure(seconds, cluster, waits
 
 
 def test_metadata_that_differs_only_after_preflight_is_reported_once():
-    results = {"influxdb_metadata": {"different": ["seen", "query cq is not copied"]}}
+    results = {"influxdb_metadata": {"different": ["seen", "query cq is not copied"], "incompatible": {}}}
     db, _modules = scope(results, {"metadata_check": {"different": ["seen"]}, "move": {**FACTS["move"], "copies": 2}})
     for _call in range(2):
         copy.create_queries(db)
     [warning] = db.fleet.findings
     assert warning["message"].endswith("differ: query cq is not copied")
+
+
+def test_a_query_that_turns_out_not_to_be_copied_stops_the_finish():
+    results = {"influxdb_metadata": {"different": ["cq is not copied"], "incompatible": {"cq": "cq is not copied"}}}
+    db, _modules = scope(results, {"move": {**FACTS["move"], "copies": 2}}, influxdb_to_enterprise_finish=True)
+    with pytest.raises(FleetError, match="cq is not copied"):
+        copy.create_queries(db)
+    assert db.fleet.acceptable == ["metadata-differs"]
+
+
+def counted(recent, old=5):
+    buckets = [
+        {"database": "db", "end": "2020-01-06T00:00:00Z", "counts": {"cpu": {"value": old}}},
+        {"database": "db", "end": "2020-01-13T00:00:00Z", "counts": {"cpu": {"value": recent}}},
+    ]
+    return {"fingerprint": {"until": "2020-01-07T00:00:00Z", "buckets": buckets, "skipped": []}}
+
+
+@pytest.mark.parametrize(
+    ("shard_end", "counts", "expected"),
+    [
+        ("2020-01-13T00:00:00Z", [counted(3), counted(10)], [("counted", 7)]),
+        ("2020-01-13T00:00:00Z", [counted(3), FAILED], [("uncounted", None)]),
+        ("2020-01-13T00:00:00Z", [counted(3), counted(3, old=6)], []),
+        ("2020-01-06T00:00:00Z", [], []),
+    ],
+)
+def test_only_newer_points_stop_the_rollback_of_a_join(shard_end, counts, expected):
+    record = {**JOIN, "damaged": []}
+    carried = {"join": record, "config_diff": "", "findings": []}
+    results = {"influxdb_info": FAILED, "influxdb_join_rollback": carried, "influxdb_fingerprint": counts}
+    cluster = {**CLUSTER, "shards": [{"id": 1, "database": "db", "end": shard_end, "owners": []}]}
+    move = {**FACTS["move"], "metadata": {"databases": [{"name": "db"}]}}
+    db, _modules = scope(results, {"cluster_info": cluster, "move": move}, fleet_node={"moved": True})
+    rollback.check_rollback(db)
+    assert [(one["kind"], one.get("amount")) for one in db.fleet.findings] == expected
+
+
+@pytest.mark.parametrize(
+    ("counts", "set_aside", "is_recorded"),
+    [({"extra_values": 2}, [], False), ({"different_values": 2}, [], True), ({}, ["1.tsm.bad"], True)],
+)
+def test_a_join_records_what_only_the_saved_directories_hold(counts, set_aside, is_recorded):
+    results = {
+        "influxdb_cluster_info": FAILED,
+        "influxdb_compare": {"behind": False, "comparison": SAME, **counts},
+        "influxdb_metadata": {},
+        "node_service": {"objection": ""},
+        "node_note": {},
+        "influxdb_join": {"seconds": 1.0},
+    }
+    facts = {"set_aside": set_aside, "move": {**FACTS["move"], "copies": 2}}
+    db, modules = scope(results, facts, fleet_plan_node={"backup_id": "j"})
+    copy.compare(db)
+    join.finish_join(db)
+    paths = [call["path"] for call in modules.arguments("node_note")]
+    assert paths == [f"{db.fleet.backup_dir}/accepted.json"] * is_recorded
