@@ -41,7 +41,7 @@ options:
       - V(started) starts the service, and waits until the backup's version responds.
       - V(absent) abandons a restore that has replaced nothing, and starts a service that it has stopped.
         An undo can be abandoned until its start.
-      - V(predicted) only reads, and returns RV(outlook) before a restore. V(reviewed) returns it after one, and logs in once.
+      - V(predicted) only reads, and returns RV(outlook) before a restore. V(reviewed) returns it after one.
       - With O(rebuild), V(joined) gives the started member its peers' login settings, and V(indexed) waits for its views.
         V(rebuilt) ends the rebuild of one that serves.
     type: str
@@ -87,13 +87,15 @@ options:
     type: bool
     default: false
   accept:
-    description: With the C(decision) of RV(earlier), that restore no longer counts. Other ids are ignored.
+    description: With the C(decision) of RV(earlier), that restore no longer counts.
+      V(retention-shortened) and V(views-unbuilt) accept those findings.
     type: list
     elements: str
     default: []
   keep_expired:
     description:
-      - Lengthen the retention of InfluxDB's policies and buckets that would delete restored data, before the server starts.
+      - Before the start, a policy or bucket of InfluxDB gets the replaced server's duration if that is longer. With this option,
+        one that would still delete restored data becomes infinite.
       - With V(reviewed), the running server is asked to, with O(credentials).
     type: bool
     default: false
@@ -269,8 +271,9 @@ seconds:
   type: float
 outlook:
   description:
-    - The policies that delete restored data (C(threats)), and the names of the C(logins) that differ from those before the restore.
-    - After a restore also C(login), which is the result of the attempt. If the files cannot be read, it has only C(problem).
+    - The policies that are lengthened or lose points (C(retention)), and whether the server is a drill copy (C(hold)).
+    - Before a restore also the names of the C(logins) that differ, whether the server C(opens), and what it would send (C(sending)).
+      If the backup's files cannot be read, it has C(problem).
     - With O(rebuild), it has only C(cookie), which says whether each of O(peers) accepts that, or is null if it could not be tried.
   returned: with V(predicted) and V(reviewed), instead of the results above
   type: dict

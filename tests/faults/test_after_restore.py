@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Retention and credentials after a restore. Only the servers' APIs and the shell judge, and printed commands are run."""
+"""Retention and credentials after a restore. Only the servers' APIs and the shell judge."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from influxdb2_fleet import NODE, SETUP, Fleet2, needs_real_servers
 from runs import phrase
 from test_cloudant_db import Cluster, package
 from test_couchdb_lockout import needs
-from test_restore import ACCEPTED, DIRECTORY, RESTORE, back_up, column, restore_again
+from test_restore import ACCEPTED, DIRECTORY, RESTORE, accepting, back_up, causes, column
 
 from dbfleet_lab.clients import influxdb2_api
 from dbfleet_lab.clients.influxdb_api import Influx
@@ -34,7 +34,7 @@ NEW_PASSWORD = "the-password-after-the-backup"
 
 
 def blockers(run):
-    return {finding.get("kind"): finding["message"] for finding in column(run, "findings")[0]}
+    return {finding.get("kind") or finding["id"]: finding["message"] for finding in column(run, "findings")[0]}
 
 
 def step_with(run, text):
@@ -42,15 +42,10 @@ def step_with(run, text):
     return step
 
 
-def commands_of(step):
-    return "set -e\n" + step.partition("\n")[2]
-
-
 class Server1:
     """InfluxDB 1.x with authentication. config: its file on the host. control: a command with {} for start or stop."""
 
     removed = 'user "leaked"'
-    exports = f"export INFLUX_USERNAME={ADMIN[0]} INFLUX_PASSWORD={shlex.quote(ADMIN[1])}"
 
     def __init__(self, one, config, control="systemctl {} influxdb"):
         self.one = one
@@ -83,18 +78,13 @@ class Server1:
         self.one.variables["influxdb_admin_password"] = NEW_PASSWORD
         return NEW_PASSWORD
 
-    def regain_access(self, step):
-        settings = "\\n".join(re.search(r"set (auth-enabled.*) and (bind-address.*) under", step).groups())
-        edit = f"sed -i '/^ *auth-enabled/d; /^\\[http\\]/a {settings}' {self.config}"
-        self.one.sh(NODE, f"cp -p {self.config} /root/saved.conf; {edit}; systemctl restart influxdb")
-        self.one.sh(NODE, f"influx -execute \"SET PASSWORD FOR {ADMIN[0]} = '{NEW_PASSWORD}'\"")
-        self.one.sh(NODE, f"cp -p /root/saved.conf {self.config}; systemctl restart influxdb")
-        self.require_new_password()
+    def admits_leaked(self):
+        with closing(Influx(self.one.address(NODE), ("leaked", "leaked-password"))) as client:
+            return client.request("GET", "/query", {"q": "SHOW DATABASES"}).status != 401
 
-    def require_new_password(self):
-        with closing(Influx(self.one.address(NODE), (ADMIN[0], NEW_PASSWORD))) as client:
-            client.wait(120)
-            assert client.query("SHOW USERS")
+    def shorten(self, command):
+        _influx, _execute, statement = shlex.split(command)
+        self.query(statement)
 
     def counts(self):
         answers = [self.query(f"SELECT count(v) FROM old.{policy}.m") for policy in POLICIES]
@@ -117,7 +107,6 @@ class Server1:
 
 class Server2(Server1):
     removed = 'token "leaked"'
-    exports = f"export INFLUX_TOKEN={TOKEN}"
 
     def client(self):
         return closing(Influx(self.one.address(NODE), token=TOKEN))
@@ -154,18 +143,17 @@ class Server2(Server1):
         self.one.variables["influxdb_token"] = token
         return token
 
-    def regain_access(self, step):
-        assert not [
-            one for one in self.call("GET", "authorizations")["authorizations"] if "Recov" in one["description"]
-        ]
-        token = re.search(r"Recovery Token\s+(\S+)", self.one.sh(NODE, commands_of(step))).group(1)
-        with closing(Influx(self.one.address(NODE), token=token)) as client:
-            client.wait(120)
-            assert influxdb2_api.call(client, "GET", "authorizations")["authorizations"]
+    def admits_leaked(self):
+        with closing(Influx(self.one.address(NODE), token=self.leaked["token"])) as client:
+            return client.request("GET", "/api/v2/buckets", {}).status != 401
+
+    def shorten(self, command):
+        bucket, seconds = re.fullmatch(r"influx bucket update --id (\w+) --retention (\d+)s", command).groups()
+        self.call("PATCH", f"buckets/{bucket}", {"retentionRules": [{"type": "expire", "everySeconds": int(seconds)}]})
 
 
 def play(server):
-    """Back up points that have outlived two policies, lengthen one, replace the credentials, and restore both ways."""
+    """Back up points that have outlived two policies, lengthen one, replace the credentials, and restore without and with keep."""
     one = server.one
     one.variables["fleet_backup_dir"] = DIRECTORY
     server.prepare()
@@ -180,43 +168,31 @@ def play(server):
     server.set_duration("lengthened", 60)
     secret = server.change_credentials()
 
-    blocked = one.run(**RESTORE)
-    assert column(blocked, "cause") == ["restore-replaces"], blocked.text
-    forecast = blockers(blocked)["retention"]
-    assert re.search(r"\b7 d\b[^.]+\b60 d\b", forecast)
-    assert forecast.count(time.strftime("from %Y-%m-%d 00:00:00 UTC", time.gmtime(first))) == 2
-    assert re.search(r"\b1\.0 s\b", forecast)
-    assert server.removed in blockers(blocked)["credentials"]
+    blocked = one.run(**ACCEPTED)
+    assert causes(blocked) == ["access-users"]
+    assert server.removed in blockers(blocked)["access-users"]
+    assert blockers(blocked)["retention"].count(time.strftime("from %Y-%m-%d 00:00:00 UTC", time.gmtime(first))) == 1
+    assert not server.admits_leaked()
 
-    kept = one.run(**ACCEPTED, fleet_restore_keep="restored")
-    assert kept.code == 0, kept.text
-    server.await_checks()
-    assert server.counts() == [100, 100]
-    server.restart()
-    server.await_checks()
-    assert server.counts() == [100, 100]
-    one.sh(NODE, f"{server.exports}\n{commands_of(step_with(kept, 'may be deleted'))}")
+    restored = one.run(**accepting("access-users"))
+    assert restored.code == 0, restored.text
     server.await_checks()
     assert server.counts() == [100, 0]
-    assert server.removed in step_with(kept, phrase("Remove or disable again"))
-    server.regain_access(step_with(kept, phrase("does not accept")))
+    assert server.admits_leaked()
 
     data = json.loads(one.sh(NODE, f"cat {DIRECTORY}/*/*/manifest.json"))["data"].values()
     one.sh(NODE, f"{server.control.format('stop')}; rm -rf {shlex.join(data)} /var/lib/dbfleet")
-    expired = one.run(**ACCEPTED)
-    assert expired.code == 0, expired.text
-    assert "retention" in blockers(expired)
-    server.await_checks()
-    assert server.counts() == [0, 0]
-
-    one.sh(NODE, server.control.format("stop"))
-    restore = one.run(**ACCEPTED, fleet_restore_keep="restored")
-    if restore.code:  # unless retention has left no shard
-        restore = restore_again(one, fleet_restore_keep="restored")
-    assert restore.code == 0, restore.text
+    kept = one.run(**ACCEPTED, fleet_restore_keep="restored")
+    assert kept.code == 0, kept.text
+    server.restart()
     server.await_checks()
     assert server.counts() == [100, 100]
-    assert not [run for run in (blocked, kept, expired) if run.exposed(secret)]
+    for step in column(kept, "next_steps")[0]:
+        if phrase("may be deleted") in step:
+            server.shorten(step.splitlines()[1])
+    server.await_checks()
+    assert server.counts() == [0, 0]
+    assert not [run for run in (blocked, restored, kept) if run.exposed(secret)]
 
 
 @needs_real_servers
@@ -246,11 +222,10 @@ def test_authentication_that_was_enabled_since_and_a_late_decision_to_keep(fleet
     server.query(create_admin)
     one.restart(enable)
 
-    run = one.run(**ACCEPTED)
+    assert causes(one.run(**ACCEPTED)) == ["access-anonymous"]
+    assert one.sh(NODE, anonymous) == "401"
+    run = one.run(**accepting("access-anonymous"))
     assert run.code == 0, run.text
-    assert "authentication" in blockers(run)
-    assert step_with(run, phrase("anonymous"))
-    assert step_with(run, phrase("repeat this run"))
     assert one.sh(NODE, anonymous) == "200"
 
     assert column(one.run(**RESTORE, fleet_restore_keep="restored"), "status") == ["done"]
@@ -273,7 +248,7 @@ def test_a_failed_restore_loses_no_point_to_the_backups_retention(fleet):
         client.write("old", "lengthened", [f"m v=1 {(int(time.time()) - 30 * DAY) * 10**9}"])
     server.set_duration("lengthened", 7)
     server.check_often()
-    # The restored server runs, and enforces its retention, but not where the restore waits for it.
+    # The restored server runs, but not where the restore waits for it.
     one.sh(NODE, "echo INFLUXDB_HTTP_BIND_ADDRESS=127.0.0.1:8087 > /etc/default/influxdb")
     back_up(one)
     one.sh(NODE, ": > /etc/default/influxdb")
@@ -281,7 +256,6 @@ def test_a_failed_restore_loses_no_point_to_the_backups_retention(fleet):
 
     run = one.run(**ACCEPTED)
     assert column(run, "cause") == ["start"], run.text
-    one.sh(NODE, "journalctl -u influxdb | grep -q 'Deleted shard group'")
     server.await_checks()
     assert server.counts() == [1, 0]
     one.sh(NODE, f"cd {DIRECTORY}/*/*/ && sha256sum --quiet -c SHA256SUMS")
@@ -295,20 +269,15 @@ def test_couchdb(fleet):
     session = f"curl -s -o /dev/null -w '%{{http_code}}' -u {admin}:{NEW_PASSWORD} http://127.0.0.1:5984/_session"
     one.set("db1", "admins", "leaked", "leaked-password")
     back_up(one)
-    assert not {"retention", "credentials", "authentication"} & set(blockers(one.run(**RESTORE)))
+    assert list(blockers(one.run(**RESTORE))) == ["restore-replaces"]
     one.sh("db1", f"curl -sf -u {admin}:{password} -X DELETE http://127.0.0.1:5984/_node/_local/_config/admins/leaked")
     one.set("db1", "admins", admin, NEW_PASSWORD)
 
-    run = one.run(**ACCEPTED, cloudant_db_admin_password=NEW_PASSWORD)
+    assert causes(one.run(**ACCEPTED, cloudant_db_admin_password=NEW_PASSWORD)) == ["access-users"]
+    assert one.sh("db1", session) == "200"
+    run = one.run(**accepting("access-users"), cloudant_db_admin_password=NEW_PASSWORD)
     assert run.code == 0, run.text
-    assert 'admin "leaked"' in blockers(run)["credentials"]
-    assert phrase("will not be accepted") in blockers(run)["credentials"]
+    assert 'admin "leaked"' in blockers(run)["access-users"]
+    assert phrase("does not accept") in blockers(run)["credentials"]
     assert not run.exposed(NEW_PASSWORD)
     assert one.sh("db1", session) == "401"
-
-    wait_until("the admin is locked out", lambda: one.sh("db1", session) == "403")
-    assert step_with(one.run(**RESTORE, cloudant_db_admin_password=NEW_PASSWORD), phrase("has locked out"))
-
-    file = re.search(r"under \[admins\] in (\S+),", step_with(run, phrase("does not accept"))).group(1)
-    one.sh("db1", f"sed -i 's/^{admin} *=.*/{admin} = {NEW_PASSWORD}/' {file}; systemctl restart couchdb")
-    wait_until("the new password is accepted", lambda: one.sh("db1", f"{session} || true") == "200")

@@ -11,26 +11,10 @@ import engines
 import pytest
 from engines import compose, podman_run, unit
 from influxdb2_fleet import NODE
-from test_after_restore import NEW_PASSWORD, Server1, Server2, blockers, play
+from test_after_restore import Server1, Server2, blockers, play
 from test_restore import ACCEPTED, DIRECTORY, back_up, column
 
-from dbfleet_lab.datasets.influxdb_fixture import ADMIN
-from dbfleet_lab.shell import wait_until
-
 pytestmark = engines.needs_engines
-
-
-class Contained1(Server1):
-    def regain_access(self, step):
-        one = self.one
-        variables = dict(re.findall(r"(INFLUXDB_\w+)=([\w.:]+)", step))
-        opened = replace(one.server, environment={**one.server.environment, **variables})
-        one.sh(NODE, f"podman rm -f influxdb; {podman_run(opened).first}")
-        statement = f"SET PASSWORD FOR {ADMIN[0]} = '{NEW_PASSWORD}'"
-        command = f'podman exec influxdb influx -execute "{statement}" && echo done || true'
-        wait_until("the password is set", lambda: one.sh(NODE, command).endswith("done"))
-        one.sh(NODE, f"podman rm -f influxdb; {one.definition.first}")
-        self.require_new_password()
 
 
 def config_in_volume(one, name):
@@ -43,7 +27,7 @@ def test_influxdb(fleet):
         return podman_run(replace(server, volumes={**server.volumes, "config": "/etc/influxdb"}))
 
     one = engines.influxdb(fleet, "1.12.4", "1.12.4", with_mounted_config)
-    play(Contained1(one, config_in_volume(one, "config"), "podman {} influxdb"))
+    play(Server1(one, config_in_volume(one, "config"), "podman {} influxdb"))
 
 
 @pytest.mark.parametrize(

@@ -21,7 +21,7 @@ from test_after_restore import blockers, step_with
 from test_cloudant_db import Cluster, package
 from test_couchdb_lockout import needs
 from test_new_machine import COUCH_LOGIN, NEW_NODE, succeeded
-from test_restore import ACCEPTED, RESTORE, back_up, causes, column
+from test_restore import ACCEPTED, RESTORE, accepting, back_up, causes, column
 
 from dbfleet_lab.clients import influxdb2_api
 from dbfleet_lab.clients.couchdb_api import Couch
@@ -169,14 +169,14 @@ def with_backup(original, new):
 def play(original, new, restart):
     """Drill, restart the copy, and end the drill, after which the same peers do get its requests."""
     address = with_backup(original, new)
-    blocked = new.run(**RESTORE)
-    assert causes(blocked) == ["restore-replaces"]
-    assert [name for name in original.named if name not in blockers(blocked)["sending"]] == []
+    blocked = new.run(**ACCEPTED)
+    assert causes(blocked) == ["copy-sends"]
+    assert [name for name in original.named if name not in blockers(blocked)["copy-sends"]] == []
 
     drilled = succeeded(new.run(**ACCEPTED, **DRILL))
     assert [name for name in original.named if name not in blockers(drilled)["drill"]] == []
     assert phrase("This is a drill") in column(drilled, "reason")[0]
-    assert not {"peers", "sending"} & set(blockers(drilled))
+    assert not {"peers-skipped", "copy-sends"} & set(blockers(drilled))
     original.require_silence(address)
     assert column(new.run(**RESTORE, **DRILL), "status") == ["nothing"]
     restart()
@@ -187,8 +187,7 @@ def play(original, new, restart):
     assert "fleet_restore_drill=false" in ending
     assert "fleet_backup_name" not in ending  # the original may have newer backups by then
     assert causes(new.run(**ACCEPTED)) == ["drill"]
-    ended = succeeded(new.run(**ACCEPTED, fleet_restore_drill=False))
-    assert phrase("ends the drill") in blockers(ended)["sending"]
+    ended = succeeded(new.run(**accepting("copy-sends", "peers-skipped"), fleet_restore_drill=False))
     original.await_all(address)
     assert [entry["is_drill"] for entry in new.run(playbook="status").status_nodes] == [False]
     assert not [run for run in (blocked, drilled, ended) if run.exposed(SECRET)]
@@ -214,9 +213,9 @@ def test_a_drill_after_a_real_restore_its_backup_and_its_undo(fleet):
     effects = original.one.effects(NODE)
     assert causes(original.one.run(**ACCEPTED, **DRILL)) == ["drill"]
     assert original.one.effects(NODE) == effects
-    assert "sending" not in blockers(original.one.run(**RESTORE))
+    assert "copy-sends" not in blockers(original.one.run(**RESTORE))
 
-    succeeded(new.run(**ACCEPTED))
+    succeeded(new.run(**accepting("copy-sends")))
     run = new.start(**ACCEPTED, **DRILL)
     new.act_when(run, NEW_NODE, "test -e /etc/systemd/system/influxdb.service.d/zz-dbfleet-drill.env", KILL_JOB)
     run.kill()
@@ -226,7 +225,7 @@ def test_a_drill_after_a_real_restore_its_backup_and_its_undo(fleet):
     original.require_silence(address)
 
     back_up(new)
-    assert "held-backup" in blockers(new.run(**RESTORE, fleet_backup_host=NEW_NODE, fleet_restore_drill=False))
+    assert "backup-held" in blockers(new.run(**RESTORE, fleet_backup_host=NEW_NODE, fleet_restore_drill=False))
     succeeded(new.run(**ACCEPTED, fleet_backup_name="undo"))
     original.await_all(address)
     assert not new.sh(NEW_NODE, "find /etc -name '*drill*'")

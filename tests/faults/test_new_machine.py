@@ -20,7 +20,7 @@ from test_after_restore import blockers, step_with
 from test_backup_twins import influx_metadata
 from test_cloudant_db import NODES, Cluster
 from test_couchdb_service import sign_up
-from test_restore import ACCEPTED, RESTORE, back_up, causes, column, start_couchdb
+from test_restore import ACCEPTED, RESTORE, accepting, back_up, causes, column, start_couchdb
 
 from dbfleet_lab.clients.couchdb_api import Couch
 from dbfleet_lab.clients.influxdb_api import Influx
@@ -33,6 +33,8 @@ from dbfleet_lab.shell import wait_until
 
 NEW_NODE = "new1"
 DEBIAN_13 = ("--image", "debian13")
+MOVED = accepting("copy-sends")
+"""The lab's InfluxDB has a subscription."""
 COUCH_LOGIN = {"cloudant_db_admin_user": couch_fixture.ADMIN[0], "cloudant_db_admin_password": couch_fixture.ADMIN[1]}
 
 
@@ -82,10 +84,10 @@ def test_influxdb_moves_to_an_empty_debian_13(fleet, version):
         assert causes(run) == ["directory"]
         assert phrase("It has backups of") + f" {NODE}" in column(run, "reason")[0]
     assert NODE in blockers(new.run(**{**RESTORE, "fleet_accept": []}, fleet_backup_host=NODE))["machine"]
-    succeeded(new.run("--check", **ACCEPTED, fleet_backup_host=NODE))
+    succeeded(new.run("--check", **MOVED, fleet_backup_host=NODE))
     assert new.effects(NEW_NODE) == effects
 
-    run = succeeded(new.run(**ACCEPTED, fleet_backup_host=NODE))
+    run = succeeded(new.run(**MOVED, fleet_backup_host=NODE))
     assert (column(run, "backup"), column(run, "backup_host")) == ([name], [NODE])
     assert column(new.run(**ACCEPTED, fleet_backup_host=NODE), "status") == ["nothing"]
     new.sh(NEW_NODE, "systemctl is-enabled influxdb && systemctl restart influxdb")
@@ -95,7 +97,11 @@ def test_influxdb_moves_to_an_empty_debian_13(fleet, version):
     set_host_variables(new, NEW_NODE, fleet_backup_host=NODE)
     own = back_up(new)
     assert "-e fleet_backup_host=\n" in new.latest.console  # the command that restores this backup
-    assert own in blockers(new.run(**{**RESTORE, "fleet_accept": []}, fleet_backup_host=NODE))["own-backup"]
+    new.sh(NEW_NODE, "systemctl stop influxdb; rm -r /var/lib/influxdb/*")
+    stale = new.run(**MOVED)
+    assert causes(stale) == ["backup-foreign"]
+    assert own in blockers(stale)["backup-foreign"]
+    assert not new.sh(NEW_NODE, "ls /var/lib/influxdb")
 
 
 def couch_state(couch):
@@ -160,10 +166,10 @@ def test_a_given_package_takes_the_place_of_one_that_does_not_install(fleet):
     run = new.run(**ACCEPTED)
     assert causes(run) == ["package"]
     assert phrase("cannot take its place, because it is") + " influxdb 1.4.3" in column(run, "reason")[0]
-    succeeded(new.run("--check", **ACCEPTED, **given))
+    succeeded(new.run("--check", **MOVED, **given))
     assert new.effects(NEW_NODE) == effects
 
-    succeeded(new.run(**ACCEPTED, **given))
+    succeeded(new.run(**MOVED, **given))
     assert new.version(NEW_NODE).strip() == V1
     assert column(new.run(**ACCEPTED), "status") == ["nothing"]
 
@@ -181,9 +187,8 @@ def test_an_address_of_the_old_machine_stops_the_restore_before_the_start(fleet)
     carry_backups(old, NODE, new, NEW_NODE)
 
     found = blockers(new.run(**RESTORE))
-    assert re.search(rf"{config} line \d+ \(bind-address\)$", found["start"])
-    assert re.search(r"/etc/default/influxdb line \d+ \(SITE\)$", found["settings"])
-    assert causes(new.run(**ACCEPTED)) == ["settings"]
+    assert re.search(rf"{config} line \d+ \(bind-address\)$", found["settings-foreign"])
+    assert causes(new.run(**accepting("settings-foreign"))) == ["settings"]
     assert not new.sh(NEW_NODE, "systemctl start influxdb; pgrep -x influxd || true")
 
     new.sh(NEW_NODE, f"sed -i s/{old.address(NODE)}/{new.address(NEW_NODE)}/ {config}")
@@ -276,6 +281,6 @@ def test_a_container_moves_to_a_machine_with_only_docker(fleet):
     carry_backups(old, NODE, new, NEW_NODE)
     lab("down", old.name)
 
-    succeeded(new.run(**ACCEPTED))
+    succeeded(new.run(**MOVED))
     new.sh(NEW_NODE, old.definition.again)
     require_same_influxdb(new, model, metadata)

@@ -187,7 +187,7 @@ def test_a_running_member_is_rebuilt_from_a_backup_with_an_old_version_and_cooki
     assert any(phrase("Erlang cookie is rejected") in found["message"] for found in column(blocked, "findings")[0])
 
     with one.load() as load:
-        accept = "restore-replaces,version-path"
+        accept = "restore-replaces,version-path,cookie-rejected"
         isolated = one.run(**REBUILD, fleet_accept=accept, cloudant_db_maintenance_wait=15)
         assert causes(isolated) == ["member-down"]
         assert one.couch(LOST).up()["status"] == MAINTENANCE

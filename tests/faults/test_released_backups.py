@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Backups that the first release with full backups has written are restored. This needs the repository's history."""
+"""Backups that 0.6.0 and 0.7.0 have written are restored. This needs the repository's history."""
 
 from contextlib import closing
 from dataclasses import replace
@@ -11,31 +11,56 @@ import conftest
 import pytest
 import user
 from influxdb2_fleet import NODE, Fleet2, needs_real_servers
+from new_machine import carry_backups, empty_machines
 from test_cloudant_db import Cluster
 from test_couchdb_lockout import needs
 from test_couchdb_service import LAST
 from test_damaged_backups import DATA, DIRECTORY, LINES, fill, fill_influxdb_2, points, restore_default
-from test_restore import back_up
+from test_new_machine import NEW_NODE, succeeded
+from test_restore import ACCEPTED, back_up
 from test_restored_peers import names, write
 
-RELEASE = "eaa418e9"
-TIDY = "--tidy"  # that release does not run in a shared inventory
+RELEASES = {"0.6.0": "eaa418e9", "0.7.0": "96a06ce9"}
+TIDY = "--tidy"  # 0.6.0 does not run in a shared inventory
 
 
 @pytest.fixture
 def back_up_as_released(monkeypatch):
-    released = user.release(conftest.installation(conftest.CORE), RELEASE)
-    # The cache of packed modules has those of the checkout.
-    released = replace(released, settings={**released.settings, "ANSIBLE_CALLBACKS_ENABLED": ""})
-
-    def run(one):
+    def run(one, version="0.6.0"):
+        released = user.release(conftest.installation(conftest.CORE), RELEASES[version])
+        # The cache of packed modules has those of the checkout.
+        released = replace(released, settings={**released.settings, "ANSIBLE_CALLBACKS_ENABLED": ""})
         with monkeypatch.context() as patch:
             patch.setattr(conftest, "installation", lambda _core: released)
             name = back_up(one)
-        assert '"damage"' not in one.sh(next(iter(one.hosts)), f"cat {DIRECTORY}/*/{name}/manifest.json")
+        manifest = one.sh(next(iter(one.hosts)), f"cat {DIRECTORY}/*/{name}/manifest.json")
+        assert ('"damage"' in manifest, '"rank"' in manifest) == (version != "0.6.0", False)
         return name
 
     return run
+
+
+@needs_real_servers
+@pytest.mark.parametrize("version", RELEASES)
+def test_influxdb_comes_back_on_another_machine(fleet, back_up_as_released, version):
+    old = fleet("--version", "1.12.4", "--data", "none", TIDY, kind=Fleet2, fleet_backup_dir=DIRECTORY)
+    fill(old)
+    back_up_as_released(old, version)
+    with closing(old.client()) as client:
+        saved = everything(client)
+    new = empty_machines(fleet, TIDY, kind=Fleet2, fleet_backup_host=NODE)
+    carry_backups(old, NODE, new, NEW_NODE)
+
+    succeeded(new.run(**ACCEPTED))
+    with closing(new.client(NEW_NODE)) as client:
+        assert everything(client) == saved
+
+
+def everything(client):
+    databases = [name for [name] in client.query("SHOW DATABASES")[0]["values"] if name != "_internal"]
+    found = {name: client.query("SELECT * FROM /.*/", db=name) for name in databases}
+    assert any(found.values())
+    return found
 
 
 @needs_real_servers

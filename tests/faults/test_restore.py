@@ -29,6 +29,11 @@ AWAIT_INFLUXDB = "curl -sf --retry 30 --retry-delay 1 --retry-connrefused localh
 Start = Callable[..., Any]
 
 
+def accepting(*ids: str) -> dict[str, Any]:
+    """Return the variables of a restore with further decisions."""
+    return {**RESTORE, "fleet_accept": ",".join(["restore-replaces", *ids])}
+
+
 def result(run: Run, name: str = "restore") -> Json:
     return json.loads((run.reports / f"{name}.json").read_text(encoding="utf-8"))
 

@@ -240,7 +240,7 @@ def test_an_expired_certificate_is_named_and_its_remedy_works(fleet):
     expire = f"cd {LIVE}; openssl x509 -in cert.pem -key key.pem -days 0 -out /tmp/expired; cat /tmp/expired > cert.pem"
     site = Site(fleet, V1, expire)
     site.empty()
-    run = site.one.run(**ACCEPTED)
+    run = site.one.run(**accepting("certificate-expired"))
     assert run.code == 0, run.text
     assert [f"{LIVE}/cert.pem"] in [finding["subjects"] for finding in column(run, "findings")[0]]
     site.require_restored("issue1")

@@ -18,7 +18,7 @@ from runs import Run, phrase
 from test_cloudant_db import Cluster, Start
 from test_couchdb_lockout import needs
 from test_couchdb_service import FIRST, LAST, sign_up
-from test_restore import ACCEPTED, DIRECTORY, RESTORE, back_up, causes, column
+from test_restore import ACCEPTED, DIRECTORY, RESTORE, accepting, back_up, causes, column
 
 from dbfleet_lab.clients import pouchdb
 from dbfleet_lab.clients.couchdb_api import PORT, Couch
@@ -90,9 +90,9 @@ class Sites:
         )
         wait_until("the jobs have checkpoints", is_recorded)
 
-    def follow(self, run: Run) -> None:
+    def follow(self, run: Run, cause: str | None = None) -> None:
         """Run the printed commands, with the variables that their step names."""
-        assert run.code == 0, run.text
+        assert column(run, "cause")[0] == cause, run.text
         assert not run.exposed(ADMIN[1])
         there = installation(self.restored.core)
         login = {"PEER_HOST": self.peer.address, "PEER_USER": ADMIN[0], "PEER_PASSWORD": ADMIN[1]}
@@ -162,7 +162,8 @@ def test_both_choices_with_jobs_on_either_side_and_pouchdb(fleet: Start, version
         sites.settle()
 
         one.sh("db1", "systemctl stop couchdb && rm -rf /var/lib/couchdb/*")
-        blocked = one.run(**RESTORE)
+        blocked = one.run(**ACCEPTED)
+        assert causes(blocked) == ["peers-skipped"]
         (forecast,) = [found for found in column(blocked, "findings")[0] if "fleet_restore_keep" in found["remedy"]]
         for subject in (
             f"{sites.peer.address}:{PORT}/{OWN}",
@@ -212,7 +213,8 @@ def test_a_choice_needs_the_backups_password_or_a_new_one(fleet: Start) -> None:
     later_login = {"cloudant_db_admin_user": "later", "cloudant_db_admin_password": "later-pw"}
     assert causes(one.run(**ACCEPTED, **later_login, fleet_restore_keep="newer")) == ["credentials"]
     assert one.sh("db1", "ls /var/lib/couchdb") == ""
-    (file,) = re.findall(r"under \[admins\] in (\S+),", steps(one.run(**ACCEPTED, **later_login)))
+    assert one.run(**accepting("peers-skipped"), **later_login).code == 0
+    file = one.sh("db1", "grep -rlx '.admins.' /opt/couchdb/etc/local.* | sort -r | grep -m1 .")
     one.sh("db1", f"sed -i '/^\\[admins\\]/a later = later-pw' {file} && systemctl restart couchdb")
     wait_until("it responds", lambda: one.sh("db1", "curl -s localhost:5984 || true"))
     sites.follow(one.run(**RESTORE, **later_login, fleet_restore_keep="newer"))
@@ -235,12 +237,47 @@ def test_a_peer_that_only_receives_gets_the_documents_of_a_server_that_was_down(
     write(peer, OWN, "local", 1)
     one.sh("db1", "systemctl stop couchdb")
 
-    run = one.run(**ACCEPTED, fleet_restore_keep="restored")
+    assert causes(one.run(**ACCEPTED, fleet_restore_keep="restored")) == ["deletions-unlisted"]
+    run = one.run(**accepting("deletions-unlisted"), fleet_restore_keep="restored")
     (selector,) = re.findall(r'with ("selector": \{.*?\})', steps(run))
     server.post("_replicate", body={"source": there, "target": here, **json.loads(f"{{{selector}}}")})
     assert one.run(**RESTORE, fleet_restore_keep="restored").code == 0
     wait_until("they are back", lambda: names(peer, OWN) == written | {"local0"})
     assert names(server, OWN) == written
+
+
+def test_a_pull_needs_a_choice_and_documents_that_are_not_kept_fail_each_retry(fleet: Start) -> None:
+    one = servers(fleet, FIRST)
+    server = one.couch("db1")
+    peer = servers(fleet, FIRST).couch("db1")
+    here, there = (f"http://{':'.join(ADMIN)}@{couch.address}:{PORT}/{OWN}" for couch in (server, peer))
+    for couch in (server, peer):
+        couch.put(OWN)
+    server.put(
+        "_replicator", "in", body={"source": there, "target": here, "continuous": True, "checkpoint_interval": 1000}
+    )
+    frozen = "function(doc) { if (doc._id == 'frozen0' && doc._rev && doc._rev[0] != '1' && !doc._deleted) throw {forbidden: 'no'} }"
+    server.put(OWN, "_design", "rules", body={"validate_doc_update": frozen})
+    written = write(peer, OWN, "frozen", 2) | {"_design/rules"}
+    wait_until("they have arrived", lambda: names(server, OWN) == written)
+    back_up(one)
+    written |= write(peer, OWN, "newer", 50)
+    wait_until("the newer ones have arrived", lambda: names(server, OWN) == written)
+
+    assert causes(one.run(**ACCEPTED)) == ["peers-skipped"]
+    assert names(server, OWN) == written
+    run = one.run(**ACCEPTED, fleet_restore_keep="newer")
+    assert run.code == 0, run.text
+    wait_until("the newer ones are back", lambda: names(server, OWN) == written)
+
+    name = back_up(one)
+    delete(peer, OWN, "frozen")
+    wait_until("the deletions have arrived", lambda: "frozen0" not in names(server, OWN))
+    for _attempt in range(2):
+        run = one.run(**ACCEPTED, fleet_backup_name=name, fleet_restore_keep="restored")
+        assert causes(run) == ["peers-incomplete"]
+        assert f"{OWN}/frozen0" in column(run, "reason")[0]
+    wait_until("only the rejected one is gone", lambda: names(server, OWN) == written - {"frozen0"})
 
 
 def test_a_clusters_choice_is_made_after_the_restore(fleet: Start) -> None:
@@ -261,12 +298,12 @@ def choose_afterwards(one: Cluster, other: Cluster) -> None:
     sites.settle()
 
     selected = {**RESTORE, "fleet_hosts": one.playbook}
-    assert "fleet_restore_keep=restored" in steps(one.run(**selected, fleet_accept="restore-replaces"))
+    assert "fleet_restore_keep=restored" in steps(one.run(**selected, fleet_accept="restore-replaces,peers-skipped"))
     refused = one.run(**selected, fleet_restore_keep="restored", cloudant_db_admin_user="unknown")
     assert refused.code != 0
     assert "cloudant_db_admin_password" in column(refused, "reason")[0]
     run = one.run(**selected, fleet_restore_keep="restored")
-    sites.follow(run)
+    sites.follow(run, cause="peers-incomplete")
     (repeat,) = [step for step in column(run, "next_steps")[0] if step.startswith("REQUIRED")]
     assert "fleet_accept" not in repeat
     assert one.run(**selected, fleet_restore_keep="restored").code == 0

@@ -23,6 +23,7 @@ docs/state_directory.md has the files that an operator needs. These are the othe
     cleanup.json                  the backups that a cleanup removed
     influxdb_to_enterprise.json   the databases created in the cluster, and whether the migration has finished
     restore.json, restore-job.*   the latest restore (_restore/record.py), and its process
+    restore-peers.json            what a restore has left of the resync with CouchDB's peers
     undo-PRODUCT.json             the restores that can be undone (undo_points.py)
     join.json                     the phase of a join
     cloudant_to_new_cluster.json  the state of each database (state.py of that product)

@@ -8,6 +8,7 @@ A point is the server as it was before a restore. The backup name "undo" stands 
 before it, and so on. An undo only marks points, so a name keeps its meaning until the next restore. Each point has:
 
     manifest, directory, places, mounts, suffix, former, saved, kept, stopped_at   from _restore/record.py
+    former_state the logins and the retention of that server, or None
     aside        the paths to which the restore has moved files
     backups      the names of the backups that have replaced the server, by the time of their stop
     obstacle     why the server cannot be put back, or ""
@@ -189,7 +190,7 @@ class Points(object):
             moved = [path for path in record["destinations"] if os.path.lexists(os_path(path))]
         point["aside"] = [path for path in moved if path.endswith(record["suffix"])]
         point["obstacle"] = self._obstacle(record, point)
-        return dict(point, backups={}, is_listed=False, is_undone=False)
+        return dict(point, former_state=record.get("former_state"), backups={}, is_listed=False, is_undone=False)
 
     def _obstacle(self, record, point):
         # type: (Dict[str, Any], Point) -> str

@@ -107,15 +107,17 @@ class Call(object):
         # type: (bool) -> Dict[str, Any]
         """Return the result of state=predicted or state=reviewed."""
         record = Record(self.state_dir)
-        work = self._work_on(choice.choose(self.options, record), record, Meter())
+        work = self._work_on(self._choose(record), record, Meter())
 
         def try_cookie():
             # type: () -> Outlook
             files = BackupFiles(work.manifest, os_path(work.backup["path"]))
             return {"cookie": couchdb_files.try_cookie(files, self.options["peers"])}
 
-        if self.options.get("rebuild"):
+        if REBUILD in work.manifest:
             result = bounded(try_cookie, work.backup["directory"], CHECK_SECONDS)
+        elif UNDO in work.manifest:
+            result = outlook.predict_undo(work)
         elif self.options["state"] == "predicted":
             result = outlook.predict(work)
         else:

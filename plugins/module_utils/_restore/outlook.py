@@ -20,6 +20,7 @@ from .._host import run_state
 from .._host.paths import os_path
 from .._product_names import product_of
 from . import drill, logins, relocation, retention
+from .moved_files import point_of
 from .server_files import BackupFiles
 
 try:
@@ -97,6 +98,13 @@ def predict(work):
     if former and "problem" in former:
         prediction["comparison_problem"] = former["problem"]
     return prediction
+
+
+def predict_undo(work):
+    # type: (Work) -> Outlook
+    """The logins that an undo brings back were lost, not revoked. But the server may have been closed since."""
+    before_restore = _known(point_of(work.manifest, work.record).get("former_state"))
+    return {"opens": bool(before_restore and logins.opens(before_restore, _known(former_state(work))))}
 
 
 def _due(work, keeps_expired):

@@ -123,8 +123,8 @@ class Availability(object):
                     others.frozen.append(name)
         return others
 
-    def warnings(self, state, section):
-        # type: (str, Optional[str]) -> List[str]
+    def warnings(self, state, section, has_peers):
+        # type: (str, Optional[str], bool) -> List[str]
         """Return the warnings for a state of the member. section: where its flag takes effect."""
         if state == "disabled":
             return []
@@ -132,6 +132,8 @@ class Availability(object):
             others = self._read_others(self._quick_client, section or SECTIONS[0])
         except FleetError as error:
             return [_unchecked(error)]
+        if has_peers and not others.names:  # an empty member has yet to get the list of members
+            return []
 
         loss = ""
         if state == "enabled":

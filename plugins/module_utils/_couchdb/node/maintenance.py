@@ -165,7 +165,8 @@ class Maintenance(object):
         # type: (str, Json) -> Json
         if not self._availability:
             return result
-        return dict(result, warnings=self._availability.warnings(state, result["section"]))
+        has_peers = any(observer.kind == "peers" for observer in self._observers)
+        return dict(result, warnings=self._availability.warnings(state, result["section"], has_peers))
 
     def _may_have_changed(self, before, error):
         # type: (Json, FleetError) -> bool

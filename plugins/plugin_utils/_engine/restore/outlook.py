@@ -21,6 +21,7 @@ from .scope import Restore
 
 DAY = 86400
 SHOWN = 10
+FIREWALL = "keep clients out with a firewall until you have"
 RETURNING = {
     logins.RETURNING: "Removed or disabled since, and valid again",
     logins.CHANGED: "Back to the earlier password",
@@ -77,20 +78,27 @@ def _require_admin(node: Restore, prediction: Outlook) -> None:
         )
 
 
+def about_undo(node: Restore) -> Iterator[Finding]:
+    return _about_opening(node, _query(node, "predicted"))
+
+
+def _about_opening(node: Restore, prediction: Outlook) -> Iterator[Finding]:
+    if prediction.get("opens"):
+        message = "The server requires a login now, but will serve anonymous clients again with the earlier settings"
+        remedy = f"{FIREWALL} created an administrator, and set {product_of_backup(node).login_settings} again"
+        yield node.finding("access-anonymous", "blocker", message, remedy)
+
+
 def _about_logins(node: Restore, prediction: Outlook) -> Iterator[Finding]:
     def described(texts: dict[str, str]) -> list[str]:
         changed = prediction["logins"]
         return [f"{text}: {names(changed[kind], SHOWN)}" for kind, text in texts.items() if changed.get(kind)]
 
-    firewall = "keep clients out with a firewall until you have"
-    if prediction["opens"]:
-        message = "The server requires a login now, but did not at the backup. It will serve anonymous clients again"
-        remedy = f"{firewall} created an administrator, and set {product_of_backup(node).login_settings} again"
-        yield node.finding("access-anonymous", "blocker", message, remedy)
+    yield from _about_opening(node, prediction)
     if sentences := described(RETURNING):
-        yield node.finding("access-users", "blocker", ". ".join(sentences), f"{firewall} repeated those changes")
+        yield node.finding("access-users", "blocker", ". ".join(sentences), f"{FIREWALL} repeated those changes")
     if sentences := described(PROMOTED):
-        yield node.finding("access-privileges", "blocker", ". ".join(sentences), f"{firewall} revoked them again")
+        yield node.finding("access-privileges", "blocker", ". ".join(sentences), f"{FIREWALL} revoked them again")
 
     sentences = described(LOST)
     if prediction["will_be_rejected"]:

@@ -22,7 +22,7 @@ from ..._node.product import role_record
 from ..._records import Facts, Finding
 from ..._report.formatting import clause, names, timestamp
 from ..playbook_command import PlaybookCommand
-from . import common
+from . import common, outlook
 from .procedure import Procedure
 from .scope import Restore
 from .wording import moved_aside, serves, version_change
@@ -149,7 +149,7 @@ PROCEDURE = Procedure(
     choice=[common.choose_with_members, Restore.check],
     requirements=[common.require_same_choice, require_same_moment, common.require_cluster],
     needs_decisions=common.loses_data,
-    decisions=[loss, common.about_product],
+    decisions=[loss, outlook.about_undo, common.about_product],
     preparation=[common.copy_backup, common.ask_replaced_server],
     follow_up=[common.verify_cluster, common.follow_up_product, next_steps],
     planned=lambda node: common.would(node, "The undo"),

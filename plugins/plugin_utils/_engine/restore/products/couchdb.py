@@ -104,7 +104,10 @@ class CouchDB(Product):
             if internal := known.get("internal_count"):
                 parts.append(f"{plural(internal, 'replication')} within one server, which may be the original")
         elif not any("replications" in found["manifest"]["server"] for found in self.node.found_by_member.values()):
-            parts.append("any replications that it has, which this backup does not record")
+            if (
+                self.node.found.get("machine", {}).get("is_original") is False
+            ):  # 0.6.0 has recorded neither jobs nor machine
+                parts.append("any replications that it has, which this backup does not record")
         return "; ".join(parts)
 
 

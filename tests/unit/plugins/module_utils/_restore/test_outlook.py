@@ -371,6 +371,15 @@ def test_a_late_decision_to_keep_is_applied_once(server, monkeypatch):
     assert calls == [retention.INFINITE]
 
 
+@pytest.mark.parametrize("required_login", [False, True])
+def test_an_undo_knows_whether_the_server_before_the_restore_was_open(tmpdir, monkeypatch, required_login):
+    server = test_undo.Server(tmpdir)
+    monkeypatch.setattr(test_node_restore.Plain, "read_state", lambda *_arguments: state(requires_login=required_login))
+    server.restore()
+    monkeypatch.setattr(test_node_restore.Plain, "read_state", lambda *_arguments: state())
+    assert server.call("predicted", name="undo").outlook(False)["outlook"] == {"opens": not required_login}
+
+
 def test_an_undo_changes_no_duration(tmpdir, monkeypatch):
     server = test_undo.Server(tmpdir)
     server.product_class = Expiring

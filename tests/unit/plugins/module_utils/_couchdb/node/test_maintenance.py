@@ -626,6 +626,12 @@ def test_what_a_forced_change_costs_is_warned_of(state, others, expected, check_
     assert [expected in warning for warning in warnings] == ([True] if expected else [])
 
 
+def test_an_empty_member_that_its_peer_sees_does_not_take_itself_for_the_last():
+    nodes, connect = fake_cluster(2)
+    nodes[0].membership = lambda: {"cluster_nodes": [nodes[0].name], "all_nodes": [node.name for node in nodes]}
+    assert ensure(connect, state="enabled", force=True, observers=[PEER])["warnings"] == []
+
+
 def cluster_with(others, own=None):
     """Return a cluster whose other members have these flags, or are down."""
     nodes, connect = fake_cluster(1 + len(others))
