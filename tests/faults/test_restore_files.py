@@ -19,7 +19,7 @@ from runs import phrase
 from test_cloudant_db import Cluster
 from test_couchdb_lockout import needs
 from test_manual_rollbacks import blocks
-from test_restore import ACCEPTED, column, restore_again
+from test_restore import ACCEPTED, accepting, column, restore_again
 
 from dbfleet_lab.datasets.couch_fixture import ADMIN
 from dbfleet_lab.datasets.influxdb2_fixture import ORG, TOKEN

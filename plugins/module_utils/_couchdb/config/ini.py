@@ -67,7 +67,7 @@ def effective(texts, version):
     """Return the settings that a version takes from a chain of files. A later file wins."""
     settings = {}  # type: Dict[Name, str]
     for text in texts:
-        entries = _entries(text, version)
+        entries = _entries(text.replace("\r\n", "\n").replace("\r", "\n"), version)  # as config.erl splits it
         if not NO_DELETION.applies_to(version):
             # A key without a value unsets that of earlier files. That is how the API deletes.
             for name, value in entries:

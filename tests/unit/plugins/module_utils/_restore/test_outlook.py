@@ -192,6 +192,58 @@ def test_the_interval_of_2x(tmpdir, texts, interval):
     assert read("influxdb2", backup_of(tmpdir, texts, V2))["check_interval"] == interval
 
 
+@pytest.mark.parametrize(
+    "saved",
+    [
+        lambda text: text.encode("utf-8-sig"),
+        lambda text: text.encode("utf-16"),
+        lambda text: text.replace("\n", "\r\n"),
+        lambda text: text.replace("\n", "\r"),
+        lambda text: text.replace("\n", '\t# the "usual" value\n'),
+    ],
+    ids=["mark", "utf-16", "crlf", "cr", "comments"],
+)
+def test_a_file_is_read_however_it_was_saved(tmpdir, saved):
+    files = backup_of(tmpdir, {CONFIG: saved("[http]\nauth-enabled = true\n")})
+    assert read("influxdb", files)["requires_login"]
+    files = backup_of(tmpdir, {"/etc/influxdb/config.yml": saved("storage-retention-check-interval: 5s\n")}, V2)
+    assert read("influxdb2", files)["check_interval"] == 5
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "[ HTTP ]\n\t'Auth-Enabled'\t=\ttrue#now",
+        "http = { realm = '}', auth-enabled = true }",
+        "http.auth-enabled = true\n[http.other]\nauth-enabled = false",
+        '[http]\nrealm = """\n[other]\n"""\nlist = [\n  "]", # [x]\n]\nauth-enabled = true',
+    ],
+)
+def test_any_form_of_toml_is_read(tmpdir, text):
+    assert read("influxdb", backup_of(tmpdir, {CONFIG: text}))["requires_login"]
+
+
+@pytest.mark.parametrize(
+    ("product", "data", "path", "text"),
+    [
+        ("influxdb", V1, CONFIG, "[http]\nauth-enabled secret"),
+        ("influxdb2", V2, "/etc/influxdb/config.yml", "a: b\nno-tasks = secret"),
+    ],
+)
+def test_a_line_that_cannot_be_read_is_named_and_not_quoted(tmpdir, product, data, path, text):
+    with pytest.raises(FleetError, match="Line 2 of") as caught:
+        read(product, backup_of(tmpdir, {path: text}, data))
+    assert "secret" not in str(caught.value)
+
+
+def test_couchdb_is_read_as_the_server_reads_it(tmpdir):
+    texts = {"/etc/c/local.ini": "[chttpd]\rrequire_valid_user = true\r"}
+    assert read("couchdb", backup_of(tmpdir, texts, etc_dir="/etc/c"))["requires_login"]
+    texts = {"/etc/c/local.ini": "[chttpd]\nrequire_valid_user = true # for now"}
+    with pytest.raises(FleetError, match="require_valid_user"):
+        read("couchdb", backup_of(tmpdir, texts, etc_dir="/etc/c"))
+
+
 def test_a_link_leads_to_the_file_in_the_backup(tmpdir):
     files = backup_of(tmpdir, {"/srv/real": "[http]\nauth-enabled = true"}, links={CONFIG: "/srv/real"})
     assert read("influxdb", files)["requires_login"]
