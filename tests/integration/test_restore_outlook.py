@@ -121,15 +121,15 @@ def one(tmp_path, version):
         yield server
 
 
-def lengthen(one, threats, tmp_path):
+def lengthen(one, forecasts, tmp_path):
     launcher = Launcher(str(one.server.binary), getpass.getuser(), None)
-    with mock.patch.object(temporary_server, "launcher_for", return_value=launcher):
-        product_of(one).lengthen_offline(files_of(one), threats, str(tmp_path))
+    with mock.patch.object(temporary_server, "_launcher_for", return_value=launcher):
+        product_of(one).lengthen_offline(files_of(one), forecasts, str(tmp_path))
 
 
 @pytest.mark.parametrize("version", VERSIONS)
 def test_the_forecast_is_true_and_the_longer_duration_prevents_it(one, tmp_path):
-    assert retention.threats(state_of(one), None, time.time()) == []
+    assert retention.forecasts(state_of(one), None, time.time(), keeps_expired=True) == []
     one.set_duration(60 * DAY)
     former = state_of(one)
     one.set_duration(7 * DAY)
@@ -147,13 +147,13 @@ def test_the_forecast_is_true_and_the_longer_duration_prevents_it(one, tmp_path)
     shutil.copytree(tmp_path / "backup", one.server.directory)
 
     restored = state_of(one)
-    [threat] = retention.threats(restored, former, time.time())
-    assert threat["expired"]["end"] - threat["expired"]["start"] == 3600
-    assert threat["expired"]["start"] < time.time() - 30 * DAY < threat["expired"]["end"] + 3600
-    assert retention.outcomes(restored, former, after_check, time.time())[0]["deleted"] == threat["expired"]
+    [loss] = retention.forecasts(restored, None, time.time(), keeps_expired=False)
+    [shard] = loss["policy"]["shards"]
+    assert shard["end"] - shard["start"] == 3600
+    assert shard["start"] < time.time() - 30 * DAY < shard["end"] + 3600
 
-    lengthen(one, [threat], tmp_path)
-    assert not (tmp_path / "retention").exists()
+    [forecast] = retention.forecasts(restored, former, time.time(), keeps_expired=False)
+    lengthen(one, [forecast], tmp_path)
     one.server.start()
     await_check(one)
     assert one.count() == 2
@@ -165,13 +165,14 @@ def test_the_forecast_is_true_and_the_longer_duration_prevents_it(one, tmp_path)
 def test_a_change_that_fails_leaves_the_metadata_as_it_was(one, tmp_path):
     one.set_duration(7 * DAY)
     one.server.stop()
-    [threat] = retention.threats(state_of(one), None, time.time())
+    [forecast] = retention.forecasts(state_of(one), None, time.time(), keeps_expired=True)
     metadata = Path(product_of(one).metadata_file())
     content = metadata.read_bytes()
     with pytest.raises(FleetError, match=r"rejected|refused"):
-        lengthen(one, [threat, {**threat, "policy": {**threat["policy"], "database": "0123456789abcdef"}}], tmp_path)
+        lengthen(
+            one, [forecast, {**forecast, "policy": {**forecast["policy"], "database": "0123456789abcdef"}}], tmp_path
+        )
     assert metadata.read_bytes() == content
-    assert not (tmp_path / "retention").exists()
 
 
 @pytest.mark.parametrize("version", VERSIONS[2:])
@@ -185,12 +186,12 @@ def test_tokens_are_compared_by_name(one):
     anonymous = product_of(one).own_login({})
     leaked, paused = create("leaked"), create("paused")
     restored = state_of(one)
-    assert not any(logins.differences(restored, state_of(one), anonymous)["names"].values())
+    assert not any(logins.differences(restored, state_of(one), anonymous).values())
     one.call("DELETE", f"authorizations/{leaked['id']}")
     one.call("PATCH", f"authorizations/{paused['id']}", {"status": "inactive"})
     later = create("later")
 
-    found = logins.differences(restored, state_of(one), anonymous)["names"]
+    found = logins.differences(restored, state_of(one), anonymous)
     assert found["returning"] == [f'token "leaked" ({leaked["id"]})', f'token "paused" ({paused["id"]})']
     assert found["lost"] == [f'token "later" ({later["id"]})']
     assert leaked["token"] not in repr(restored)

@@ -98,7 +98,7 @@ class Call(object):
             return found
         if not self._swap_lock.is_free() and self._swap_lock.holder().get("id") != HOLDER:
             raise self._busy()
-        if not states.is_resumed(record, work.backup):
+        if not record.is_resumed_by(work.backup):
             found["files"] = _procedure_of(work.backup).check(work)
         found["changed"] = True
         return found
@@ -269,7 +269,9 @@ def _unfinished(record):
         return {}
     unfinished = marker  # type: Unfinished
     unfinished.pop("handed_down", None)
-    unfinished["state"] = states.reported_state(record)
+    # Never "started": until the marker is removed, a started node still needs the call for that state.
+    reached = [state for state in (states.PREPARED, states.STOPPED, states.REPLACED) if record.has(state)]
+    unfinished["state"] = reached[-1] if reached else ""
     if record.fields.get("is_drill"):
         unfinished["is_drill"] = True
     return unfinished

@@ -105,16 +105,12 @@ class Configuration(object):
             self._mirror(path, self._saved, "")
         for path in self._record.fields["placed"]:
             self._mirror(path, self._from_backup, "")
-        for path in self._kept_certificates():
+        for path in self._record.fields.get("kept_certificates", []):  # a record of 0.6.0 has none
             self._mirror(path, self._saved, "")
         kept_links = self._record.fields.get("kept_links", [])
         for link, target in self._links:
             if link not in kept_links or not _has_content(link):
                 self._place_link(link, target)
-
-    def _kept_certificates(self):
-        # type: () -> List[str]
-        return list(self._record.fields.get("kept_certificates", []))  # a record of 0.6.0 has none
 
     def put_back(self):
         # type: () -> None
@@ -163,7 +159,7 @@ class Configuration(object):
         """Give the files, and the service's directories above them and the data, to the accounts of their names."""
         placeholders = [os_path(path) for path in self._record.fields["manifest"].get("placeholders", [])]
         listing.make_placeholders(self._record.workspace, placeholders, self._host.owner_of)
-        certificates = self._kept_certificates()
+        certificates = self._record.fields.get("kept_certificates", [])
         placed = self._record.fields["placed"]
         tops = placed + [place.source for place in self._record.places()]
         for path, entry in listing.entries(self._record.workspace):

@@ -32,7 +32,6 @@ from .._errors import FleetError, name_list, problem_of
 from .._host import files, links
 from .._host.binding import Binding
 from .._host.mounts import Mounts
-from .._host.paths import os_path
 from .._host.store import make_dir, read_json, write_json
 from .._host.undo_points import UNDO
 from .._packages.lock import PackageLock
@@ -49,7 +48,7 @@ from .host import Host, swap_options
 from .moved_files import link_or_copy
 from .record import Record
 from .server_files import BackupFiles, RemovedContainer, ServerFiles, container_description
-from .start_bar import NoBar
+from .start_bar import Bar
 from .variables import VariablePlace
 
 try:
@@ -118,7 +117,6 @@ class ContainerHost(Host):
         self.engine = self.container.engine
         self._unit = selection["unit"]
         self._workspace = Record(state_dir).workspace
-        self._data = [os_path(path) for path in manifest["data"].values()]
 
         log = Store(state_dir, "").log
         packages = _Packages()  # type: Any
@@ -127,8 +125,9 @@ class ContainerHost(Host):
         service = service_class(name, self.container, packages, log, prepare=lambda: lambda: None)
         node = node_from(swap_options(manifest, state_dir), log, (service, packages, Processes(self.container)))
         super(ContainerHost, self).__init__(manifest, node, state_dir)
+        self._data = list(self.product.data.values())
         if not self._unit:
-            self.start_bar = NoBar()
+            self.start_bar = Bar()
 
     # The backup, in its own directory or in the workspace
 
@@ -436,9 +435,7 @@ class ContainerHost(Host):
         for volume in container_description(self._workspace)["volumes"]:
             top = os.path.dirname(os.path.realpath(volume["Mountpoint"]))
             if volume["Driver"] == "local" and any(is_below(path, top) for path in aside):
-                yield "For lack of space, the former data is in the volume {Name}, and is removed with it".format(
-                    **volume
-                )
+                yield "For lack of space, the former data is in the volume " + volume["Name"] + ", and goes with it"
 
     def restore_service(self, former):
         # type: (Installation) -> None

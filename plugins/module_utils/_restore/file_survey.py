@@ -9,16 +9,19 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import os
+import pwd
 
 from .._backup import groups
 from .._backup.meter import Meter
 from .._backup.verify import verify_listing
 from .._host.paths import os_path, path_text
-from . import accounts, old_settings
+from .._product_names import product_of
+from . import listing, old_settings
 from .certificates import Certificates
+from .relocation import MACHINE
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 
     from .records import Files  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
@@ -41,6 +44,19 @@ def survey_files(backup, manifest):
         "expired": [{"path": path_text(path), "time": moment} for path, moment in sorted(expired.items())],
         "missing": missing,
         "missing_groups": groups.missing(manifest.get("groups", [])),
-        "missing_users": accounts.missing_users(backup, manifest),
+        "missing_users": missing_users(backup, manifest),
         "old_settings": old_settings.survey(backup, manifest),
     }
+
+
+def missing_users(backup, manifest):
+    # type: (str, Dict[str, Any]) -> List[str]
+    """Return the owners of the data that another machine lacks, and that the package does not create."""
+    server = manifest["server"]
+    if server.get("container") or manifest.get(MACHINE, {}).get("is_original"):
+        return []
+    data = [os_path(path) for path in manifest["data"].values()]
+    users = {entry["user"] for path, entry in listing.entries(backup) if path in data and entry["user"]}
+    if not server.get("binary"):
+        users.discard(product_of(manifest["product"]))  # the package creates it
+    return sorted(user for user in users if not listing.exists(pwd.getpwnam, user))

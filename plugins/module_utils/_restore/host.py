@@ -25,7 +25,7 @@ from .._swap.journal import Store
 from .._swap.node import node_from
 from .._swap.service_state import is_persistent, ownerships, restore_enablement
 from .._swap.starting import Starting
-from . import accounts, obstacles
+from . import listing, obstacles
 from .moved_files import link_or_copy
 from .products.product import Product
 from .products.registry import PRODUCTS
@@ -39,6 +39,7 @@ try:
 
     from .._swap.request import Node  # noqa: F401
     from .records import Installation  # noqa: F401
+    from .start_bar import Bar  # noqa: F401
     from .variables import VariablePlace  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
@@ -81,7 +82,7 @@ class Host(object):
         self._binary = manifest["server"].get("binary")
         self._drop_ins = service.DROP_INS.format("/etc", service.unit_name(node.service.name))
         self._owners = {}  # type: Dict[Tuple[int, int], Tuple[int, int]]
-        self.start_bar = UnitBar(self._drop_ins)  # type: Any
+        self.start_bar = UnitBar(self._drop_ins)  # type: Bar
         if isinstance(node.service, service.Sysv):
             self.start_bar = ScriptBar("/etc/init.d/" + node.service.name)
 
@@ -209,7 +210,7 @@ class Host(object):
         """Return the current uid and gid of an entry's owner. A reinstalled package may have chosen others."""
         numbers = (entry["uid"], entry["gid"])
         if numbers not in self._owners:
-            self._owners[numbers] = accounts.owner_of(entry)
+            self._owners[numbers] = listing.owner_of(entry)
         return self._owners[numbers]
 
     # Packages

@@ -8,7 +8,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import grp
 import os
+import pwd
 import stat
 
 from .._backup import manifest
@@ -103,6 +105,33 @@ def make_placeholders(directory, paths, owner_of):
 def is_covered(path, tops):
     # type: (str, List[str]) -> bool
     return any(is_below(path, top) for top in tops)
+
+
+def owner_of(entry):
+    # type: (Dict[str, Any]) -> Tuple[int, int]
+    """Return the uid and gid that an entry's owner has on this machine."""
+    uid = _number(entry["user"], entry["uid"], pwd.getpwnam, pwd.getpwuid)
+    return uid, _number(entry["group"], entry["gid"], grp.getgrnam, grp.getgrgid)
+
+
+def _number(name, former, by_name, by_number):
+    # type: (str, int, Callable[[str], Any], Callable[[int], Any]) -> int
+    if not name:
+        return former
+    if exists(by_name, name):
+        return int(by_name(name)[2])
+    if exists(by_number, former):  # another account must not get the file, so root does
+        return 0
+    return former
+
+
+def exists(look_up, key):
+    # type: (Callable[[Any], Any], Any) -> bool
+    try:
+        look_up(key)
+    except KeyError:
+        return False
+    return True
 
 
 def give(path, owner, mode):

@@ -31,6 +31,7 @@ from .server_files import container_description
 try:
     from typing import Any, Dict, Iterator, List, Sequence, Tuple  # noqa: F401 (read by type comments)
 
+    from .procedure import Work  # noqa: F401
     from .records import OldSetting  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
@@ -66,16 +67,17 @@ def survey(backup, manifest):
     return settings
 
 
-def require_startable(workspace, manifest):
-    # type: (str, Dict[str, Any]) -> None
+def require_startable(work):
+    # type: (Work) -> None
     """Raise FleetError if the files that are in place have a fatal setting.
 
     A start would not show that: the vendors' start scripts would wait for the original, or take its response.
     """
+    manifest = work.manifest
     if not _has_moved(manifest):
         return
     fatal = []  # type: List[OldSetting]
-    for path in _files(workspace, manifest):
+    for path in _files(work.record.workspace, manifest):
         fatal += [setting for setting in _of_file(path, path, manifest) if setting["is_fatal"]]
     if fatal:
         places = [setting["place"] for setting in fatal]

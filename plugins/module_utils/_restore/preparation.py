@@ -30,7 +30,7 @@ from .._host.paths import free_space, list_dir, os_path, path_text
 from .._host.store import make_dir, replace
 from .._swap.places import LOST_AND_FOUND, RESTORE_SUFFIX
 from .._text import byte_size
-from . import history, listing, relocation, serving, states
+from . import history, listing, relocation, serving
 from .file_survey import survey_files
 from .moved_files import keep_point, link_or_copy
 from .relocation import GIVEN_PACKAGE
@@ -74,7 +74,7 @@ def provide_copies(work, is_lost=False):
     # type: (Work, bool) -> None
     """Copy the backup, unless an earlier call has. is_lost: files that it has placed are known to be gone."""
     record = work.record
-    is_resumed = states.is_resumed(record, work.backup)
+    is_resumed = record.is_resumed_by(work.backup)
     starts_over = work.options["again"] and record.has(STARTING)  # even a start that timed out may have led to writes
     if is_resumed and record.has(SAVED) and not (starts_over or is_lost or _has_lost_data(record)):
         return
@@ -110,7 +110,7 @@ def prepare_anew(work, plan, copy):
 def _has_lost_data(record):
     # type: (Record) -> bool
     """Return whether restored data was removed during an interruption. The server would start empty."""
-    if not states.awaits_start(record):
+    if not record.awaits_start():
         return False
     if not record.has(STARTING):
         return bool(listing.first_missing(record.workspace, record.places()))

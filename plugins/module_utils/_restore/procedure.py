@@ -138,7 +138,7 @@ def settle(work, procedure):
     This ends a return, so that the next attempt finds the data in one place. If that fails, the attempt begins anyway.
     """
     require_mounted(work.record.fields.get("mounts", ()))
-    if not states.is_returning(work.record):
+    if not work.record.is_returning():
         return
     try:
         _return(work, procedure)
@@ -191,15 +191,21 @@ def abandon(work, procedure):
     if not record.is_unfinished():
         record.discard()
         return
-    if way_back and way_back.is_on_request and states.can_cancel(record):
+    if way_back and way_back.is_on_request and _has_former_package(record) and not record.has(STARTING):
         failure = {"msg": "The {0} was canceled".format(procedure.wording.subject)}
         record.save({"failure": failure, "failed_suffix": way_back.failed_suffix(work)})
-    elif states.may_have_replaced_files(record):
+    elif record.has(SAVED) or record.fields["follows_unfinished"]:
         problem = "The restore of {name} has begun to replace the data, and cannot be abandoned".format(**work.backup)
         raise FleetError(problem, remedy="finish it with dbfleet.upgrade.restore", reason="busy")
     else:
         record.save({"done": [PREPARED, BEGUN]})
     _return(work, procedure)
+
+
+def _has_former_package(record):
+    # type: (Record) -> bool
+    """A procedure that began on the remains of another has no server to return to."""
+    return not record.fields["follows_unfinished"] and bool(record.fields["former"]["package_path"])
 
 
 def _return(work, procedure):
@@ -210,7 +216,7 @@ def _return(work, procedure):
         work.lock_packages()
         work.host.stop()
         for stage in procedure.way_back.stages:
-            if stage.state == procedure.way_back.transitions.get(record.last_state()):
+            if stage.state == procedure.way_back.transitions.get(record.fields["done"][-1]):
                 work.run(stage.steps)
                 record.add(stage.state)
 
@@ -236,7 +242,8 @@ def _after_failure(work, procedure, error):
     remedy = "{0}, and repeat the {1}; or {2} with fleet_backup_name"
     remedy = remedy.format(error.remedy or "remove the cause", words.subject, words.other_choice)
     problem = "The {0} failed: {1}".format(words.subject, error.description)
-    if procedure.way_back and work.is_single() and states.can_return(work.record):
+    has_run = work.record.fields["former"]["running"]
+    if procedure.way_back and work.is_single() and has_run and _has_former_package(work.record):
         try:
             problem += _return_after(work, procedure, error)
         except Exception as second:

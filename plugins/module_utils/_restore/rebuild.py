@@ -26,7 +26,7 @@ from .._host import files
 from .._host.job import monotonic
 from .._host.paths import os_path
 from .._version_rules.couchdb import READS_BOTH
-from . import history, preparation, states, steps
+from . import history, old_settings, preparation, states, steps
 from .procedure import Procedure, Stage, Wording
 from .products import couchdb_files
 from .server_files import BackupFiles
@@ -91,7 +91,7 @@ def provide_copies(work):
     # type: (Work) -> None
     """Begin anew if the configuration was removed during an interruption. The peers have the data."""
     is_lost = False
-    if states.is_resumed(work.record, work.backup) and states.awaits_start(work.record):
+    if work.record.is_resumed_by(work.backup) and work.record.awaits_start():
         is_lost = not all(map(os.path.isfile, couchdb_files.editable(_backup_files(work))))
     preparation.provide_copies(work, is_lost)
 
@@ -186,7 +186,7 @@ def await_views(work):
 def require_in_service(work):
     # type: (Work) -> None
     status = _client(work).up()["status"]
-    if status != "ok" or not states.has_joined(work.record):
+    if status != "ok" or "taken" not in work.record.fields:
         problem = "The member has not been returned to service: /_up reports {0}".format(status)
         raise FleetError(problem, remedy="repeat the rebuild", reason="in-maintenance")
 
@@ -246,7 +246,7 @@ PROCEDURE = Procedure(
         Stage(
             states.REPLACED,
             [steps.place_configuration, steps.give_owners, close, steps.adapt_service, steps.note_moved_files],
-            checks=[steps.require_copied_data, steps.require_startable],
+            checks=[steps.require_copied_data, old_settings.require_startable],
         ),
         Stage(states.STARTING, [steps.discard_spare_copies, steps.note_landmarks]),
         Stage(states.RUNNING, [close_again, start_member]),

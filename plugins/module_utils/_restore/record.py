@@ -22,7 +22,7 @@ from .._host.paths import path_text
 from .._host.store import read_json, replace, write_json
 from .._product_names import LABELS
 from .._swap.places import RESTORE_SUFFIX, Place, with_further
-from .states import STARTED
+from .states import BEGUN, REPLACED, STARTED
 
 try:
     from typing import Any, List  # noqa: F401 (read by type comments)
@@ -112,10 +112,6 @@ class Record(object):
         """Return whether a state was reached, even if later ones were too."""
         return state in self.fields.get("done", ())
 
-    def last_state(self):
-        # type: () -> str
-        return self.fields["done"][-1]
-
     def save(self, fields):
         # type: (Stored) -> None
         updated = self.fields.copy()
@@ -143,6 +139,27 @@ class Record(object):
     def is_unfinished(self):
         # type: () -> bool
         return os.path.exists(self._marker)
+
+    def is_under_way(self):
+        # type: () -> bool
+        """Return whether this record has begun and not ended. The marker alone may be that of an earlier record."""
+        return self.has(BEGUN) and self.is_unfinished()
+
+    def is_resumed_by(self, backup):
+        # type: (Backup) -> bool
+        return self.is_unfinished() and self.is_about(backup)
+
+    def awaits_start(self):
+        # type: () -> bool
+        return self.has(REPLACED) and not self.has(STARTED)
+
+    def is_finished(self):
+        # type: () -> bool
+        return self.has(STARTED) and not self.is_unfinished()
+
+    def is_returning(self):
+        # type: () -> bool
+        return self.is_unfinished() and bool(self.fields.get("failure"))
 
     def mark_unfinished(self):
         # type: () -> None

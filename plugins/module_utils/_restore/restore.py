@@ -12,7 +12,7 @@ import os
 
 from .._host import duplicates, files
 from .._swap.places import free_suffix
-from . import drill, history, listing, outlook, preparation, states, steps
+from . import drill, history, listing, old_settings, outlook, preparation, states, steps
 from .procedure import Procedure, Stage, WayBack, Wording
 
 try:
@@ -90,7 +90,7 @@ PROCEDURE = Procedure(
         Stage(
             states.REPLACED,
             [steps.place_configuration, steps.give_owners, steps.adapt_service, steps.note_moved_files],
-            checks=[steps.require_copied_data, steps.require_startable],
+            checks=[steps.require_copied_data, old_settings.require_startable],
         ),
         Stage(states.STARTING, [steps.discard_spare_copies, steps.note_landmarks]),
         Stage(

@@ -20,7 +20,7 @@ from ansible.module_utils.common.text.converters import to_bytes
 
 from .._backup.manifest import FILES, PACKAGE
 from .._container.backup import DESCRIPTION
-from .._host import files, procfs, unit_files
+from .._host import files, links, procfs, unit_files
 from .._host.paths import os_path
 from .._host.store import read_json
 from .._limits import CONFIGURATION
@@ -181,7 +181,10 @@ class RemovedContainer(ServerFiles):
 
 def rewrite(path, text):
     # type: (str, str) -> None
-    """Replace a file's text durably, and keep its owner and mode."""
-    owner = files.ownership(path)
+    """Give a file a text, durably. One that exists keeps its owner and mode."""
+    directory = os.path.dirname(os.path.realpath(path))
+    owner = files.ownership(path) if os.path.exists(path) else {"uid": -1, "gid": -1, "mode": 0o644}
+    links.make_dirs(directory, 0o755)
     files.write_file(io.BytesIO(to_bytes(text)), path, (owner["uid"], owner["gid"], owner["mode"]))
-    files.sync_path(os.path.dirname(os.path.realpath(path)))
+    files.sync_path(directory)
+    files.sync_path(os.path.dirname(directory))

@@ -22,7 +22,7 @@ from .._evidence import REPEATED_AFTER
 from .._host.paths import list_dir, os_path
 from .._host.undo_points import UNDO
 from .._swap.places import LOST_AND_FOUND
-from . import history, states
+from . import history
 
 try:
     from typing import List  # noqa: F401 (read by type comments)
@@ -46,7 +46,7 @@ def finished_restore(backup, record, host, is_drill, accept):
     """Describe the finished restore that one of this backup would repeat or replace. Return {} if it may begin."""
     if not is_drill and _was_superseded(backup, record):
         return _superseded_restore(backup, record, host, accept)
-    if not states.is_finished(record) or UNDO in record.fields["manifest"] or UNDO in backup["manifest"]:
+    if not record.is_finished() or UNDO in record.fields["manifest"] or UNDO in backup["manifest"]:
         return {}
     is_rebuild = REBUILD in backup["manifest"]
     if is_rebuild != (REBUILD in record.fields["manifest"]):
@@ -73,7 +73,7 @@ def _was_superseded(backup, record):
     """Return whether the backup was restored here before, and the record no longer describes that restore."""
     if UNDO in backup["manifest"] or REBUILD in backup["manifest"] or record.is_unfinished():
         return False
-    if states.is_finished(record) and UNDO not in record.fields["manifest"] and record.is_about(backup):
+    if record.is_finished() and UNDO not in record.fields["manifest"] and record.is_about(backup):
         return False
     return bool(history.restores_of(record.state_dir, backup["manifest"]))
 

@@ -8,10 +8,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import io
 import os
 
-from .._host import files, links
+from .._host import files
+from .server_files import rewrite
 
 try:
     from typing import List  # noqa: F401 (read by type comments)
@@ -25,23 +25,24 @@ ConditionPathExists=!{0}
 EXECUTABLE = 0o111
 
 
-class NoBar(object):
-    """For a container without a unit, which only its placeholder holds."""
+class Bar(object):
+    """This one does nothing. It serves a container without a unit, which only its placeholder holds."""
 
     def files(self):
         # type: () -> List[str]
+        """Return the files that the restore of the configuration must leave alone."""
         return []
 
     def close(self):
         # type: () -> None
-        """Do nothing."""
+        """Keep the service from starting."""
 
     def open(self):
         # type: () -> None
-        """Do nothing."""
+        """Let it start again."""
 
 
-class UnitBar(object):
+class UnitBar(Bar):
     """A drop-in that makes every start a successful no-op, from the next reload on."""
 
     def __init__(self, directory):
@@ -51,18 +52,12 @@ class UnitBar(object):
 
     def files(self):
         # type: () -> List[str]
-        """Return the files that the restore of the configuration must leave alone."""
         return [self._path]
 
     def close(self):
         # type: () -> None
-        if os.path.exists(self._path):
-            return
-        links.make_dirs(self._directory, 0o755)
-        text = DROP_IN.format(self._path.replace("%", "%%"))
-        files.write_file(io.BytesIO(text.encode("utf-8")), self._path, (-1, -1, 0o644))
-        files.sync_path(self._directory)
-        files.sync_path(os.path.dirname(self._directory))
+        if not os.path.exists(self._path):
+            rewrite(self._path, DROP_IN.format(self._path.replace("%", "%%")))
 
     def open(self):
         # type: () -> None
@@ -71,16 +66,12 @@ class UnitBar(object):
             files.remove_entry(self._directory)
 
 
-class ScriptBar(object):
+class ScriptBar(Bar):
     """The boot and Debian's package scripts skip an init script that is not executable. Close it after each change."""
 
     def __init__(self, path):
         # type: (str) -> None
         self._path = path
-
-    def files(self):
-        # type: () -> List[str]
-        return []
 
     def close(self):
         # type: () -> None

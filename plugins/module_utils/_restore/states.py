@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The states of a restore, an undo and a rebuild, their transitions, and the conditions that follow from them.
+"""The states of a restore, an undo and a rebuild, and their transitions.
 
 Three things on the node hold the state (record.py):
 
@@ -26,15 +26,6 @@ restored files have gone after "replaced", or if the option "again" is set after
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
-
-try:
-    from typing import TYPE_CHECKING
-
-    if TYPE_CHECKING:  # record.py imports this file
-        from .record import Record  # noqa: F401 (read by type comments)
-        from .records import Backup  # noqa: F401
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
 
 PREPARED = "prepared"  # the backup is checked and on the node. The server has not been touched
 BEGUN = "begun"  # the server is described for a return. The marker is written next
@@ -80,69 +71,3 @@ BACK_FROM_RESTORE.update(_BACK)
 BACK_FROM_UNDO = {CLEARED: UNFILLED, FILLED: KEPT, INSTALLED: KEPT, REPLACED: KEPT}
 """Likewise. The data that an undo places has no other copy."""
 BACK_FROM_UNDO.update(_BACK)
-
-
-def is_under_way(record):
-    # type: (Record) -> bool
-    """Return whether this record has begun and not ended. The marker alone may be that of an earlier record."""
-    return record.has(BEGUN) and record.is_unfinished()
-
-
-def is_resumed(record, backup):
-    # type: (Record, Backup) -> bool
-    """Return whether a run with this backup continues an unfinished one."""
-    return record.is_unfinished() and record.is_about(backup)
-
-
-def may_have_replaced_files(record):
-    # type: (Record) -> bool
-    """Return whether this restore, or the unfinished one that it follows, may have changed the node's files."""
-    return record.has(SAVED) or bool(record.fields["follows_unfinished"])
-
-
-def awaits_start(record):
-    # type: (Record) -> bool
-    """Return whether all files were put in place, and no start has been recorded as successful."""
-    return record.has(REPLACED) and not record.has(STARTED)
-
-
-def has_joined(record):
-    # type: (Record) -> bool
-    """Return whether a rebuilt member has taken its peers' settings. The list of those that differed may be empty."""
-    return "taken" in record.fields
-
-
-def is_finished(record):
-    # type: (Record) -> bool
-    """Return whether the server was started, and nothing remains to be done."""
-    return record.has(STARTED) and not record.is_unfinished()
-
-
-def is_returning(record):
-    # type: (Record) -> bool
-    """Return whether the node has begun to return to what it had, and has not got there."""
-    return record.is_unfinished() and bool(record.fields.get("failure"))
-
-
-def reported_state(record):
-    # type: (Record) -> str
-    """Return the state that node_restore reports for an unfinished restore, or "" if it is not prepared."""
-    # Never STARTED: until the marker is removed, a started node still needs the call for that state.
-    for state in (REPLACED, STOPPED, PREPARED):
-        if record.has(state):
-            return state
-    return ""
-
-
-def can_return(record):
-    # type: (Record) -> bool
-    """Return whether there is a server to return to after a failure."""
-    former = record.fields["former"]
-    return bool(former["running"] and former["package_path"]) and not record.fields["follows_unfinished"]
-
-
-def can_cancel(record):
-    # type: (Record) -> bool
-    """Return whether the node can return without a failure: no server may have opened the placed data."""
-    has_package = bool(record.fields.get("former", {}).get("package_path"))
-    return has_package and not record.has(STARTING) and not record.fields["follows_unfinished"]

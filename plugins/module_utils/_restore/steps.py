@@ -21,7 +21,7 @@ from .._host import files
 from .._host.paths import os_path, path_text
 from .._host.store import make_dir
 from .._swap.places import free_suffix, with_further
-from . import history, listing, old_settings, outlook, relocation, serving
+from . import history, listing, outlook, relocation, serving
 from .configuration import Configuration
 from .moved_files import keep_point
 from .states import BEGUN, SET_ASIDE, STARTING, STOPPED
@@ -189,11 +189,6 @@ def require_copied_data(work):
     missing = listing.first_missing(work.record.workspace, work.record.places())
     if missing:
         raise FleetError("{0} was removed or changed before the start".format(path_text(missing)))
-
-
-def require_startable(work):
-    # type: (Work) -> None
-    old_settings.require_startable(work.record.workspace, work.manifest)
 
 
 def discard_spare_copies(work):

@@ -101,7 +101,7 @@ def provide_former_files(work):
     # type: (Work) -> None
     record = work.record
     is_prepared = record.is_about(work.backup) and record.has(states.PREPARED)
-    if is_prepared and states.is_under_way(record):
+    if is_prepared and record.is_under_way():
         return
     places = [vars(place) for place in _plan(work)]
     is_current = is_prepared and not record.has(states.BEGUN) and record.fields["places"] == places

@@ -26,7 +26,6 @@ from .._host.paths import os_path, path_text
 from .._host.undo_points import UNDO, Points
 from .._product_names import AMBIGUOUS, how_to_choose, labels, product_of
 from .._release import number
-from . import states
 from .moved_files import MovedFiles
 from .products.registry import PRODUCTS
 from .states import BEGUN, SET_ASIDE, STARTED
@@ -55,7 +54,7 @@ def choose(name, product, record):
     """Return the backup of an undo, and let the record select its product. Raises FleetError if there can be none."""
     product = product or _only_product(record)
     record.select(product)
-    if states.is_under_way(record) and UNDO in record.fields.get("manifest", {}):
+    if record.is_under_way() and UNDO in record.fields.get("manifest", {}):
         if record.fields["name"] != name:
             remedy = "finish it first, with -e fleet_backup_name=" + record.fields["name"]
             raise FleetError("Another undo is unfinished", remedy=remedy, reason="unfinished")
@@ -98,16 +97,12 @@ def _only_product(record):
 def _is_data_aside(record, points):
     # type: (Record, Points) -> bool
     """Return whether an undo can take over from an unfinished restore."""
-    if states.is_returning(record) or not points.points:
+    if record.is_returning() or not points.points:
         return False
     if record.has(BEGUN) and not record.fields["follows_unfinished"]:
         return record.has(SET_ASIDE)
-    return bool(points.points[-1]["is_open"] or record.has(STARTED) or _was_undoing(record))
-
-
-def _was_undoing(record):
-    # type: (Record) -> bool
-    return undo_points.is_undo((run_state.unfinished_restore(record.state_dir) or {}).get("name"))
+    was_undoing = undo_points.is_undo((run_state.unfinished_restore(record.state_dir) or {}).get("name"))
+    return bool(points.points[-1]["is_open"] or record.has(STARTED) or was_undoing)
 
 
 def _require_whole(points, name, point, record):

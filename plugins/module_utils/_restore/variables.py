@@ -12,14 +12,12 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import io
 import os
 
-from ansible.module_utils.common.text.converters import to_bytes
-
-from .._host import files, links
+from .._host import files
 from .._host.procfs import read_text
 from . import listing
+from .server_files import rewrite
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
@@ -76,11 +74,8 @@ class OfUnit(VariablePlace):
         saved = record.fields["saved"]
         unsaved = [path for path in (self._drop_in, self._environment) if not listing.is_covered(path, saved)]
         record.save({"saved": saved + unsaved})
-        links.make_dirs(self._directory, 0o755)
         for path, text in self._texts(variables):
-            files.write_file(io.BytesIO(to_bytes(text)), path, (-1, -1, 0o644))
-        files.sync_path(self._directory)
-        files.sync_path(os.path.dirname(self._directory))
+            rewrite(path, text)
 
     def tidy(self):
         # type: () -> None

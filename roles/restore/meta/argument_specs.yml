@@ -18,11 +18,12 @@ argument_specs:
         So does the service user's membership of a group that owns those files, such as C(ssl-cert).
       - The units C(couchdb-nouveau) and C(clouseau) are restarted if they run.
         As in an upgrade, the compaction at startup of InfluxDB 1.11 and later with the tsi1 index is disabled.
-      - With C(fleet_restore_keep=restored), InfluxDB 2 must have the command C(influxd recovery).
+      - To lengthen its retention, InfluxDB 2 must have the command C(influxd recovery).
         If the retention cannot be lengthened, the restore fails without starting the server on the restored data.
       - With C(fleet_restore_keep=restored), each CouchDB document that is kept gets a new revision with the same content.
         C(validate_doc_update) must accept that revision on both sites. Deleting the document again is final.
-      - With C(fleet_restore_keep=restored), a CouchDB server that is down cannot list its deletions. The deletions then arrive from the
+      - With C(fleet_restore_keep=restored), a CouchDB server that is down cannot list its deletions, which is the blocker
+        C(deletions-unlisted). The deletions then arrive from the
         peers first, and the result says when to repeat the run to undo them. Documents that your applications have deleted since the restore
         then return too. Of a document with conflicts, only the winning revision returns, and only if all its conflicting revisions were deleted.
       - Supports check mode. Ansible's C(task_timeout) does not limit the copy or the start.

@@ -251,7 +251,7 @@ class _Hold(hold.InfluxDBHold):
     def disarm(self, due, workspace):
         # type: (List[Sender], str) -> None
         path = self._metadata
-        server = temporary_server.Server(temporary_server.launcher_for(self.files, path, workspace))
+        server = temporary_server.Server(self.files, path, workspace)
         with server:
             copy = server.take(path)
             with server.serving() as send:
@@ -259,7 +259,7 @@ class _Hold(hold.InfluxDBHold):
                     _redirect(subscription, send)
             has_same_logins = meta_file.password_digests(path) == meta_file.password_digests(copy)
             hold.require_disarmed(due, senders.subscriptions(copy), has_same_logins)
-            temporary_server.put_back(copy, path)
+            server.put_back()
 
 
 def _redirect(subscription, send):

@@ -212,7 +212,7 @@ class _Hold(hold.InfluxDBHold):
         # type: (List[Sender], str) -> None
         data = self.files.data
         has_replications = any(sender.kind == senders.REPLICATION for sender in due)
-        server = temporary_server.Server2(temporary_server.launcher_for(self.files, data["bolt"], workspace))
+        server = temporary_server.Server2(self.files, data["bolt"], workspace)
         with server:
             bolt = server.take(data["bolt"])
             sqlite = server.take_sqlite(data["sqlite"]) if has_replications else ""
@@ -223,9 +223,7 @@ class _Hold(hold.InfluxDBHold):
                     hold.require_accepted(sender, response)
             found = senders.in_bolt(bolt) + senders.replications(sqlite)
             hold.require_disarmed(due, found, has_same_logins=_secrets(data["bolt"]) == _secrets(bolt))
-            temporary_server.put_back(bolt, data["bolt"])
-            if has_replications:
-                temporary_server.put_back(sqlite, data["sqlite"])
+            server.put_back()
 
 
 def _change_of(sender):

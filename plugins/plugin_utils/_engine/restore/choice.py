@@ -139,7 +139,7 @@ def _is_newer(name: str, other: str, cluster: Cluster) -> bool:
     return name > other
 
 
-def passed_over(chosen: str, cluster: Cluster, with_cause: bool = False) -> list[str]:
+def _passed_over(chosen: str, cluster: Cluster) -> list[str]:
     """Describe the newer backups that are unfinished or not whole, newest first."""
     known: set[str] = set()
     for found in cluster.values():
@@ -153,8 +153,7 @@ def passed_over(chosen: str, cluster: Cluster, with_cause: bool = False) -> list
         elif damage := _damage_by_member(name, cluster):
             member = min(damage)
             where = f" on {member}" if len(cluster) > 1 else ""
-            cause = f": {damage[member][0]}" if with_cause else ""
-            described.append(f"{name} (not whole{where}{cause})")
+            described.append(f"{name} (not whole{where}: {damage[member][0]})")
     return described
 
 
@@ -163,7 +162,7 @@ def blockers(member: str, cluster: Cluster, is_named: bool) -> list[Finding]:
     found = cluster[member]
     chosen = found["name"]
     findings = []
-    if not is_named and (newer := passed_over(chosen, cluster, with_cause=True)):
+    if not is_named and (newer := _passed_over(chosen, cluster)):
         message = f"{chosen} is not the newest backup. Passed over: {names(newer, PASSED_OVER_SHOWN)}"
         remedy = "to restore another backup, pass -e fleet_backup_name=NAME. A damaged one also needs data-damaged in fleet_accept"
         findings.append(finding("restore-replaces", "blocker", message, remedy, subjects=[chosen]))

@@ -12,7 +12,6 @@ from ansible.errors import AnsibleConnectionFailure
 
 from ....module_utils._errors import FleetError, problem_of
 from ..._records import Finding
-from ..._report.formatting import names
 from . import choice
 from .products.registry import product_of_backup
 from .scope import Restore
@@ -38,11 +37,6 @@ def choose_with_members(node: Restore) -> None:
 def require_same_choice(node: Restore) -> None:
     _require_members(node, "checked")  # the chosen backup may have other members than the newest
     choice.require_same(node.found_by_member)
-
-
-def note_passed_over(node: Restore) -> None:
-    if not node.full_backup_name and (newer := choice.passed_over(node.found["name"], node.found_by_member)):
-        node.notes += [f"Passed over: {names(newer)}"]
 
 
 def loses_data(node: Restore) -> bool:

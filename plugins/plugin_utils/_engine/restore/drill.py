@@ -113,7 +113,7 @@ def follow_up(node: Restore, review: Outlook) -> list[str]:
     if hold["gaps"]:
         raise FleetError(f"The drill no longer holds: {names(hold['gaps'])}", remedy=again, reason="drill")
     node.notes += [f"This is a drill: its {held} are held"]
-    return [_ending(node), _removal(node)]
+    return [_ending(node), f"To remove the copy instead, see {MANUAL}."]
 
 
 def _ending(node: Restore) -> str:
@@ -131,12 +131,3 @@ def _ending(node: Restore) -> str:
     if node.given_package:
         purpose += ", and with the same fleet_package"
     return PlaybookCommand(given_options(), node.variables).restore_step(purpose, choice)
-
-
-def _removal(node: Restore) -> str:
-    if container := node.server.get("container"):
-        action = f"remove the container {container['selection']['name']} and whatever defines it"
-    else:
-        action = f"stop and disable the service {node.server['service']}"
-    data = sorted(node.found["manifest"]["data"].values())
-    return f"To remove the copy instead, {action}, and delete {names(data, len(data))}."

@@ -26,7 +26,7 @@ def check(node: Restore) -> None:
     try:
         node.check()
     except FleetError as error:
-        if error.facts.get("reason") != "package" or not _is_replaceable(node):
+        if error.facts.get("reason") != "package" or node.server.get("container") or node.server.get("binary"):
             raise
         package = _substitute(node, error)
         packages.check_installation(node, package, succeeds=_rival(node))
@@ -34,10 +34,6 @@ def check(node: Restore) -> None:
         node.given_package = {**package, "staged_path": f"{node.stage_dir}/{file_name}"}
         node.notes += [f"The package is {package['name']} {package['package_version']}, from fleet_package"]
         node.check()
-
-
-def _is_replaceable(node: Restore) -> bool:
-    return not node.server.get("container") and not node.server.get("binary")
 
 
 def _rival(node: Restore) -> str:

@@ -52,7 +52,7 @@ def after_failure(node: Restore) -> None:
 
 PROCEDURE = Procedure(
     choice=[common.choose_with_members, check],
-    requirements=[common.require_same_choice, refuse_drill, common.note_passed_over],
+    requirements=[common.require_same_choice, refuse_drill],
     needs_decisions=common.loses_data,
     decisions=[loss, common.about_backup],
     preparation=[lambda node: reach(node, "prepared"), common.take_turn],

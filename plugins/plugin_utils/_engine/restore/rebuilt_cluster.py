@@ -87,8 +87,6 @@ class RebuiltCluster:
 
     def set_mode(self, state: str, with_peers: bool = False, with_balancers: bool = False) -> Result:
         """Set a state of cloudant_maintenance, and wait until the peers or the load balancers see it too."""
-        given_name = self._node.variables.get("cloudant_db_server")
-        server_names = [name for name in (given_name, self._node.host.name, self._node.source) if name]
         return self._client.call(
             "cloudant_maintenance",
             state=state,
@@ -97,7 +95,7 @@ class RebuiltCluster:
             section="couchdb",
             observers=self._peer_addresses if with_peers else None,
             balancers=self.balancers if with_balancers else None,
-            server=server_names,
+            server=self.server_names,
             interval=INTERVAL,
             wait=self.wait,
             force=True,  # the rebuild checks the peers itself, and an incomplete member must never serve

@@ -56,7 +56,7 @@ def after_failure(node: Restore) -> None:
 
 PROCEDURE = Procedure(
     choice=[common.choose_with_members, given_package.check, read_backup],
-    requirements=[common.require_same_choice, common.require_cluster, outlook.require_drill, common.note_passed_over],
+    requirements=[common.require_same_choice, common.require_cluster, outlook.require_drill],
     needs_decisions=common.loses_data,
     decisions=[
         loss,

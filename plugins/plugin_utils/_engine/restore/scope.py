@@ -105,11 +105,6 @@ class Restore(Fleet):
         """Return a finding about the chosen backup."""
         return finding(id_, severity, message, remedy, subjects=[self.found["name"]], kind=kind)
 
-    def latest_result(self, member: str) -> Found:
-        """Return what node_restore has last said about a member."""
-        facts = self.host.hostvars[member]
-        return facts.get(RESULT) or facts[FOUND]
-
     def members_before(self, step: str) -> list[str]:
         """Return the members that have not reached a step."""
         return [name for name in self.members if step not in self.host.hostvars[name].get("fleet_steps", ())]

@@ -9,8 +9,6 @@ node_restore presents the server before a restore as a backup with the name "und
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from ....module_utils._errors import FleetError
 from ....module_utils._host.undo_points import NO_DATA, UNDO
 from ....module_utils._product_names import LABELS, product_of
@@ -24,7 +22,7 @@ from ..._report.formatting import clause, names, timestamp
 from ..playbook_command import PlaybookCommand
 from . import common, outlook
 from .procedure import Procedure
-from .scope import Restore
+from .scope import FOUND, RESULT, Restore
 from .wording import moved_aside, serves, version_change
 
 
@@ -62,16 +60,13 @@ def loss(node: Restore) -> list[Finding]:
     if found["current"]["has_rollback"]:
         sentences.append("The upgrade since the restore is undone too, and can then no longer be rolled back")
     remedy = "add restore-replaces to fleet_accept"
-    for offer in _earlier_offers(found["undo"], undo["time"]):
+    if earlier := [offer for offer in found["undo"] if offer["time"] < undo["time"]]:
+        offer = earlier[0]
         remedy += (
             f". For the data before the earlier restore of {offer['backup']}, use fleet_backup_name={offer['name']}"
         )
     subject = f"{UNDO} {undo['backups'][-1]}"
     return [finding("restore-replaces", "blocker", ". ".join(sentences), remedy, subjects=[subject])]
-
-
-def _earlier_offers(offers: Sequence[Facts], moment: float) -> list[Facts]:
-    return [offer for offer in offers if offer["time"] < moment][:1]
 
 
 def success(node: Restore) -> str:
@@ -123,7 +118,9 @@ def next_steps(node: Restore) -> list[str]:
 
 
 def _offers(node: Restore, member: str) -> list[Facts]:
-    return list(node.latest_result(member).get("undo", ()))
+    facts = node.host.hostvars[member]
+    latest: Found = facts.get(RESULT) or facts[FOUND]
+    return list(latest.get("undo", ()))
 
 
 def rollback_findings(fleet: Fleet) -> list[Finding]:

@@ -11,9 +11,7 @@ __metaclass__ = type
 import os
 
 from ...._errors import FleetError
-from ...._host import files as host_files
 from ...._host.paths import os_path
-from ...._host.store import make_dir
 from ...._influxdb.api.metadata import INTERNAL
 from ...._influxdb.api.timestamps import BILLION
 from ...._influxdb.formats import meta_file
@@ -91,11 +89,8 @@ class InfluxDB(Product):
         So a temporary server makes the change. Its copy replaces the metadata only if nothing else has changed.
         """
         path = self.metadata_file()
-        directory = os.path.join(workspace, "retention")
-        host_files.remove_entry(directory)
-        make_dir(directory)
         expected = take_durations(self.read_metastore(path))
-        server = self.server_class(temporary_server.launcher_for(files, path, workspace), directory)
+        server = self.server_class(files, path, workspace)
         with server:
             copy = server.take(path)
             with server.serving() as send:
@@ -108,7 +103,7 @@ class InfluxDB(Product):
                 raise FleetError("The temporary server has not stored the new durations")
             if self.protected_content(copy) != self.protected_content(path):
                 raise FleetError("The temporary server has changed more than the durations")
-            temporary_server.put_back(copy, path)
+            server.put_back()
 
 
 def take_durations(metastore):

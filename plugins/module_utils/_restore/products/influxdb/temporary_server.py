@@ -43,7 +43,7 @@ from ...._runtime.launcher import ImageLauncher
 from ...server_files import container_description
 
 try:
-    from typing import Any, Callable, Dict, Iterator, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator  # noqa: F401 (read by type comments)
 
     from ...server_files import ServerFiles  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
@@ -57,9 +57,9 @@ NOWHERE = "http://127.0.0.1:0"
 WITHOUT_REQUESTS = {"HTTP_PROXY": NOWHERE, "HTTPS_PROXY": NOWHERE}
 
 
-def launcher_for(server_files, metadata, workspace):
+def _launcher_for(server_files, metadata, workspace):
     # type: (ServerFiles, str, str) -> Any
-    """Return the launcher of the restored version, once that is installed. It runs as the owner of the file metadata."""
+    """Return the launcher of the restored version, once that is installed."""
     server = server_files.manifest["server"]
     if not server_files.is_container:
         uid = os.stat(metadata).st_uid
@@ -69,14 +69,6 @@ def launcher_for(server_files, metadata, workspace):
     container.model = container_description(workspace)
     image = {"id": container.model["image"]["Id"], "account": container.model["invocation"]["account"]}
     return ImageLauncher(container, image, has_network=False)
-
-
-def put_back(copy, path):
-    # type: (str, str) -> None
-    """Replace a metadata file with its changed copy."""
-    owner = files.ownership(path)
-    files.replace_file(copy, path, owner["uid"], owner["gid"], owner["mode"])
-    files.sync_path(os.path.dirname(path))
 
 
 def active_users(stored):
@@ -103,11 +95,12 @@ def token_owner(stored):
 
 
 class Server(rehearsal.Sandbox):
-    """The temporary server of 1.x. Without a directory, it gets one whose parents its user can enter."""
+    """The temporary server of 1.x. It runs as the owner of the file metadata. workspace: the restore's."""
 
-    def __init__(self, launcher, directory=None):
-        # type: (Any, Optional[str]) -> None
-        super(Server, self).__init__("", "", directory=directory, launcher=launcher)
+    def __init__(self, server_files, metadata, workspace):
+        # type: (ServerFiles, str, str) -> None
+        super(Server, self).__init__("", "", launcher=_launcher_for(server_files, metadata, workspace))
+        self._originals = {}  # type: Dict[str, str]
         self.headers = {}  # type: Dict[str, str]
         """Those that a request needs, while the server serves."""
 
@@ -119,7 +112,16 @@ class Server(rehearsal.Sandbox):
     def _copy(self, path, copy):
         # type: (str, str) -> str
         files.replace_file(path, copy, self._owner.uid, self._owner.gid, 0o600)
+        self._originals[copy] = path
         return copy
+
+    def put_back(self):
+        # type: () -> None
+        """Replace each file that the server has taken with its changed copy."""
+        for copy, path in sorted(self._originals.items()):
+            owner = files.ownership(path)
+            files.replace_file(copy, path, owner["uid"], owner["gid"], owner["mode"])
+            files.sync_path(os.path.dirname(path))
 
     def _own_directory(self, name):
         # type: (str) -> str
@@ -168,9 +170,9 @@ class Server2(Server):
 
     is_up = listens = rehearsal.V2_ADDRESS
 
-    def __init__(self, launcher, directory=None):
-        # type: (Any, Optional[str]) -> None
-        super(Server2, self).__init__(launcher, directory)
+    def __init__(self, server_files, metadata, workspace):
+        # type: (ServerFiles, str, str) -> None
+        super(Server2, self).__init__(server_files, metadata, workspace)
         self._bolt = os.path.join(self.directory, OWN_PATHS["bolt-path"])
         self._sqlite = os.path.join(self.directory, "influxd.sqlite")
         self._token_id = ""
@@ -186,7 +188,7 @@ class Server2(Server):
 
     def take_sqlite(self, path):
         # type: (str) -> str
-        """Like take(), for the SQLite file. The user must be able to enter the parents of the server's directory."""
+        """Like take(), for the SQLite file."""
         self._copy(path, self._sqlite)
         # Its queues are empty, so it has nothing to replicate.
         data_dir = os.path.join(self._own_directory(OWN_PATHS["engine-path"]), "data")

@@ -18,7 +18,12 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import machine
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import ready
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import accounts, old_settings, relocation
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import (
+    file_survey,
+    listing,
+    old_settings,
+    relocation,
+)
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._restore import test_node_restore
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._restore.test_node_restore import OLD, Server
 
@@ -163,7 +168,7 @@ def test_a_given_package_is_copied_instead_of_the_backups(moving):
     ("name", "number", "expected"), [("daemon", 7777, 1), ("gone", 7777, 7777), ("gone", 1, 0), ("", 1, 1)]
 )
 def test_a_file_never_goes_to_the_account_that_now_has_its_number(name, number, expected):
-    assert accounts.owner_of({"user": name, "uid": number, "group": name, "gid": number}) == (expected, expected)
+    assert listing.owner_of({"user": name, "uid": number, "group": name, "gid": number}) == (expected, expected)
 
 
 @pytest.mark.parametrize(
@@ -178,7 +183,9 @@ def test_a_file_never_goes_to_the_account_that_now_has_its_number(name, number, 
 )
 def test_the_owner_of_the_data_must_exist_unless_the_package_creates_it(tmpdir, user, server, is_missing):
     tmpdir.join("entries.jsonl").write(json.dumps({"path": "files/data", "user": user}) + "\n")
-    missing = accounts.missing_users(str(tmpdir), {"product": "couchdb", "server": server, "data": {"data": "/data"}})
+    missing = file_survey.missing_users(
+        str(tmpdir), {"product": "couchdb", "server": server, "data": {"data": "/data"}}
+    )
     assert missing == ([user] if is_missing else [])
 
 

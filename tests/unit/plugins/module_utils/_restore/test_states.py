@@ -12,21 +12,14 @@ import json
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import states
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore import call, states
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._restore.record import Record
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._restore import test_node_restore
 
 quick = test_node_restore.quick
 FORWARD = "prepared begun stopped saved set_aside cleared filled installed replaced starting started".split()
 FAILURE = {"msg": "It does not start"}
-CONDITIONS = (
-    states.is_under_way,
-    states.may_have_replaced_files,
-    states.awaits_start,
-    states.has_joined,
-    states.is_finished,
-    states.is_returning,
-)
+CONDITIONS = ("is_under_way", "awaits_start", "is_finished", "is_returning")
 
 
 def up_to(state):
@@ -37,7 +30,7 @@ def stored(state_dir, has_marker, **fields):
     fields.setdefault("follows_unfinished", False)
     state_dir.join("restore.json").write(json.dumps(fields))
     if has_marker:
-        state_dir.join("restore-unfinished.json").write("{}")
+        state_dir.join("restore-unfinished.json").write('{"name": "first"}')
     return Record(str(state_dir))
 
 
@@ -51,36 +44,36 @@ def test_each_state_is_read_from_its_stored_value(tmpdir, state):
     [
         ({"done": []}, False, "", ""),
         ({"done": ["prepared"]}, False, "prepared", ""),
-        ({"done": ["prepared"], "follows_unfinished": True}, True, "prepared", "may_have_replaced_files"),
+        ({"done": ["prepared"], "follows_unfinished": True}, True, "prepared", ""),
         ({"done": up_to("begun")}, False, "prepared", ""),
         ({"done": up_to("begun")}, True, "prepared", "is_under_way"),
         ({"done": up_to("stopped"), "failure": None}, True, "stopped", "is_under_way"),
-        ({"done": up_to("saved")}, True, "stopped", "is_under_way may_have_replaced_files"),
-        ({"done": up_to("installed")}, True, "stopped", "is_under_way may_have_replaced_files"),
-        ({"done": up_to("replaced")}, True, "replaced", "is_under_way may_have_replaced_files awaits_start"),
-        ({"done": up_to("starting")}, True, "replaced", "is_under_way may_have_replaced_files awaits_start"),
+        ({"done": up_to("saved")}, True, "stopped", "is_under_way"),
+        ({"done": up_to("installed")}, True, "stopped", "is_under_way"),
+        ({"done": up_to("replaced")}, True, "replaced", "is_under_way awaits_start"),
+        ({"done": up_to("starting")}, True, "replaced", "is_under_way awaits_start"),
         (
             {"done": up_to("starting"), "taken": []},
             True,
             "replaced",
-            "is_under_way may_have_replaced_files awaits_start has_joined",
+            "is_under_way awaits_start",
         ),
-        ({"done": up_to("started")}, True, "replaced", "is_under_way may_have_replaced_files"),
-        ({"done": up_to("started")}, False, "replaced", "may_have_replaced_files is_finished"),
+        ({"done": up_to("started")}, True, "replaced", "is_under_way"),
+        ({"done": up_to("started")}, False, "replaced", "is_finished"),
         ({"done": up_to("stopped"), "failure": FAILURE}, True, "stopped", "is_under_way is_returning"),
         ({"done": up_to("stopped"), "failure": FAILURE}, False, "stopped", ""),
         (
             {"done": up_to("filled") + ["emptied", "put_back", "returned"], "failure": FAILURE},
             True,
             "stopped",
-            "is_under_way may_have_replaced_files is_returning",
+            "is_under_way is_returning",
         ),
     ],
 )
 def test_the_conditions_of_a_stored_record(tmpdir, fields, has_marker, reported, conditions):
     record = stored(tmpdir, has_marker, **fields)
-    assert states.reported_state(record) == reported
-    assert [holds.__name__ for holds in CONDITIONS if holds(record)] == conditions.split()
+    assert call._unfinished(record).get("state", "") == (reported if has_marker else "")
+    assert [name for name in CONDITIONS if getattr(record, name)()] == conditions.split()
 
 
 @pytest.mark.parametrize(
@@ -94,7 +87,7 @@ def test_the_conditions_of_a_stored_record(tmpdir, fields, has_marker, reported,
 )
 def test_only_an_unfinished_restore_of_the_same_backup_is_resumed(tmpdir, manifest, has_marker, expected):
     record = stored(tmpdir, has_marker, done=up_to("stopped"), manifest=manifest)
-    assert states.is_resumed(record, {"manifest": {"sha256": "a"}}) == expected
+    assert record.is_resumed_by({"manifest": {"sha256": "a"}}) == expected
 
 
 def test_a_restore_stores_the_forward_states_in_their_order(tmpdir):

@@ -152,7 +152,7 @@ def test_the_newest_backup_of_all_members_is_chosen(cluster):
     cluster.backups["b"] = ["r1"]
     assert cluster.run() == ["done"] * 3
     assert set(cluster.restoring.values()) == {"r1"}
-    assert "r2 (not finished on b)" in cluster.reason()
+    assert "r2 (not finished on b)" in str(cluster.facts["a"]["fleet_findings"])
 
 
 @pytest.mark.parametrize(("damaged", "is_named"), [({}, True), ({"b": {"r2": ["Its shard map is lost"]}}, False)])
