@@ -11,7 +11,7 @@ __metaclass__ = type
 import os
 
 from .._host.paths import free_space, os_path, path_text
-from .._host.procfs import read_text
+from .._host.procfs import mount_entries, read_text
 from . import damage
 
 try:
@@ -63,10 +63,8 @@ def file_system(device, proc="/proc"):
     # type: (int, str) -> str
     """Return a name that two nodes have in common only if they share the file system."""
     number = "{0}:{1}".format(os.major(device), os.minor(device))
-    for line in read_text(proc + "/self/mountinfo").splitlines():
-        mount, _separator, origin = line.partition(" - ")
-        kind, source = origin.split(" ")[:2]
-        is_remote = kind in NETWORK_TYPES and not source.lstrip("/").startswith(LOOPBACK)
-        if is_remote and mount.split()[2] == number:
-            return source
+    for mount in mount_entries(proc + "/self/mountinfo"):
+        is_remote = mount.type in NETWORK_TYPES and not mount.source.lstrip("/").startswith(LOOPBACK)
+        if is_remote and mount.device == number:
+            return str(mount.source)
     return "{0} {1}".format(read_text(proc + "/sys/kernel/random/boot_id").strip(), number)

@@ -36,7 +36,7 @@ def used_paths(directories, proc="/proc"):
         use = "is in use by process {0}".format(pid)
         for path in _paths_of_process(pid, proc):
             used[path] = use
-    for mount_point in procfs.mounts(os.path.join(proc, "mounts")):
+    for mount_point in procfs.mounts(os.path.join(proc, "self", "mountinfo")):
         used[mount_point] = "is a mount point"
     for directory in directories:
         real_directory = os.path.realpath(directory)

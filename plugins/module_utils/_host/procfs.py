@@ -32,6 +32,7 @@ URL_LOGIN = re.compile(r"(://[^/@:\s]*):[^/@\s]*@")
 INTERPRETER = re.compile(r"^(python|pypy|perl|ruby|bash|dash|sh)[\d.]*$")
 DELETED = " (deleted)"
 DENIED = (errno.EACCES, errno.EPERM)
+MOUNT_TABLE = "/proc/self/mountinfo"
 LISTEN = "0A"
 """The state of a listening socket in the tables of /proc/net."""
 
@@ -43,12 +44,15 @@ _INODE_COLUMN = 9
 _STATE_FIELD = 0
 _PARENT_FIELD = 1
 _START_TIME_FIELD = 19
-# The fields of /proc/PID/mounts.
-_MOUNT_POINT_FIELD = 1
-_FILE_SYSTEM_FIELD = 2
+# The fields of a line of the mount table, before its optional ones.
+_DEVICE_FIELD = 2
+_MOUNT_POINT_FIELD = 4
+_MOUNT_OPTIONS_FIELD = 5
 # From linux/time.h. Python has the name only from 3.7.
 _CLOCK_BOOTTIME = 7
 
+Mount = collections.namedtuple("Mount", ["point", "device", "type", "source", "options"])
+"""device: as MAJOR:MINOR. options: a list, with those of the mount and those of its file system."""
 Stat = collections.namedtuple("Stat", ["is_alive", "parent", "ticks"])
 """is_alive: False for a zombie. ticks: the start time in clock ticks since boot."""
 Process = collections.namedtuple("Process", ["pid", "ticks", "started", "replaced"])
@@ -405,16 +409,37 @@ def _start_order(description):
     return started, description["pid"]
 
 
-def mounts(path="/proc/self/mounts"):
-    # type: (str) -> Dict[str, str]
+def mount_entries(path=None):
+    # type: (Optional[str]) -> List[Mount]
+    """Return the mount table, in which a mount hides the earlier ones at its point. proc(5) describes the format."""
+    entries = []
+    # Only these two separate, because the kernel does not escape the other whitespace of Unicode.
+    for line in filter(None, read_text(path or MOUNT_TABLE).split("\n")):
+        of_mount, _separator, of_file_system = line.partition(" - ")
+        fields = of_mount.split(" ")
+        file_system, source, shared_options = of_file_system.split(" ", 2)
+        options = fields[_MOUNT_OPTIONS_FIELD].split(",") + shared_options.split(",")
+        entry = Mount(
+            point=unescaped(fields[_MOUNT_POINT_FIELD]),
+            device=fields[_DEVICE_FIELD],
+            type=file_system,
+            source=unescaped(source),
+            options=[unescaped(option) for option in options],
+        )
+        entries.append(entry)
+    return entries
+
+
+def unescaped(field):
+    # type: (str) -> str
+    """Decode the octal escapes of the mount table and of fstab, such as that of a blank."""
+    return re.sub(r"\\([01][0-7]{2})", lambda code: chr(int(code.group(1), 8)), field)
+
+
+def mounts(path=None):
+    # type: (Optional[str]) -> Dict[str, str]
     """Return the file system type of each mount point."""
-    types = {}
-    for line in read_text(path).splitlines():
-        fields = line.split()
-        # The kernel writes a blank in a path as \040.
-        mount_point = re.sub(r"\\([0-7]{3})", lambda code: chr(int(code.group(1), 8)), fields[_MOUNT_POINT_FIELD])
-        types[mount_point] = fields[_FILE_SYSTEM_FIELD]
-    return types
+    return {entry.point: entry.type for entry in mount_entries(path)}
 
 
 def units(pid, proc="/proc"):

@@ -17,11 +17,9 @@ __metaclass__ = type
 
 import array
 import fcntl
-import io
 import os
-import re
 
-from .._host import links
+from .._host import links, procfs
 from .._host.execution import is_noexec
 from . import installed, layout, overlay, service_files
 from .archive import installation
@@ -38,11 +36,9 @@ DPKG_SCRIPTS = "/var/lib/dpkg"
 READ_ONLY = 1  # ST_RDONLY of statvfs(3)
 FS_IOC_GETFLAGS = 0x80086601 if array.array("l").itemsize == 8 else 0x80046601
 IMMUTABLE = 0x10  # FS_IMMUTABLE_FL of linux/fs.h
-MOUNT_POINT_FIELD = 4
-"""Its index in a line of /proc/self/mountinfo."""
 
 
-def describe(package, replaced, run, mounts="/proc/self/mountinfo"):
+def describe(package, replaced, run, mounts=procfs.MOUNT_TABLE):
     # type: (Dict[str, Any], List[str], Callable[[List[str]], Any], str) -> Dict[str, Any]
     """Return everything node_install_info reports. package: the module's parameters; replaced: paths of files."""
     directories = package.get("directories", [])
@@ -114,7 +110,7 @@ def unreplaceable(replaced, files, mounts):
 
     replaced: the files to check, with their directories; files: further ones, of which only the directories count.
     """
-    points = mount_points(mounts)
+    points = procfs.mounts(mounts)
     real_paths = [os.path.realpath(path) for path in replaced]
     obstacles = []
     for path in real_paths:
@@ -130,24 +126,6 @@ def unreplaceable(replaced, files, mounts):
         elif _is_immutable(directory):
             obstacles.append({"path": directory, "why": "immutable"})
     return obstacles
-
-
-def mount_points(mountinfo):
-    # type: (str) -> List[str]
-    """Return all mount points in a mountinfo file, including files."""
-    points = []
-    with io.open(mountinfo, encoding="utf-8", errors="replace") as stream:
-        for line in stream:
-            fields = line.split(" ")
-            if len(fields) > MOUNT_POINT_FIELD + 1:
-                points.append(_unescape(fields[MOUNT_POINT_FIELD]))
-    return points
-
-
-def _unescape(path):
-    # type: (str) -> str
-    """Decode the octal escapes with which proc(5) writes whitespace."""
-    return re.sub(r"\\([0-7]{3})", lambda match: chr(int(match.group(1), 8)), path)
 
 
 def _is_immutable(path):

@@ -13,7 +13,6 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import collections
 import os
 
 from .._host import procfs
@@ -25,15 +24,12 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 METACOPY = "/sys/module/overlay/parameters/metacopy"
 """The kernel's default for the mount option of that name."""
-ESCAPED_SPACE = "\\040"
-
-Mount = collections.namedtuple("Mount", ["point", "type", "options"])
 
 
-def shortages(directories, mounts="/proc/self/mounts"):
+def shortages(directories, mounts=procfs.MOUNT_TABLE):
     # type: (List[str], str) -> List[Dict[str, Any]]
     """Return each overlay that has less free space than the files of these directories take up in its lower layers."""
-    mount_by_point = _read_mounts(mounts)
+    mount_by_point = {mount.point: mount for mount in procfs.mount_entries(mounts)}
     directories_by_point = {}  # type: Dict[str, List[str]]
     for directory in {os.path.realpath(path) for path in directories if os.path.isdir(path)}:
         with_slash = os.path.join(directory, "")
@@ -52,22 +48,11 @@ def shortages(directories, mounts="/proc/self/mounts"):
     return too_small
 
 
-def _read_mounts(path):
-    # type: (str) -> Dict[str, Mount]
-    """Return the last mount at each mount point."""
-    mounts = {}
-    for line in procfs.read_text(path).splitlines():
-        fields = [field.replace(ESCAPED_SPACE, " ") for field in line.split()]
-        mount = Mount(point=fields[1], type=fields[2], options=fields[3])
-        mounts[mount.point] = mount
-    return mounts
-
-
 def _describe(mount, directories):
-    # type: (Mount, List[str]) -> Dict[str, Any]
+    # type: (procfs.Mount, List[str]) -> Dict[str, Any]
     """Return an overlay's path, the bytes that are needed and free, and whether the former are exact."""
     options = {}
-    for option in mount.options.split(","):
+    for option in mount.options:
         name, _equals, value = option.partition("=")
         options[name] = value
     upper = options.get("upperdir", "")

@@ -209,7 +209,7 @@ def test_open_files_and_targets_of_live_links_stay(node):
 
 
 def test_mount_points_are_in_use(tmpdir):
-    tmpdir.join("mounts").write("/dev/sdb /state/my\\040backup/data ext4 rw 0 0\n")
+    tmpdir.ensure("self/mountinfo").write("2 1 8:16 / /state/my\\040backup/data rw - ext4 /dev/sdb rw\n")
     used = in_use.used_paths([], str(tmpdir))
     assert in_use.reason("/state/my backup", used) == "/state/my backup/data is a mount point"
     assert in_use.reason("/state/my", used) == ""

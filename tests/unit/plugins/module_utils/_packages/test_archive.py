@@ -201,7 +201,7 @@ def test_other_products_and_packaged_files_are_left_alone(host):
 
 def test_a_mounted_binary_cannot_be_replaced(tmpdir, host):
     real = os.path.realpath(host.binary)
-    tmpdir.join("mounts").write("1 2 0:1 / {0} rw - ext4\n".format(real))
+    tmpdir.join("mounts").write("1 2 0:1 / {0} rw - ext4 /dev/sda rw\n".format(real))
     found = installable.describe({"name": "influxdb", "binary": host.binary}, [], run, str(tmpdir.join("mounts")))
     assert found["fixed"] == [{"path": real, "why": "mounted"}]
 
