@@ -8,7 +8,6 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import collections
 import os
 import re
 import stat
@@ -16,6 +15,8 @@ import stat
 from ansible.module_utils.common.text.converters import to_bytes
 
 from .._errors import FleetError
+from .._host import declared_mounts, procfs
+from .._host.mounts import mount_table
 from .._host.paths import list_dir, os_path, path_text
 from .._runtime.layout import is_below
 
@@ -38,14 +39,10 @@ NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*\Z")
 BESIDE_DATA = re.compile(r"[^/]\.dbfleet-")
 SQUASHED_ROOT = (99, 65534, 4294967294)
 """The ids of nobody, to whom NFS gives root's files by default."""
-FSTAB = "/etc/fstab"
-MOUNTS = "/proc/self/mounts"
 SMB = ("cifs", "smb3")
 NFS = ("nfs", "nfs4")
 SMB_OWN_MODES = frozenset(["unix", "posix", "cifsacl", "modefromsid", "idsfromsid", "dynperm", "multiuser"])
 """With these options, uid and dir_mode need not apply to a new directory."""
-
-Mount = collections.namedtuple("Mount", ["point", "kind", "options"])
 
 
 def host_directory(directory, host):
@@ -85,38 +82,32 @@ def require_directory(directory):
 def require_mounted(directory):
     # type: (str) -> None
     """Refuse a bare mount point. The backup would fill the local disk, and vanish below the mount later."""
-    declared = [mount.point for mount in _mounts_above(directory, FSTAB)]
-    mounted = [mount.point for mount in _mounts_above(directory, MOUNTS)]
-    if not declared or not mounted:
-        return
-    nearest = max(declared, key=len)
-    if not any(is_below(point, nearest) for point in mounted):
-        problem = "{0} is in {1}, but is not mounted".format(path_text(nearest), FSTAB)
-        raise FleetError(problem, remedy="mount it, or choose another fleet_backup_dir", reason="directory")
+    real = os.path.realpath(os_path(directory))
+    mounted = os_path(mount_of(directory).point)
+    for declared, source in sorted(declared_mounts.declarations().items()):
+        point = _resolved(declared)
+        if is_below(real, point) and not is_below(mounted, point):
+            problem = "{0} is in {1}, but is not mounted".format(path_text(declared), path_text(source))
+            raise FleetError(problem, remedy="mount it, or choose another fleet_backup_dir", reason="directory")
 
 
-def _mounts_above(path, table):
-    # type: (str, str) -> List[Mount]
-    """Return the mounts of a table that contain a path, the nearest last."""
-    if not os.path.exists(table):
-        return []
-    with open(table, "rb") as lines:
-        rows = [line.split() for line in lines if not line.lstrip().startswith(b"#")]
+def _resolved(point):
+    # type: (str) -> str
+    """Return the real path of a declared mount point. One that is mounted is not touched, because it may hang."""
+    if point in mount_table():
+        return point
+    return os.path.realpath(point)
+
+
+def mount_of(path):
+    # type: (str) -> procfs.Mount
+    """Return the nearest mount that contains a path."""
     real = os.path.realpath(os_path(path))
-    mounts = []
-    for row in rows:
-        columns = [column.decode("utf-8", "replace") for column in row] + [""] * 4  # fstab may have fewer
-        _source, escaped, kind, options = columns[:4]
-        point = os.path.normpath(os_path(escaped.replace("\\040", " ")))
-        if is_below(real, point):
-            mounts.append(Mount(point, kind, options.split(",")))
-    return sorted(mounts, key=lambda mount: len(mount.point))
-
-
-def _mount_of(path):
-    # type: (str) -> Mount
-    mounts = _mounts_above(path, MOUNTS)
-    return mounts[-1] if mounts else Mount("/", "", [])
+    above = [mount for mount in procfs.mount_entries() if is_below(real, os_path(mount.point))]
+    above.sort(key=lambda mount: len(mount.point))
+    if not above:  # the table of a chroot lacks its root
+        return procfs.Mount(os.sep, "", "", "", [])
+    return above[-1]
 
 
 def require_apart(directory, paths):
@@ -152,8 +143,8 @@ def require_private(path, forbidden=stat.S_IWGRP | stat.S_IWOTH):
 def require_private_share(directory):
     # type: (str) -> None
     """Refuse an SMB mount whose options would open a new backup to other users."""
-    mount = _mount_of(directory)
-    if mount.kind not in SMB or SMB_OWN_MODES.intersection(mount.options):
+    mount = mount_of(directory)
+    if mount.type not in SMB or SMB_OWN_MODES.intersection(mount.options):
         return
     values = dict(option.split("=", 1) for option in mount.options if "=" in option)
     uid = int(values.get("uid", "0"))
@@ -166,7 +157,7 @@ def _require_private(path, uid, mode, forbidden):
     is_own = uid in (0, os.geteuid()) + SQUASHED_ROOT
     if is_own and not mode & forbidden:
         return
-    kind = _mount_of(path).kind
+    kind = mount_of(path).type
     if kind in SMB:
         remedy = "mount it with uid=0,dir_mode=0700"
     elif kind in NFS and not is_own:

@@ -29,7 +29,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import (
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.contents import Contents, Size, measure
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, workers
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import declared_mounts, files, procfs, workers
 
 SHARD = "data/db/1/000001.tsm"
 SPARSE_BYTES = 4 << 20
@@ -207,8 +207,9 @@ def test_names_stay_within_the_directory():
 
 @pytest.mark.parametrize("name", ["nowhere", "linked/db", "etc", "backups"])
 def test_a_wrong_directory_changes_nothing(site, monkeypatch, name):
-    site.top.join("fstab").write("# a comment\nfiles:/export {0}/ nfs defaults 0 0\n".format(site.top / "backups"))
-    monkeypatch.setattr(location, "FSTAB", str(site.top / "fstab"))
+    fstab = "# a comment\nfiles:/export {0}/ nfs defaults 0 0\n".format(site.top / "backups")
+    site.top.ensure("host/etc/fstab").write(fstab)
+    monkeypatch.setattr(declared_mounts, "ROOT", str(site.top / "host"))
     before = files.tree_listing(str(site.top))
     assert reason_of(site.write, directory=str(site.top / name)) == "directory"
     assert files.tree_listing(str(site.top)) == before
@@ -331,8 +332,10 @@ def test_a_compressed_file_counts_in_full_but_its_holes_do_not(site, monkeypatch
 
 
 def mount(site, monkeypatch, description):
-    site.top.join("mounts").write("auto {0} autofs rw\nnas {0} {1} 0 0\n".format(site.top / "backups", description))
-    monkeypatch.setattr(location, "MOUNTS", str(site.top / "mounts"))
+    kind, options = description.split()
+    table = "1 0 0:1 / {0} rw - autofs auto rw\n2 1 0:2 / {0} rw - {1} nas {2}\n"
+    site.top.join("mounts").write(table.format(site.top / "backups", kind, options))
+    monkeypatch.setattr(procfs, "MOUNT_TABLE", str(site.top / "mounts"))
 
 
 @pytest.mark.parametrize("options", ["uid=0,dir_mode=0755", "uid=4321,dir_mode=0700"])

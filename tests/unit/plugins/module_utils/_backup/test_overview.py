@@ -15,6 +15,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import location, overview
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import declared_mounts
 from ansible_collections.dbfleet.upgrade.plugins.modules import node_backup
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._backup.test_full_backup import Site
 
@@ -122,8 +123,8 @@ def test_a_missing_directory_is_an_error(site):
 
 def test_backups_below_a_bare_mount_point_do_not_count(site, monkeypatch):
     site.write()
-    site.top.join("fstab").write("nas:/backups {0} nfs defaults\n".format(site.options["directory"]))
-    monkeypatch.setattr(location, "FSTAB", str(site.top / "fstab"))
+    site.top.ensure("host/etc/fstab").write("nas:/backups {0} nfs defaults\n".format(site.options["directory"]))
+    monkeypatch.setattr(declared_mounts, "ROOT", str(site.top / "host"))
     with pytest.raises(FleetError, match="is not mounted"):
         listing(site)
 
