@@ -221,6 +221,17 @@ def test_shards_in_advance_and_expired_ones_are_no_damage(tmp_path):
         assert site.losses() == ""
 
 
+def test_a_shard_in_advance_may_overlap_after_the_duration_was_lengthened(tmp_path):
+    config = {"shard-precreation": {"check-interval": "3s", "advance-period": "90m"}}
+    with Influxd(tmp_path / "live", config=config) as server:
+        site = Site(1, server, tmp_path)
+        server.query("ALTER RETENTION POLICY autogen ON db SHARD DURATION 1h")
+        server.write("db", ["a v=1"])
+        server.query("ALTER RETENTION POLICY autogen ON db SHARD DURATION 52w")
+        until(lambda: len(server.query("SHOW SHARDS")[0]["values"]) > 1)
+        assert site.losses() == ""
+
+
 def test_a_restored_server_is_compared_with_the_backup_that_it_has(site):
     site.fill()
     site.losses()

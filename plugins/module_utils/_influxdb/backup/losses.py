@@ -17,6 +17,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import bisect
 import os
 
 from ansible.module_utils.common.text.converters import to_native
@@ -261,16 +262,19 @@ def _groups_created_by_writes(policy, now):
     # type: (Dict[str, Any], float) -> List[Dict[str, Any]]
     """Return the shard groups that the server cannot have created in advance, without a directory.
 
-    It creates such a group at the end of an existing one (PrecreateShardGroups in services/meta/client.go).
+    It creates such a group for the moment at which an existing one ends (PrecreateShardGroups in
+    services/meta/client.go). After a change of the shard duration, the two can overlap.
     """
-    earlier_ends = set()
+    earlier_ends = []  # type: List[int]
     groups = []
     for group in policy["shard_groups"]:  # in the order of their creation
         predecessor_may_have_expired = 0 < policy["duration_ns"] <= now * BILLION - group["start_ns"]
-        may_be_in_advance = group["start_ns"] in earlier_ends or predecessor_may_have_expired
+        ends_before = bisect.bisect_left(earlier_ends, group["start_ns"])
+        continues_another = bisect.bisect_left(earlier_ends, group["end_ns"]) > ends_before
+        may_be_in_advance = continues_another or predecessor_may_have_expired
         if not may_be_in_advance and group["deleted_ns"] is None:
             groups.append(group)
-        earlier_ends.add(group["end_ns"])
+        bisect.insort(earlier_ends, group["end_ns"])
     return groups
 
 
