@@ -23,7 +23,7 @@ from .._host import latest
 from .._host.job import monotonic
 from .._host.paths import os_path, path_text
 from .._product_names import product_of
-from . import location, manifest
+from . import location, manifest, order
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
@@ -92,7 +92,7 @@ def finished(directory, host, any_machine=False):
             continue
         if any_machine or manifest.is_own(written, host):
             found.append(Stored(path, written))
-    return sorted(found, key=lambda stored: stored.manifest["began"])
+    return sorted(found, key=lambda stored: order.rank_of(stored.manifest))
 
 
 def causes(stored, find_losses):
@@ -141,10 +141,11 @@ def _reference(stored, state_dir, find_losses):
     returned_to, restored_at = _discarded_period(state_dir, product)
     directory = os.path.dirname(os.path.dirname(stored.path))
     for candidate in reversed(finished(directory, stored.manifest["host"])):
-        began = candidate.manifest["began"]
-        if product_of(candidate.manifest["product"]) != product or returned_to < began < restored_at:
+        rank = order.rank_of(candidate.manifest)
+        was_discarded = returned_to < rank and candidate.manifest["began"] < restored_at
+        if product_of(candidate.manifest["product"]) != product or was_discarded:
             continue
-        was_restored = began == returned_to
+        was_restored = rank == returned_to
         if _is_intact(candidate) and (was_restored or _is_settled(candidate, find_losses)):
             return candidate
     return None
@@ -152,11 +153,11 @@ def _reference(stored, state_dir, find_losses):
 
 def _discarded_period(state_dir, product):
     # type: (str, str) -> Tuple[float, float]
-    """Return the Unix times between which the latest restore, or its undo, has discarded the server's changes."""
+    """Return the rank after which the latest restore or undo has discarded the server's changes, and its Unix time."""
     restore = latest.restore(state_dir, product).read()
     if "started" not in restore.get("done", ()):
         return 0, 0
-    return restore["manifest"]["began"], restore["stopped_at"]
+    return order.rank_of(restore["manifest"]), restore["stopped_at"]
 
 
 def _is_intact(stored):

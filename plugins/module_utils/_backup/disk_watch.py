@@ -11,7 +11,7 @@ __metaclass__ = type
 import contextlib
 import threading
 
-from .._errors import FleetError
+from .._errors import FleetError, is_full
 from .._host.paths import free_space, path_text
 
 try:
@@ -50,3 +50,21 @@ def giving_way(reserves, release):
         if full:
             problem = "The backup was stopped because the disk of {0} was almost full".format(path_text(full[0]))
             raise FleetError(problem, remedy="free some disk space", reason="space")
+
+
+@contextlib.contextmanager
+def writing_in(directory):
+    # type: (str) -> Iterator[None]
+    """Name the disk of a directory if a block fills it. The error of a write has no file name."""
+    try:
+        yield
+    except EnvironmentError as error:
+        if not is_full(error):
+            raise
+        raise full_disk(directory)
+
+
+def full_disk(directory):
+    # type: (str) -> FleetError
+    problem = "The disk of {0} is full".format(path_text(directory))
+    return FleetError(problem, remedy="free some space on it, and repeat the command", reason="space")

@@ -16,6 +16,7 @@ from .._host.files import sync_path
 from .._host.paths import os_path, path_text
 from .._runtime.layout import is_below
 from . import streams
+from .location import watching
 from .manifest import FILES, PACKAGE, altered, entries
 from .verify import require_checksum, stored_file
 
@@ -31,13 +32,15 @@ def extract(backup, path, dest, meter, omit=lambda _path: False):
 
     dest must not exist, but its parent must. omit gets each real path, and must also omit all below one that it omits.
     """
-    _extract(backup, FILES + path_text(path), dest, meter, lambda name: omit(name[len(FILES) :]))
+    with watching(backup):
+        _extract(backup, FILES + path_text(path), dest, meter, lambda name: omit(name[len(FILES) :]))
 
 
 def extract_package(backup, name, dest, meter):
     # type: (str, str, str, Any) -> None
     """Copy a file of package/ to the path dest."""
-    _extract(backup, os.path.join(PACKAGE, name), dest, meter, lambda _name: False)
+    with watching(backup):
+        _extract(backup, os.path.join(PACKAGE, name), dest, meter, lambda _name: False)
 
 
 def _extract(backup, top, dest, meter, omit):

@@ -19,12 +19,13 @@ import signal
 import time
 import traceback
 
-from .._errors import FleetError, error_in
+from .._errors import NEARLY_FULL, FleetError, error_in
 from .._errors import is_full as is_full  # pylint: disable=useless-import-alias  # others import it from here
 from .._host import lock as node_lock
 from .._host.job import STDERR, STDIN, STDOUT, Lock, detach, fork, wait_until
-from .._host.paths import os_path, path_text
+from .._host.paths import free_space, os_path, path_text
 from .._host.store import make_dir, native, read_json, write_json
+from .disk_watch import full_disk, writing_in
 from .meter import Meter
 
 try:
@@ -64,17 +65,20 @@ class Job(object):
 
         Return its result, raise its error, or return running and its progress.
         """
-        make_dir(self._state_dir)
-        write_json(self._poll, {"id": work_id, "time": time.time()})
-        if read_json(self._record).get("id") != work_id:
-            if not self._lock.take({"id": work_id}, seconds):
-                return {"running": True, "progress": {"phase": "waiting for earlier work to end", "steps": 0}}
-            self._start(work_id, work)
+        with writing_in(self._state_dir):
+            make_dir(self._state_dir)
+            write_json(self._poll, {"id": work_id, "time": time.time()})
+            if read_json(self._record).get("id") != work_id:
+                if not self._lock.take({"id": work_id}, seconds):
+                    return {"running": True, "progress": {"phase": "waiting for earlier work to end", "steps": 0}}
+                self._start(work_id, work)
 
         has_ended = wait_until(self._lock.is_free, seconds)
         record = read_json(self._record)
         if "result" in record or "error" in record:
             return _result_of(record)
+        if has_ended and free_space(self._state_dir)["free"] < NEARLY_FULL:  # so its error could not be saved
+            raise full_disk(self._state_dir)
         if has_ended:
             remedy = "look for the cause in {0} and the kernel's log, and run the playbook again"
             problem = "The process that worked on the backup ended without a result"
@@ -90,7 +94,8 @@ class Job(object):
             if self._is_abandoned(work_id, own_run):
                 problem = "The work on the backup was canceled, because its run no longer followed it"
                 raise FleetError(problem, remedy="run the playbook again", reason="canceled")
-            write_json(self._record, {"id": work_id, "progress": progress, "pid": os.getpid()})
+            with writing_in(self._state_dir):
+                write_json(self._record, {"id": work_id, "progress": progress, "pid": os.getpid()})
 
         def run():
             # type: () -> None

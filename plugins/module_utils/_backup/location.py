@@ -8,6 +8,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import contextlib
+import errno
 import os
 import re
 import stat
@@ -21,7 +23,7 @@ from .._host.paths import list_dir, os_path, path_text
 from .._runtime.layout import is_below
 
 try:
-    from typing import Iterable, List  # noqa: F401 (read by type comments)
+    from typing import Iterable, Iterator, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -39,6 +41,8 @@ NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*\Z")
 BESIDE_DATA = re.compile(r"[^/]\.dbfleet-")
 SQUASHED_ROOT = (99, 65534, 4294967294)
 """The ids of nobody, to whom NFS gives root's files by default."""
+VANISHED = "vanished"
+"""The reason of the error for a backup that has gone while it was in use."""
 SMB = ("cifs", "smb3")
 NFS = ("nfs", "nfs4")
 SMB_OWN_MODES = frozenset(["unix", "posix", "cifsacl", "modefromsid", "idsfromsid", "dynperm", "multiuser"])
@@ -108,6 +112,30 @@ def mount_of(path):
     if not above:  # the table of a chroot lacks its root
         return procfs.Mount(os.sep, "", "", "", [])
     return above[-1]
+
+
+@contextlib.contextmanager
+def watching(backup):
+    # type: (str) -> Iterator[None]
+    """Replace any error of a block if the backup has gone. Its files would seem to be missing or damaged."""
+    try:
+        yield
+    except Exception:
+        if is_reachable(backup):
+            raise
+        problem = "{0} has gone, or its storage no longer responds".format(path_text(backup))
+        remedy = "check the mount and its file server, and repeat the command"
+        raise FleetError(problem, remedy=remedy, reason=VANISHED)
+
+
+def is_reachable(directory):
+    # type: (str) -> bool
+    """Return whether a directory is there. NFS may still know the attributes of one whose export has gone."""
+    try:
+        os.listdir(directory)
+    except OSError as error:
+        return error.errno == errno.EACCES
+    return True
 
 
 def require_apart(directory, paths):

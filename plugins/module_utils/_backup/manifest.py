@@ -17,6 +17,7 @@ The manifest has:
     host, hostname  the inventory name, and the machine's own
     machine         from 0.7.0: its id and addresses (machine.py)
     began, ended    Unix times. The backup has every write that was acknowledged before it began
+    rank            from 0.8.0: its place among the host's backups (order.py)
     data            the real path of each part of the data
     configuration   the real paths that a restore replaces
     supporting      those that it restores only if they are missing
@@ -51,7 +52,7 @@ from .._errors import FleetError
 from .._host.files import sync_path
 from .._host.paths import path_text, status, unreadable
 from .._host.store import native, replace
-from .location import require_private
+from .location import require_private, watching
 from .machine import has_hostname
 
 try:
@@ -133,13 +134,13 @@ def read(backup, name=FINISHED):
 
 def peek(backup):
     # type: (str) -> Dict[str, Any]
-    """Return the fields of SHAPE that a manifest still has, to rank a backup that may be damaged or unfinished."""
+    """Return the rank and the fields of SHAPE that a manifest still has. Its backup may be damaged or unfinished."""
     try:
         manifest = _parse(backup, FINISHED)
     except FleetError:
         return {}
     found = {}
-    for kind, fields in SHAPE:
+    for kind, fields in SHAPE + ((numbers.Real, ("rank",)),):
         for field in fields:
             if isinstance(manifest.get(field), kind):
                 found[field] = manifest[field]
@@ -252,9 +253,10 @@ def entries(backup):
 def _lines(backup):
     # type: (str) -> Iterator[bytes]
     """Yield the lines of the list. One that cannot be an entry ends the reading, however long the file is."""
-    _size_of_file(backup, ENTRIES)
-    with open(os.path.join(backup, ENTRIES), "rb") as stream:
-        for line in iter(lambda: stream.readline(MAX_LINE_BYTES), b""):
-            if not line.startswith(b'{"') or not line.endswith(b"}\n"):
-                raise altered(backup, ENTRIES, "has a line that is not an entry")
-            yield line
+    with watching(backup):
+        _size_of_file(backup, ENTRIES)
+        with open(os.path.join(backup, ENTRIES), "rb") as stream:
+            for line in iter(lambda: stream.readline(MAX_LINE_BYTES), b""):
+                if not line.startswith(b'{"') or not line.endswith(b"}\n"):
+                    raise altered(backup, ENTRIES, "has a line that is not an entry")
+                yield line

@@ -12,7 +12,6 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import calendar
 import os
 import time
 
@@ -20,7 +19,7 @@ from .._errors import FleetError
 from .._host.job import monotonic
 from .._host.paths import matches, os_path, path_text, status
 from .._product_names import product_of
-from . import damage, location, manifest
+from . import damage, location, manifest, order
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
@@ -46,7 +45,7 @@ def list_all(directory, source, host, find_losses):
     if names:
         location.require_private(location.host_directory(directory, source))
     backups = [_described(location.path_of(directory, source, name)) for name in names]
-    backups.sort(key=lambda backup: (backup["began"], backup["name"]), reverse=True)
+    backups.sort(key=lambda backup: (backup["rank"], backup["name"]), reverse=True)
 
     deadline = monotonic() + EXAMINE_SECONDS
     products_with_whole = set()
@@ -79,7 +78,8 @@ def _described(path):
         "path": path_text(path),
         "product": product_of(written.get("product", suffix)),
         "version": written.get("version", ""),
-        "began": written["began"] if "began" in written else _start_of_run(path),
+        "began": written["began"] if "began" in written else order.estimated_start(path),
+        "rank": order.rank(path),
         "ended": written.get("ended"),
         "bytes": written.get("allocated_bytes"),
         "hostname": written.get("hostname", ""),
@@ -91,26 +91,18 @@ def _described(path):
     }
 
 
-def _start_of_run(path):
-    # type: (str) -> float
-    """Return the time in a backup's name. That of its directory changes when a NAS adds a file."""
-    stamp = os.path.basename(path).partition("-")[0]
-    try:
-        return calendar.timegm(time.strptime(stamp, "%Y%m%dT%H%M%SZ"))
-    except ValueError:
-        info = status(path, follow=True)
-        return info.st_mtime if info else 0
-
-
 def _examined(path, source, host, find_losses):
     # type: (str, str, str, Dict[str, Any]) -> Dict[str, Any]
     """Return a backup's state, its causes, and whether this machine wrote it."""
     try:
-        written = manifest.read(path)
-        manifest.require_host(path, written, source)
-        manifest.require_entries(path, written)
-        _require_top_entries(path, written)
+        with location.watching(path):
+            written = manifest.read(path)
+            manifest.require_host(path, written, source)
+            manifest.require_entries(path, written)
+            _require_top_entries(path, written)
     except FleetError as error:
+        if error.facts.get("reason") == location.VANISHED:
+            raise
         if error.facts.get("reason") == "unfinished":
             return {"state": UNFINISHED}
         return {"state": DAMAGED, "causes": [error.problem]}

@@ -19,6 +19,7 @@ import stat
 from .._host.files import sync_path
 from .._host.paths import list_dir, os_path, path_text, status
 from . import streams
+from .location import watching
 from .manifest import FILES, PACKAGE, altered, entries, require_entries
 from .without_data import is_left_out
 
@@ -85,9 +86,10 @@ def stored_file(backup, entry):
     # type: (str, Dict[str, Any]) -> str
     """Return the path of an entry's file. Raises FleetError if that is missing or has another size."""
     path = os.path.join(backup, os_path(entry["path"]))
-    info = status(path, follow=False)
-    if info is None or not stat.S_ISREG(info.st_mode):
-        raise altered(backup, entry["path"], "is missing")
+    with watching(backup):
+        info = status(path, follow=False)
+        if info is None or not stat.S_ISREG(info.st_mode):
+            raise altered(backup, entry["path"], "is missing")
     if info.st_size != entry["size"]:
         raise altered(backup, entry["path"], "has {0} bytes instead of {1}".format(info.st_size, entry["size"]))
     return path

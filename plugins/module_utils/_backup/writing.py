@@ -19,12 +19,14 @@ import time
 
 from .._errors import FleetError
 from .._host import files, links
+from .._host.mounts import mount_table
 from .._host.paths import free_space, os_path, path_text
 from .._host.store import read_json, write_json
 from .._runtime.layout import is_below
 from .._text import byte_size
-from . import damage, groups, location, machine, manifest, streams
+from . import damage, groups, location, machine, manifest, order, streams
 from .contents import Contents, Size, measure, outermost  # noqa: F401 (Size is read by type comments)
+from .disk_watch import writing_in
 from .job import is_full
 from .meter import Meter
 from .verify import read_back
@@ -89,6 +91,7 @@ class Backup(object):
         location.require_lasting(own_directory, self.state_dir)
         location.require_directory(self.directory)
         location.require_mounted(self.directory)
+        self._require_same_mount()
         location.require_private_share(self.directory)
         parent = os.path.dirname(self.path)
         if os.path.exists(parent):
@@ -98,6 +101,17 @@ class Backup(object):
         if not os.access(parent, os.W_OK):
             remedy = "mount it for writing; on NFS, let the user to whom root is mapped write there"
             raise FleetError("Root cannot write in {0}".format(path_text(parent)), remedy=remedy, reason="directory")
+
+    def _require_same_mount(self):
+        # type: () -> None
+        """Refuse the bare mount point of a share that has vanished during the last backup. It need not be declared."""
+        record = _record(self.state_dir)
+        parent = os.path.dirname(self.path)
+        was_here = os.path.dirname(os_path(record.get("path", ""))) == parent
+        if was_here and not _is_mounted(record) and not os.path.isdir(parent):
+            problem = "{0} was mounted when the last backup began, but is not now".format(record["mount"])
+            remedy = "mount it. To keep the backups on this disk instead, create {0} with mode 0700"
+            raise FleetError(problem, remedy=remedy.format(path_text(parent)), reason="directory")
 
     def copy(self, copy_data, meter, prove=None, find_losses=None):
         # type: (Callable[[Dict[str, str], Writer, str], None], Meter, Any, Any) -> Dict[str, Any]
@@ -113,15 +127,16 @@ class Backup(object):
         if os.path.lexists(self.path):
             problem = "{0} exists, and this node did not begin it".format(path_text(self.path))
             raise FleetError(problem, remedy="run the playbook again, which chooses a new name", reason="foreign")
-        write_json(os.path.join(self.state_dir, UNFINISHED), {"path": path_text(self.path)}, durable=True)
+        self._record_as_unfinished()
         try:
             self._create()
-            meter.begin("copying", size.length)
-            written = self._fill(contents, copy_data, meter)
-            self._read_back(written, meter)
-            written["ended"] = time.time()
-            written["proof"] = self._prove(written, meter, prove, find_losses)
-            manifest.write(self.path, written, manifest.PENDING)
+            with location.watching(self.path):
+                meter.begin("copying", size.length)
+                written = self._fill(contents, copy_data, meter)
+                self._read_back(written, meter)
+                written["ended"] = time.time()
+                written["proof"] = self._prove(written, meter, prove, find_losses)
+                manifest.write(self.path, written, manifest.PENDING)
         except Exception as error:
             _discard_after_failure(self.state_dir)
             if is_full(error):
@@ -129,6 +144,12 @@ class Backup(object):
                 raise FleetError(problem, remedy=MAKE_ROOM, reason="space")
             raise
         return self._result(written, changed=True)
+
+    def _record_as_unfinished(self):
+        # type: () -> None
+        record = {"path": path_text(self.path), "mount": location.mount_of(self.directory).point}
+        with writing_in(self.state_dir):
+            write_json(os.path.join(self.state_dir, UNFINISHED), record, durable=True)
 
     def _remove_stale_package(self, contents):
         # type: (Contents) -> None
@@ -149,7 +170,8 @@ class Backup(object):
             return {"method": "read", "detail": "the server is damaged", "damage": losses}
         proof = {}  # type: Dict[str, Any]
         if prove:
-            proof.update(prove(self.path, written, self.state_dir, meter))
+            with writing_in(self.state_dir):
+                proof.update(prove(self.path, written, self.state_dir, meter))
         if findings:
             proof["unchecked"] = "; ".join(found["message"] for found in findings)
         return proof
@@ -169,6 +191,7 @@ class Backup(object):
         """Copy the files, and return the manifest."""
         written = {key: self.options[key] for key in ("name", "host", "product", "version", "server")}
         written.update(format=manifest.FORMAT, hostname=socket.gethostname(), began=time.time())
+        written["rank"] = max(written["began"], order.next_rank(self.directory, self.options["host"]))
         written["machine"] = machine.describe()
         with Writer(self.path, meter) as writer:
             copy_data(contents.data, writer, self.state_dir)
@@ -202,11 +225,12 @@ class Backup(object):
             return self._existing()
         if check_mode:
             return {"changed": True, "path": path_text(self.path)}
-        written = manifest.read(self.path, manifest.PENDING)
-        manifest.require_own(self.path, written, self.options["host"])
-        written["proof"] = self.options["proof"]
-        manifest.write(self.path, written, manifest.FINISHED)
-        os.unlink(os.path.join(self.path, manifest.PENDING))
+        with location.watching(self.path):
+            written = manifest.read(self.path, manifest.PENDING)
+            manifest.require_own(self.path, written, self.options["host"])
+            written["proof"] = self.options["proof"]
+            manifest.write(self.path, written, manifest.FINISHED)
+            os.unlink(os.path.join(self.path, manifest.PENDING))
         files.remove_file(os.path.join(self.state_dir, UNFINISHED))
         return self._result(written, changed=True)
 
@@ -247,10 +271,31 @@ def _copy_configuration(contents, writer):
         writer.add_placeholder(path)
 
 
+def _record(state_dir):
+    # type: (str) -> Dict[str, Any]
+    """Return the path of the unfinished backup, and from 0.8.0 its mount; or {}."""
+    return read_json(os.path.join(state_dir, UNFINISHED))
+
+
+def _is_mounted(record):
+    # type: (Dict[str, Any]) -> bool
+    point = os_path(record.get("mount", os.sep))
+    return point == os.sep or point in mount_table()
+
+
+def _is_out_of_reach(record):
+    # type: (Dict[str, Any]) -> bool
+    """Return whether the storage of the unfinished backup is away, so that the backup may still exist."""
+    if "path" not in record:
+        return False
+    parent = os.path.dirname(os_path(record["path"]))
+    return not _is_mounted(record) or not location.is_reachable(parent)
+
+
 def unfinished(state_dir):
     # type: (str) -> str
     """Return the path of the backup that this node has left unfinished, or ""."""
-    path = os_path(read_json(os.path.join(state_dir, UNFINISHED)).get("path", ""))
+    path = os_path(_record(state_dir).get("path", ""))
     if path and os.path.isdir(path) and not manifest.is_finished(path):
         return path
     return ""
@@ -258,7 +303,7 @@ def unfinished(state_dir):
 
 def discard(state_dir, meter):
     # type: (str, Meter) -> Dict[str, Any]
-    """Remove the backup that this node has left unfinished."""
+    """Remove the backup that this node has left unfinished. While its storage is away, the record stays."""
     path = unfinished(state_dir)
     if path:
         meter.begin("removing an unfinished backup")
@@ -266,7 +311,8 @@ def discard(state_dir, meter):
         for entry in links.tree(path):
             files.remove_entry(entry)
             meter.add()
-    files.remove_file(os.path.join(state_dir, UNFINISHED))
+    if not _is_out_of_reach(_record(state_dir)):
+        files.remove_file(os.path.join(state_dir, UNFINISHED))
     return {"changed": bool(path)}
 
 

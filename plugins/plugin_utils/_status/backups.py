@@ -121,7 +121,9 @@ class Backups:
         own = {part["name"]: part for part in listing["listed"]}
         of_cluster = self._naming.get(listing["source"], {})
         backups = []
-        for name, part in {**of_cluster, **own}.items():
+        parts = sorted({**of_cluster, **own}.values(), key=lambda part: (part["rank"], part["name"]), reverse=True)
+        for part in parts:
+            name = part["name"]
             its_product = part["product"] or of_cluster.get(name, part)["product"]
             if product and its_product not in ("", product):
                 continue
@@ -136,7 +138,7 @@ class Backups:
             elif part["state"] == WHOLE:
                 backup["state"], backup["detail"] = self._state_in_cluster(part, listing["source"])
             backups.append(backup)
-        return sorted(backups, key=lambda backup: (backup["began"], backup["name"]), reverse=True)
+        return backups
 
     def _state_in_cluster(self, part: Facts, source: str) -> tuple[str, str]:
         """Return the state of a backup whose own part is whole, and the reason."""

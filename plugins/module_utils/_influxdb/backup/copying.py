@@ -21,7 +21,7 @@ import resource
 import shutil
 
 from ..._backup.contents import outermost
-from ..._backup.disk_watch import giving_way
+from ..._backup.disk_watch import giving_way, writing_in
 from ..._errors import FleetError
 from ..._host.files import remove_entry
 from ..._host.paths import free_space, os_path, path_text
@@ -56,7 +56,8 @@ def copy_data(data, writer, state_dir):
         own_directories = [os.path.realpath(os_path(state_dir)), os.path.dirname(root)]
         clone = ServerClone(parts, root, own_directories, writer.meter.add)
         try:
-            clone.take()
+            with writing_in(root):
+                clone.take()
             disk = free_space(parts["data"])
             reserve = min(disk_reserve(disk), disk["free"]) // 2
             with giving_way({parts["data"]: reserve}, lambda: _give_up(clone, root)):
@@ -72,9 +73,11 @@ def _storage(state_dir, parts, backup):
     # type: (str, Dict[str, str], str) -> Iterator[str]
     """Yield an empty directory with room for the files that cannot be linked."""
     workspace = Workspace(state_dir)
-    workspace.cancel()
-    make_dir(workspace.path)
-    if not workspace.lock.take({"run_id": "backup"}):
+    with writing_in(state_dir):
+        workspace.cancel()
+        make_dir(workspace.path)
+        has_lock = workspace.lock.take({"run_id": "backup"})
+    if not has_lock:
         raise FleetError("A trial is using {0}".format(path_text(workspace.path)), remedy="wait for it, and run again")
     in_backup = os.path.join(backup, CLONE_IN_BACKUP)
     try:

@@ -6,6 +6,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import errno
 import os
 import signal
 import time
@@ -44,6 +45,24 @@ def test_an_error_keeps_its_parts(tmpdir):
 
 def test_killed_work_has_no_result(tmpdir):
     with pytest.raises(FleetError, match="ended without a result"):
+        Job(str(tmpdir), "job").follow("a", lambda _meter: os.kill(os.getpid(), signal.SIGKILL), HANG)
+
+
+@pytest.mark.parametrize("unwritable", ["time", "pid"], ids=["poll", "progress"])
+def test_a_full_state_directory_is_named(tmpdir, monkeypatch, unwritable):
+    def write(path, value):
+        if unwritable in value:
+            raise OSError(errno.ENOSPC, "No space left on device")
+        write_json(path, value)
+
+    monkeypatch.setattr(Job.__module__ + ".write_json", write)
+    with pytest.raises(FleetError, match="The disk of {0} is full".format(tmpdir)):
+        Job(str(tmpdir), "job").follow("a", endless, HANG)
+
+
+def test_work_that_could_not_save_its_error_names_the_full_disk(tmpdir, monkeypatch):
+    monkeypatch.setattr(Job.__module__ + ".free_space", lambda _path: {"free": 0})
+    with pytest.raises(FleetError, match="The disk of {0} is full".format(tmpdir)):
         Job(str(tmpdir), "job").follow("a", lambda _meter: os.kill(os.getpid(), signal.SIGKILL), HANG)
 
 

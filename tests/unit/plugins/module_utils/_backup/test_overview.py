@@ -13,7 +13,7 @@ import time
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import location, overview
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import damage, location, manifest, overview
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import declared_mounts
 from ansible_collections.dbfleet.upgrade.plugins.modules import node_backup
@@ -49,6 +49,27 @@ def test_every_backup_is_listed_newest_first(site):
     assert (damaged["state"], damaged["causes"]) == ("damaged", ["A shard is gone"])
     assert (whole["state"], whole["product"], whole["is_own"]) == ("whole", "influxdb", True)
     assert (oldest["state"], oldest["product"], oldest["began"]) == ("unfinished", "", 978307200)
+
+
+@pytest.mark.parametrize("offsets", [(0, -3600, -7200), (3600, 0, 0)], ids=["behind", "was ahead"])
+def test_the_order_does_not_depend_on_the_clock(site, monkeypatch, offsets):
+    now = time.time()
+    for name, offset in zip(("c", "b", "a"), offsets):
+        monkeypatch.setattr(time, "time", lambda offset=offset: now + offset)
+        site.write(name=name)
+    assert [name for name, _state in states(site)] == ["a", "b", "c"]
+    assert [one.manifest["name"] for one in damage.finished(site.options["directory"], "db1")] == ["c", "b", "a"]
+
+
+def test_the_name_places_a_backup_of_an_earlier_release_whose_clock_was_behind(site):
+    names = ["20200101T120000Z-1", "20200101T121000Z-1"]
+    noon = 1577880000
+    for name, began in zip(names, (noon + 5, noon - 3000)):
+        path = site.write(name=name)["path"]
+        written = dict(manifest.read(path), began=began)
+        del written["rank"]
+        manifest.write(path, written, manifest.FINISHED)
+    assert [name for name, _state in states(site)] == names[::-1]
 
 
 @pytest.mark.parametrize("name", ["manifest.json", "entries.jsonl"])

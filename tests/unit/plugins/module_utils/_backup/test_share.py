@@ -10,9 +10,11 @@ __metaclass__ = type
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import location
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import extract, location, manifest, verify, writing
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import declared_mounts, procfs
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._backup.test_full_backup import Site, copy_trees
 
 POINT = "/dbfleet-test/db-backups"
 UNIT = "dbfleet\\x2dtest-db\\x2dbackups"
@@ -76,3 +78,95 @@ def test_unused_masked_and_commented_declarations_do_not_count(host):
     host.join("etc/systemd/system", UNIT + ".mount").mksymlinkto("/dev/null")
     host.ensure("etc/fstab").write("  #nas:/b {0} nfs\n/dev/sda1 / ext4\n".format(POINT))
     location.require_mounted(POINT)
+
+
+class Share(object):
+    """The site's backup directory, as a mount that no file declares."""
+
+    def __init__(self, host, site):
+        self._host = host
+        self._point = site.top / "backups"
+        self._away = site.top / "away"
+        mount(host, self._point)
+
+    def vanish(self):
+        self._point.move(self._away)
+        self._point.mkdir()
+        self._host.join("mountinfo").write(ROOT_MOUNT)
+
+    def come_back(self):
+        self._point.remove()
+        self._away.move(self._point)
+        mount(self._host, self._point)
+
+
+class VanishingMeter(Meter):
+    def __init__(self, share, steps):
+        Meter.__init__(self)
+        self._share = share
+        self._steps_left = steps
+
+    def add(self, *arguments):
+        self._steps_left -= 1
+        if self._steps_left == 0:
+            self._share.vanish()
+
+
+@pytest.fixture
+def site(tmpdir):
+    return Site(tmpdir)
+
+
+@pytest.fixture
+def share(host, site):
+    return Share(host, site)
+
+
+def interrupt(site, share):
+    def vanish_and_copy(*arguments):
+        share.vanish()
+        copy_trees(*arguments)
+
+    with pytest.raises(FleetError, match="check the mount"):
+        site.write(vanish_and_copy)
+
+
+def test_the_partial_backup_is_removed_once_the_share_is_back(site, share):
+    interrupt(site, share)
+    writing.discard(site.options["state_dir"], Meter())
+    with pytest.raises(FleetError, match="was mounted when the last backup began"):
+        site.write(name="on-the-local-disk")
+    share.come_back()
+    assert site.names() == ["first"]
+    site.write(name="second")
+    assert site.names() == ["second"]
+
+
+def test_a_share_that_is_gone_for_good_can_be_given_up(site, share):
+    interrupt(site, share)
+    site.top.mkdir("backups", "db1").chmod(0o700)
+    assert site.write(name="second")["changed"]
+
+
+def test_a_share_that_vanishes_before_the_manifest(site, share):
+    backup = writing.Backup(site.options)
+    backup.copy(copy_trees, Meter())
+    share.vanish()
+    with pytest.raises(FleetError, match="check the mount"):
+        backup.finish(check_mode=False)
+
+
+@pytest.mark.parametrize("reader", ["extract", "list", "entries"])
+def test_an_intact_backup_is_not_called_damaged(site, share, reader):
+    site.write()
+    written = manifest.read(site.path)
+    meter = VanishingMeter(share, steps=1)
+    with pytest.raises(FleetError, match="check the mount") as caught:
+        if reader == "extract":
+            extract.extract(site.path, str(site.top / "data"), str(site.top / "copy"), meter)
+        elif reader == "list":
+            verify.verify_listing(site.path, written, meter)
+        else:
+            share.vanish()
+            manifest.require_entries(site.path, written)
+    assert caught.value.facts["reason"] == location.VANISHED

@@ -27,6 +27,7 @@ def part(name, hours, state="whole", **fields):
         "product": "influxdb",
         "version": "1.8.10",
         "began": NOW - hours * HOUR,
+        "rank": NOW - hours * HOUR,
         "ended": NOW - hours * HOUR + 60,
         "bytes": 2000,
         "hostname": "old-1",
@@ -55,6 +56,7 @@ def outcome(entry):
     ("found", "expected", "detail"),
     [
         (listing(part("new", 5), part("old", 29, "damaged")), ("ok", "new"), ""),
+        (listing(part("clock-behind", 6, rank=NOW), part("old", 5)), ("ok", "clock-behind"), ""),
         (listing(part("old", 29)), ("old", "old"), "over a day old"),
         (listing(part("slow", 29, ended=NOW - HOUR)), ("ok", "slow"), ""),
         (listing(part("new", 5, "damaged"), part("old", 29)), ("damaged", "old"), "A shard is gone"),
