@@ -215,11 +215,21 @@ class DatabaseApi(Api):
         # type: (str, Dict[str, Any]) -> None
         self.request("DELETE", "{0}?rev={1}".format(url_path(database, document["_id"]), document["_rev"]))
 
-    def replications(self):
-        # type: () -> List[Dict[str, Any]]
-        """Return the scheduler's status of all replication documents."""
+    def replications(self, database="_replicator"):
+        # type: (str) -> Dict[str, Dict[str, Any]]
+        """Return the scheduler's status of each document in a replicator database, by id. Requires SCHEDULER."""
+        path = url_path("_scheduler", "docs", database) + "?limit={0}".format(NO_LIMIT)
         with self._parsing("the request for replications"):
-            return self.request("GET", "/_scheduler/docs?limit={0}".format(NO_LIMIT))["docs"]
+            response = self.find(path)
+            if response is None:  # the database does not exist
+                return {}
+            return {entry["doc_id"]: entry for entry in response["docs"]}
+
+    def scheduled_jobs(self):
+        # type: () -> List[Dict[str, Any]]
+        """Return the scheduler's jobs, also those without a document. Requires SCHEDULER."""
+        with self._parsing("the request for replication jobs"):
+            return self.request("GET", "/_scheduler/jobs?limit={0}".format(NO_LIMIT))["jobs"]
 
     def replication(self, name):
         # type: (str) -> Optional[Dict[str, Any]]

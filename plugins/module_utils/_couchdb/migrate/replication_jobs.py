@@ -96,7 +96,7 @@ class JobList(object):
         # type: (Client) -> List[Job]
         with self._lock:
             if self._jobs is None:
-                self._jobs = target.replications()
+                self._jobs = list(target.replications().values())
             return self._jobs
 
 

@@ -24,7 +24,6 @@ import time
 from ..._service import rule
 from ..._service.observer import digest
 from ..._version_rules.couchdb import JOB_STATISTICS, SCHEDULER
-from ..api.api import url_path
 from ..api.paging import documents
 
 try:
@@ -34,7 +33,6 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-UNLIMITED = "?limit=1000000"
 
 PREFIX = "the replication "
 TRANSIENT = "the replication {0}, which has no document and ends with a restart"
@@ -93,7 +91,7 @@ def _transient_job_ids(client):
         return []
     own_name = client.node_name()
     job_ids = []
-    for job in client.request("GET", "/_scheduler/jobs" + UNLIMITED)["jobs"]:
+    for job in client.scheduled_jobs():
         if not job.get("doc_id") and "+continuous" in job["id"] and job["node"] == own_name:
             job_ids.append(job["id"])
     return job_ids
@@ -104,7 +102,7 @@ def _add_jobs_of_database(observation, client, database):
     has_scheduler = SCHEDULER.applies_to(client.api())
     entries = {}  # type: Dict[str, Json]
     if has_scheduler:
-        entries = _scheduler_entries(client, database)
+        entries = client.replications(database)
     for document in documents(client, database):
         if document["_id"].startswith("_design/") or document.get("_replication_state") == "completed":
             continue
@@ -132,13 +130,6 @@ def _is_starting(entry, version):
         # A job is "running" also while it sleeps for startup_jitter. Statistics appear seconds after it connects.
         return JOB_STATISTICS.applies_to(version) and not entry.get("info")
     return entry.get("state") in (None, "initializing")
-
-
-def _scheduler_entries(client, database):
-    # type: (Any, str) -> Dict[str, Json]
-    """Return what the scheduler reports for a replicator database, by document id."""
-    response = client.find(url_path("_scheduler", "docs", database) + UNLIMITED) or {}
-    return {entry["doc_id"]: entry for entry in response.get("docs", ())}
 
 
 def state(document, entry):

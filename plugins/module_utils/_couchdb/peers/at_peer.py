@@ -14,7 +14,6 @@ __metaclass__ = type
 from ..._errors import FleetError, name_list
 from ..._version_rules.couchdb import SCHEDULER
 from ..api import names
-from ..api.database_api import NO_LIMIT
 from . import job_progress, jobs
 
 try:
@@ -88,8 +87,7 @@ def _without_document(client):
     """Return the jobs of /_replicate. The server does not show their credentials, so only their owner can start them."""
     if not SCHEDULER.applies_to(client.api()):
         return []
-    entries = client.request("GET", "/_scheduler/jobs?limit={0}".format(NO_LIMIT))["jobs"]
-    return [entry for entry in entries if not entry.get("doc_id")]
+    return [entry for entry in client.scheduled_jobs() if not entry.get("doc_id")]
 
 
 def _no_job(client, origins, other_servers):

@@ -23,7 +23,7 @@ import re
 
 from ..._host.job import monotonic
 from ..._version_rules.couchdb import JOB_STATISTICS, SCHEDULER
-from .jobs import base_id, scheduler_entries
+from .jobs import base_id
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -117,7 +117,7 @@ def wait(client, jobs, until_caught_up, pause):
 def _entries(client, jobs):
     # type: (Client, List[Job]) -> Dict[str, Json]
     """Return the scheduler's entries by job name. An entry is empty until the scheduler has noticed a restart."""
-    by_database = {database: scheduler_entries(client, database) for database in {job.database for job in jobs}}
+    by_database = {database: client.replications(database) for database in {job.database for job in jobs}}
     entries = {}
     for job in jobs:
         entry = by_database[job.database].get(job.document_id, {})

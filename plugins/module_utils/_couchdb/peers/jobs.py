@@ -21,8 +21,6 @@ from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ..._version_rules.couchdb import SCHEDULER
 from ..api import names, paging
-from ..api.api import url_path
-from ..api.database_api import NO_LIMIT
 
 try:
     from urllib.parse import unquote
@@ -138,21 +136,12 @@ def base_id(entry):
     return (entry.get("id") or "").partition("+")[0]
 
 
-def scheduler_entries(client, database):
-    # type: (Client, str) -> Dict[str, Json]
-    """Return what the scheduler reports for a replicator database, by document id."""
-    if not SCHEDULER.applies_to(client.api()):
-        return {}
-    response = client.find(url_path("_scheduler", "docs", database) + "?limit={0}".format(NO_LIMIT)) or {}
-    return {entry["doc_id"]: entry for entry in response.get("docs", ())}
-
-
 def read(client, databases):
     # type: (Client, List[str]) -> List[Job]
     """Return the jobs of a server that has these databases."""
     found = []
     for database in filter(names.is_replicator, databases):
-        entries = scheduler_entries(client, database)
+        entries = client.replications(database) if SCHEDULER.applies_to(client.api()) else {}
         for document in paging.documents(client, database):
             has_ended = document.get("_replication_state") in ("completed", "failed")
             if not has_ended and all(document.get(side) for side in SIDES):

@@ -415,7 +415,7 @@ def test_the_jobs_of_others_are_requested_once(clusters):
         clusters.old.add(name)
     found = clusters.ask(database=None, target_database=None, databases=["a", "b", "c"])
     assert sorted(found["databases"]) == ["a", "b", "c"] and found["changed"]
-    assert [path for _method, path, _body in clusters.new.asked].count("_scheduler/docs") == 1
+    assert [path for _method, path, _body in clusters.new.asked].count("_scheduler/docs/_replicator") == 1
 
 
 def test_a_job_that_keeps_crashing_is_recreated_once(clusters):
