@@ -174,7 +174,7 @@ class Couch(object):
     def _scheduler(self, names):
         if self.version < "2.1":
             raise AssertionError("there is no scheduler in " + self.version)
-        if len(names) == 1:
+        if len(names) < 3:
             return answer({"total_rows": len(self.jobs), "offset": 0, "docs": list(self.jobs.values())})
         return answer(self.jobs[names[2]]) if names[2] in self.jobs else MISSING
 

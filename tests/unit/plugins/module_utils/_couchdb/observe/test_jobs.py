@@ -29,11 +29,11 @@ class Scheduler(object):
     def node_name(self):
         return "a"
 
-    def find(self, _path):
-        return {"docs": [self.entry]}
+    def replications(self, _database):
+        return {"copy": self.entry}
 
-    def request(self, _method, _path):
-        return {"jobs": []}
+    def scheduled_jobs(self):
+        return []
 
 
 @pytest.mark.parametrize(
