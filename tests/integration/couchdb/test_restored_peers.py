@@ -10,7 +10,9 @@ import shutil
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
+from http.client import HTTPConnection
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from types import SimpleNamespace
 from urllib.parse import quote
 
@@ -21,6 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.backup.se
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.peers import job_progress, since
 from ansible_collections.dbfleet.upgrade.plugins.modules import couchdb_replication
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.in_process import execute
+from dbfleet_lab.clients import pouchdb
 from dbfleet_lab.couch_binaries import NEW
 from dbfleet_lab.shell import wait_until
 
@@ -379,7 +382,9 @@ def test_a_database_that_was_deleted_on_both_sites(site, peer):
     site.list_deletions()
     site.restore()
 
-    problems = site.resync("restored")["job_problems"]
+    result = site.resync("restored")
+    assert result["restarted"] == 0
+    problems = result["job_problems"]
     assert [job["problem"] for job in problems] == ["fails with db_not_found"] * 2
     assert problems[0]["source"] == peer.url + DB
     assert set(revisions(site.server)) == names
@@ -427,3 +432,111 @@ def test_only_a_server_with_pouchdb_gets_a_new_uuid_and_only_once(alone):
     server.start()
     assert server.get("/")["uuid"] != uuid
     assert not alone.resync("newer")["changed"]
+
+
+def test_a_database_whose_deletions_cannot_be_followed_is_named(alone):
+    alone.back_up()
+    alone.restore()
+    assert alone.resync("restored")["unsearched"]["count"] == 0
+    alone.sequences = {}
+    assert alone.resync("restored")["unsearched"] == {"count": 1, "first": [NAME]}
+
+
+@contextmanager
+def hiding_the_root(server):
+    """Yield the URL of a proxy that forwards only the requests for databases."""
+
+    class Proxy(BaseHTTPRequestHandler):
+        def forward(self):
+            if self.path == "/":
+                self.send_error(404)
+                return
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            with closing(HTTPConnection("127.0.0.1", server.port, timeout=60)) as upstream:
+                upstream.request(self.command, self.path, body, dict(self.headers))
+                response = upstream.getresponse()
+                content = response.read()
+            self.send_response(response.status)
+            self.send_header("Content-Type", "application/json")
+            self.end_headers()
+            self.wfile.write(content)
+
+        do_GET = do_PUT = do_POST = forward
+
+    with ThreadingHTTPServer(("127.0.0.1", 0), Proxy) as proxy:
+        proxy.handle_error = lambda *_request: None  # the server is down during a restore
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        try:
+            yield f"http://127.0.0.1:{proxy.server_port}"
+        finally:
+            proxy.shutdown()
+
+
+@pytest.mark.skipif(not shutil.which("npm"), reason="needs npm")
+def test_pouchdb_behind_a_proxy_that_hides_the_uuid_sends_its_notes_again(site):
+    server = site.server
+    server.put(DB)
+
+    def push(count):
+        goal = len(send("write")[server.user]["written"]) + count
+        wait_until("PouchDB has written", lambda: len(send("write")[server.user]["written"]) >= goal)
+        wait_until("that has arrived", lambda: send("rest")[server.user]["written"][-1] in revisions(server))
+        time.sleep(1)  # for its checkpoint
+
+    def restart_and_compare():
+        written = set(send("restart")[server.user]["written"])
+        wait_until("the server has every note", lambda: set(revisions(server)) == written, 20)
+
+    with hiding_the_root(server) as url:
+        client = {"name": server.user, "password": server.password, "url": url + DB, "interval": 50}
+        with pouchdb.syncing([client]) as send:
+            push(1)
+            site.back_up()
+            push(20)
+            site.restore()
+            site.resync("newer")
+            restart_and_compare()
+            assert not site.resync("newer")["changed"]
+
+            push(1)
+            shutil.rmtree(server.directory / "backup")
+            site.back_up()
+            push(20)
+            site.restore()
+            site.resync("newer")
+            push(1)  # the running sync puts its checkpoint back
+            assert site.resync("newer")["changed"]
+            restart_and_compare()
+
+
+def test_a_job_within_a_cluster_whose_members_were_saved_at_different_times(start_cluster):
+    site = Site(start_cluster(2, NEW, config=QUICK))
+    server, other = site.nodes
+    for zone, node in (("source", server), ("target", other)):
+        path = f"/_node/_local/_nodes/{node.name}"
+        server.put(path, {**server.get(path), "zone": zone})
+    wait_until("both know the zones", lambda: "zone" in other.get(f"/_node/_local/_nodes/{other.name}"))
+    server.put(f"{DB}?q=1&placement=source:1")
+    server.put("/copy?q=1&placement=target:1")
+    url = server.url.replace("//", f"//{server.user}:{server.password}@")
+    job = {"source": url + DB, "target": url + "/copy", "continuous": True}
+    server.put("/_replicator/within", job)
+    server.put("/_replicator/later", {**job, "source": url + "/copy", "since_seq": "now"})
+
+    def wait_for_copy(count):
+        wait_until(f"the copy has {count} documents", lambda: server.get("/copy")["doc_count"] == count, 30)
+        time.sleep(2)  # for the checkpoint
+
+    write(server, "early", 118)
+    wait_for_copy(118)
+    Site([other]).back_up()
+    write(server, "late", 50)
+    wait_for_copy(168)
+    site.nodes = [server]
+    site.back_up()
+    site.nodes = [server, other]
+    site.restore()
+
+    assert site.resync("newer", check_mode=True)["changed"]
+    assert site.resync("newer")["restarted"] == 1
+    wait_for_copy(168)

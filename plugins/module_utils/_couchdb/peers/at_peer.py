@@ -78,6 +78,8 @@ def restart(client, origins, params, check_mode, pause):
     if behind:
         problem = u"The jobs of {0} were restarted, but {1}".format(client.url, name_list(behind))
         remedy = "see /_scheduler/docs there. For db_not_found, create the missing database. Then repeat this command"
+        if not SCHEDULER.applies_to(client.api()):
+            remedy = "check in /_active_tasks there that each of them runs, and has no changes_pending"
         raise FleetError(problem, remedy=remedy, reason="job", **result)
     return result
 

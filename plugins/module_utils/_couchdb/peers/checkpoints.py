@@ -30,10 +30,16 @@ POUCHDB = "pouchdb"
 PREFIX = "_local/"
 RESET = {"session_id": "reset-by-restore", "source_last_seq": 0, "history": []}
 """Unlike a deleted checkpoint, it shows a later run that the database has a peer."""
+POUCHDB_RESET = {"session_id": "reset-by-restore", "last_seq": 0, "history": [], "replicator": POUCHDB, "version": 1}
+RESET_SESSIONS = "sessions_before_restore"
+"""PouchDB keeps this member when it updates a checkpoint (updateCheckpoint in pouchdb-checkpointer)."""
 BATCH = 500
 
-Checkpoint = collections.namedtuple("Checkpoint", ["id", "kind", "began"])
-"""began: the Unix time of a CouchDB job's oldest session; 0 if it is unknown, and None after a reset."""
+Checkpoint = collections.namedtuple("Checkpoint", ["id", "kind", "began", "sessions", "reset_sessions"])
+"""began: the Unix time of a CouchDB job's oldest session; 0 if it is unknown, and None after a reset.
+
+sessions: the ids of PouchDB's, which have no times. reset_sessions: those that a reset has removed.
+"""
 
 
 def read(client, database, limit=None):
@@ -53,9 +59,10 @@ def _among(rows):
         if "session_id" not in body or not isinstance(body.get("history"), list):
             continue
         if body.get("replicator") == POUCHDB:
-            yield Checkpoint(name, POUCHDB, 0)
+            sessions = [entry.get("session_id") for entry in body["history"] if isinstance(entry, dict)]
+            yield Checkpoint(name, POUCHDB, 0, sessions, body.get(RESET_SESSIONS, []))
         elif "source_last_seq" in body:
-            yield Checkpoint(name, COUCHDB, _began(body["history"]))
+            yield Checkpoint(name, COUCHDB, _began(body["history"]), [], [])
 
 
 def _began(history):
@@ -74,9 +81,32 @@ def is_stale(checkpoint, restored_at):
     return checkpoint.kind == COUCHDB and checkpoint.began is not None and checkpoint.began < int(restored_at)
 
 
-def replace(client, database, checkpoints, body):
-    # type: (Client, str, List[Checkpoint], Dict[str, Any]) -> None
+def was_put_back(checkpoint):
+    # type: (Checkpoint) -> bool
+    """Return whether a PouchDB sync that kept running has undone the reset of its checkpoint."""
+    return any(session in checkpoint.reset_sessions for session in checkpoint.sessions)
+
+
+def reset(client, database, checkpoints):
+    # type: (Client, str, List[Checkpoint]) -> None
+    documents = []  # type: List[Dict[str, Any]]
+    for checkpoint in checkpoints:
+        document = dict(RESET)  # type: Dict[str, Any]
+        if checkpoint.kind == POUCHDB:
+            document = dict(POUCHDB_RESET)
+            document[RESET_SESSIONS] = checkpoint.sessions or checkpoint.reset_sessions
+        document["_id"] = PREFIX + checkpoint.id
+        documents.append(document)
+    _write(client, database, documents)
+
+
+def delete(client, database, checkpoints):
+    # type: (Client, str, List[Checkpoint]) -> None
+    _write(client, database, [{"_id": PREFIX + checkpoint.id, "_deleted": True} for checkpoint in checkpoints])
+
+
+def _write(client, database, documents):
+    # type: (Client, str, List[Dict[str, Any]]) -> None
     """Overwrite checkpoints. The server compares no revisions of _local documents."""
-    documents = [dict(body, _id=PREFIX + checkpoint.id) for checkpoint in checkpoints]
     for start in range(0, len(documents), BATCH):
         client.write(database, documents[start : start + BATCH])

@@ -84,6 +84,12 @@ class Keeper(object):
         self.kept = set()  # type: Set[str]
         self.rejected = set()  # type: Set[str]
 
+    @property
+    def can_revive(self):
+        # type: () -> bool
+        """Whether the changes since the backup can be told from earlier ones."""
+        return self._feed is not None
+
     def forestall(self, winners):
         # type: (Dict[str, str]) -> None
         """Overrule the deletions that listed() has found, unless they have arrived."""

@@ -36,6 +36,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ERROR = re.compile(r"db_not_found|unauthorized|forbidden|nxdomain|econnrefused|conn_failed|tls_alert|timeout")
+NO_SCHEDULER = "no_scheduler"
 POLL = 1.0
 QUIET_SECONDS = 65
 """With the default connection_timeout and checkpoint_interval, a job that has a count reports it within a minute."""
@@ -100,7 +101,8 @@ def wait(client, jobs, until_caught_up, pause):
     # type: (Client, List[Job], bool, Callable[[], bool]) -> List[Json]
     """Wait until the jobs have connected or caught up, or until pause() returns False. Return those with a problem."""
     if not SCHEDULER.applies_to(client.api()):
-        return []
+        unchecked = _unfinished("cannot be checked, because this CouchDB has no scheduler", NO_SCHEDULER)
+        return [dict(job.describe(), **unchecked) for job in jobs]
     progress = {job.name: Progress(job.is_filtered) for job in jobs}
     while True:
         entries = _entries(client, jobs)
@@ -149,18 +151,38 @@ def _outcome(entry, progress):
     if state in ("crashing", "error", "failed"):
         keyword = ERROR.search(json.dumps(info))
         error = keyword.group() if keyword else "an error"
-        return {"problem": "fails with " + error, "error": error, "is_done": False}
+        return _unfinished("fails with " + error, error)
     has_started = state == "completed" or (state == "running" and info)
     if not has_started:
-        return {"problem": "has not started yet", "error": "", "is_done": False}
+        return _unfinished("has not started yet")
 
     may_lag = False
     problems = []
     if progress and state == "running" and not progress.has_caught_up(info):
         if not progress.is_uncertain():
-            return {"problem": "is still catching up", "error": "", "is_done": False}
+            return _unfinished("is still catching up", has_started=True)
         may_lag = True
         problems.append("has a filter, and may still be catching up")
-    if info.get("doc_write_failures"):
-        problems.append("had {0} of its documents rejected by the target".format(info["doc_write_failures"]))
-    return {"problem": ", and ".join(problems), "error": "", "is_done": True, "may_lag": may_lag}
+    write_failures = info.get("doc_write_failures") or 0
+    if write_failures:
+        problems.append("had {0} of its documents rejected by the target".format(write_failures))
+    return {
+        "problem": ", and ".join(problems),
+        "error": "",
+        "has_started": True,
+        "is_done": True,
+        "may_lag": may_lag,
+        "write_failures": write_failures,
+    }
+
+
+def _unfinished(problem, error="", has_started=False):
+    # type: (str, str, bool) -> Json
+    return {
+        "problem": problem,
+        "error": error,
+        "has_started": has_started,
+        "is_done": False,
+        "may_lag": True,
+        "write_failures": 0,
+    }

@@ -86,7 +86,7 @@ class Job(object):
     @property
     def is_internal(self):
         # type: () -> bool
-        """Whether both ends are on one server, so that a restore leaves them in step."""
+        """Whether both ends are on one server or cluster, so that no peer is concerned."""
         source, target = self.endpoints
         return source.origin == target.origin
 
@@ -94,6 +94,12 @@ class Job(object):
     def is_filtered(self):
         # type: () -> bool
         return any(self._document.get(key) for key in ("filter", "selector", "doc_ids"))
+
+    @property
+    def skips_beginning(self):
+        # type: () -> bool
+        """Whether its document makes it start at a later sequence, even without a checkpoint."""
+        return self._document.get("since_seq") not in (None, 0, "0")
 
     def describe(self):
         # type: () -> Json
@@ -105,14 +111,16 @@ class Job(object):
         return _marked(self._document, mark) == self._document
 
     def restart(self, client, mark):
-        # type: (Client, str) -> None
+        # type: (Client, str) -> bool
+        """Return False if the job's document has been deleted."""
         document = client.document(self.database, self.document_id)
         if document is None:
-            return
+            return False
         # With [replicator] update_docs, the server adds members that no client may write.
         members = {name: value for name, value in document.items() if not name.startswith("_replication_")}
         client.save(self.database, _marked(members, mark))
         self.replaced_id = self.id
+        return True
 
 
 def _marked(document, mark):

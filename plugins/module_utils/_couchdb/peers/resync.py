@@ -6,11 +6,14 @@
 
 1. If the restored documents are to stay, their deletions are overruled (deletions.py).
 2. If PouchDB replicates with it, the server gets a new uuid. That is a part of the id of PouchDB's checkpoints, so
-   each sync starts from the beginning at its next start, whatever it writes until then.
-3. The server's own jobs start from the beginning (jobs.py).
+   each sync starts from the beginning at its next start, whatever it writes until then. Behind a proxy that hides /,
+   PouchDB uses the URL instead, so its checkpoints are reset too. A sync that writes before it is restarted can put
+   its own back, which only a repetition corrects.
+3. The server's own jobs start from the beginning (jobs.py). So do those between its own databases, whose shards were
+   saved at different moments.
 4. The checkpoints of other CouchDB jobs are reset. Those that are running need at_peer.py too.
 
-No step depends on being faster than a replication, or leaves anything to undo. Each can be repeated.
+No step leaves anything to undo, and each can be repeated.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -22,6 +25,7 @@ import hashlib
 from ansible.module_utils.common.text.converters import to_bytes
 
 from ..._errors import FleetError
+from ..._version_rules.couchdb import SCHEDULER
 from . import checkpoints, deletions, job_progress, jobs, since, survey
 
 try:
@@ -35,13 +39,18 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 RESTORED = "restored"
 MARK_LENGTH = 16
-EXAMPLES = 5
+EXAMPLES = 100
 
 
 def mark_of(restored_at):
     # type: (float) -> str
     """Return the identity of a restore. A second restore of the same backup has another."""
     return hashlib.sha256(to_bytes("{0:.3f}".format(restored_at))).hexdigest()[:MARK_LENGTH]
+
+
+def _sample_of(names):
+    # type: (List[str]) -> Json
+    return {"count": len(names), "first": names[:EXAMPLES]}
 
 
 class Resync(object):
@@ -60,15 +69,14 @@ class Resync(object):
 
         all_databases = client.all_dbs()
         self._databases = survey.replicable(all_databases)
-        own_jobs = jobs.read(client, all_databases)
-        self._jobs = [job for job in own_jobs if not job.is_internal]
+        self._jobs = jobs.read(client, all_databases)
         self._checkpoints = {}  # type: Dict[str, List[checkpoints.Checkpoint]]
         for database in self._databases:
             pulse()
             self._checkpoints[database] = checkpoints.read(client, database)
-        self._survey = survey.summary(own_jobs, self._checkpoints, self._databases, request["known"]["own_ids"])
-        # Jobs with the mark have begun after the restore, and internal ones are in step.
-        self._sound_ids = {job.id for job in own_jobs if job.is_internal or job.has_mark(self._mark)}
+        self._survey = survey.summary(self._jobs, self._checkpoints, self._databases, request["known"]["own_ids"])
+        # Jobs with the mark have begun after the restore.
+        self._sound_ids = {job.id for job in self._jobs if job.has_mark(self._mark)}
 
     def predict(self):
         # type: () -> Json
@@ -84,11 +92,9 @@ class Resync(object):
         keeps_restored = self._request["keep"] == RESTORED
         if keeps_restored:
             self._keep_documents()
+        has_reset_pouchdb = self._reset_pouchdb()
         uuid_error = self._change_uuids()
-        due_jobs = self._jobs_to_restart()
-        for job in due_jobs:
-            self._pulse()
-            job.restart(self._client, self._mark)
+        restarted = self._restart_jobs()
         self._reset_checkpoints()
 
         pause = new_pause()
@@ -102,14 +108,18 @@ class Resync(object):
         job_problems = job_progress.wait(self._client, self._jobs, keeps_restored, revive_and_pause)
         self._revive()
         kept = sum(len(keeper.kept) for keeper in self._keepers.values())
+        not_running = {job["name"] for job in job_problems if not job["has_started"]}
+        from_beginning = [job for job in restarted if job.name not in not_running and not job.skips_beginning]
         return {
-            "changed": is_due or kept > 0,
+            "changed": is_due or has_reset_pouchdb or kept > 0,
             "survey": self._survey,
             "is_repeat": not is_due,
             "kept": kept,
-            "restarted": len(due_jobs),
+            "restarted": len(from_beginning),
             "rejected": self._sample(lambda keeper: sorted(keeper.rejected)),
             "lost": self._sample(lambda keeper: keeper.lost()),
+            "unsearched": _sample_of(self._unsearched()),
+            "has_scheduler": SCHEDULER.applies_to(self._client.api()),
             "job_problems": job_problems,
             "uuid_error": uuid_error,
         }
@@ -147,7 +157,34 @@ class Resync(object):
         paths = []  # type: List[str]
         for database in sorted(self._keepers):
             paths += [u"{0}/{1}".format(database, name) for name in documents_of(self._keepers[database])]
-        return {"count": len(paths), "first": paths[:EXAMPLES]}
+        return _sample_of(paths)
+
+    def _unsearched(self):
+        # type: () -> List[str]
+        """Return the databases in which deletions may have arrived unseen."""
+        unsearched = [database for database in sorted(self._keepers) if not self._keepers[database].can_revive]
+        saved = since.replicas_by_database(self._request["sequences"])
+        if not saved:
+            return unsearched
+        return [database for database in unsearched if database in saved]  # a newer one has nothing to keep
+
+    def _reset_pouchdb(self):
+        # type: () -> bool
+        """Reset all of PouchDB's checkpoints until the uuid has changed, and later those that were put back.
+
+        The latter are not due: a client that sees the uuid also writes its old checkpoint, and never reads it again.
+        """
+        is_first_time = bool(self._new_uuids())
+        has_changed = False
+        for database in self._databases:
+            due = [one for one in self._checkpoints[database] if one.kind == checkpoints.POUCHDB]
+            if not is_first_time:
+                due = [one for one in due if checkpoints.was_put_back(one)]
+            if due:
+                self._pulse()
+                checkpoints.reset(self._client, database, due)
+                has_changed = True
+        return has_changed
 
     def _new_uuids(self):
         # type: () -> Dict[str, str]
@@ -177,6 +214,15 @@ class Resync(object):
         # type: () -> List[jobs.Job]
         return [job for job in self._jobs if not job.has_mark(self._mark)]
 
+    def _restart_jobs(self):
+        # type: () -> List[jobs.Job]
+        restarted = []
+        for job in self._jobs_to_restart():
+            self._pulse()
+            if job.restart(self._client, self._mark):
+                restarted.append(job)
+        return restarted
+
     def _stale(self, database):
         # type: (str) -> List[checkpoints.Checkpoint]
         found = [one for one in self._checkpoints[database] if one.id not in self._sound_ids]
@@ -190,5 +236,5 @@ class Resync(object):
             stale = self._stale(database)
             own = [one for one in stale if one.id[: jobs.SHORT_ID] in own_ids]
             foreign = [one for one in stale if one.id[: jobs.SHORT_ID] not in own_ids]
-            checkpoints.replace(self._client, database, own, {"_deleted": True})
-            checkpoints.replace(self._client, database, foreign, checkpoints.RESET)
+            checkpoints.delete(self._client, database, own)
+            checkpoints.reset(self._client, database, foreign)

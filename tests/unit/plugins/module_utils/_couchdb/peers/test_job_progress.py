@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.peers import job_progress
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.peers import job_progress, jobs
 
 
 def statistics(pending, checked=0, through="9-x", newest="9-x"):
@@ -56,3 +56,13 @@ def test_an_uncertain_job_still_names_its_rejected_documents(monkeypatch):
     outcome = job_progress._outcome(entry, job_progress.Progress(is_filtered=True))
     expected = "has a filter, and may still be catching up, and had 2 of its documents rejected by the target"
     assert (outcome["problem"], outcome["may_lag"]) == (expected, True)
+
+
+def test_without_a_scheduler_no_job_passes():
+    class Server(object):
+        def api(self):
+            return [2, 0, 0]
+
+    job = jobs.Job("_replicator", {"_id": "in", "source": "http://peer/db", "target": "http://own/db"}, {})
+    [found] = job_progress.wait(Server(), [job], False, pause=None)
+    assert (found["name"], found["error"], found["is_done"]) == ("_replicator/in", "no_scheduler", False)
