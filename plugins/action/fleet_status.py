@@ -14,7 +14,7 @@ from ..plugin_utils._ansible.action import ControllerAction
 from ..plugin_utils._records import Result
 from ..plugin_utils._report import files, interruptions, out_of_service
 from ..plugin_utils._report.sanitize import to_builtin, without_secrets
-from ..plugin_utils._status.backups import OK
+from ..plugin_utils._status.backups import FAIL_STRICT, OK
 from ..plugin_utils._status.hops import select_hops
 from ..plugin_utils._status.table import backup_table, table
 
@@ -26,7 +26,7 @@ ARGUMENTS: dict[str, Any] = {
     "hops": {"type": "list", "elements": "str", "default": []},
     "out_of_service": {"type": "list", "elements": "dict", "default": []},
 }
-NOT_STRICT = "fleet_status_strict does not cover backups. To monitor them, read their verdicts in status.json."
+NOT_STRICT = "fleet_status_strict does not require a recent backup. To monitor that, read the verdicts in status.json."
 
 
 class ActionModule(ControllerAction):
@@ -43,7 +43,7 @@ class ActionModule(ControllerAction):
         console.show(table(nodes))
         if backups:
             console.show("\n" + backup_table(backups, shows_all=bool(self.display.verbosity)))
-        if arguments["strict"] and any(server["verdict"] != OK for server in backups):
+        if arguments["strict"] and any(server["verdict"] not in (OK, *FAIL_STRICT) for server in backups):
             console.show(NOT_STRICT)
         if absent:
             console.show("\n".join(["", out_of_service.headline(absent), *out_of_service.lines(absent)]))

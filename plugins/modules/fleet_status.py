@@ -35,7 +35,7 @@ options:
     default: []
     version_added: 0.7.0
   strict:
-    description: Whether the status is strict. It then says that a problem with O(backups) does not fail the run.
+    description: Whether the status is strict. It then says that an old or missing backup does not fail the run.
     type: bool
     default: false
     version_added: 0.7.0

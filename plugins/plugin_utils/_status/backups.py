@@ -31,6 +31,10 @@ FOREIGN = "foreign"
 NONE = "none"
 UNKNOWN = "unknown"
 
+FAIL_STRICT = (DAMAGED, INCOMPLETE, UNKNOWN)
+"""The verdicts that fail a strict status. The others are normal if fleet_backup_dir is set only for upgrades, while a
+backup is being written, after a move, or with --limit."""
+
 CLOCK_TOLERANCE = 3600
 """A backup from further in the future would pass as fresh for too long."""
 
@@ -174,6 +178,9 @@ class Backups:
         if not backups:
             return NONE, _why_none(listing, product)
         newest = backups[0]
+        finished = [backup for backup in backups if backup["state"] != UNFINISHED]
+        if finished and finished[0]["state"] in FAIL_STRICT:  # an unfinished one must not hide that
+            newest = finished[0]
         if newest["state"] != WHOLE:
             return newest["state"], f"The newest backup, {newest['name']}, is {newest['state']}. {newest['detail']}"
         if newest["began"] > listing["now"] + CLOCK_TOLERANCE:

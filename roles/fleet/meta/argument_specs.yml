@@ -77,7 +77,9 @@ argument_specs:
         elements: str
         default: []
       fleet_status_strict:
-        description: Make the playbook C(status) fail a node that is unhealthy, has an unfinished change, or has drifted.
+        description:
+          - Make the playbook C(status) fail a node that is unhealthy, has an unfinished change, or has drifted.
+          - With C(fleet_backup_dir), a node also fails if its newest backup is damaged or incomplete, or if its backups cannot be listed.
         type: bool
         default: false
         version_added: 0.3.0

@@ -13,6 +13,7 @@ from ..._inputs.values import as_list
 from ..._node import live_process
 from ..._node.fleet import Fleet
 from ..._records import Facts
+from ..._status.backups import FAIL_STRICT
 from ..._status.node import Status, node_status, objections
 from ..._steps.modules import NODE_STATE_INFO
 from ..absence import Found
@@ -91,10 +92,7 @@ def report_status(fleet: Fleet) -> Facts:
 
 
 def require_healthy(fleet: Fleet) -> None:
-    """With fleet_status_strict, fail a host if the status of any of its servers has objections.
-
-    Backups are none: an inventory may set fleet_backup_dir only for upgrades, and must keep its exit code.
-    """
+    """With fleet_status_strict, fail a host if the status or the backups of any of its servers have objections."""
     if not fleet.status_strict:
         return
     statuses: list[Status] = fleet.variables[selection.RESULTS]
@@ -102,5 +100,8 @@ def require_healthy(fleet: Fleet) -> None:
     for status in statuses:
         subject = f"{status['product']} " if len(statuses) > 1 else ""
         problems += [subject + objection for objection in objections(status)]
+    for server in fleet.variables["__fleet_status"]["status"]["backups"]:
+        if server["name"] == fleet.host.name and server["verdict"] in FAIL_STRICT:
+            problems.append(f"{server['product']} backup {server['verdict']}".strip())
     if problems:
         raise FleetError(f"{fleet.host.name} fails the strict status: {', '.join(problems)}")

@@ -282,7 +282,7 @@ def test_a_backup_fails_unless_every_server_of_the_host_has_one():
 
 
 def test_a_strict_status_covers_every_server_of_the_host():
-    fleet = host("status", {}, fleet_status_strict=True)
+    fleet = host("status", {}, fleet_status_strict=True, __fleet_status={"status": {"backups": []}})
     healthy = {"product": INFLUX, "health": "ok", "unfinished": [], "drift": []}
     selection.Servers(fleet.host).results = [healthy, {**healthy, "product": COUCH, "health": "down"}]
     with pytest.raises(FleetError, match="couchdb down"):

@@ -9,6 +9,7 @@ from __future__ import annotations
 import pytest
 from ansible.errors import AnsibleConnectionFailure
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import selection, status, status_backups
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.backups import Backups
@@ -189,3 +190,30 @@ def test_the_table_has_the_other_backups_only_on_request():
     assert "first" not in short
     assert "-v to list 2 other backups" in short
     assert "a influxdb unfinished first 3 days" in " ".join(backup_table([entry], shows_all=True).split())
+
+
+def require_healthy(*backups):
+    variables = {"fleet_status_strict": True, "__fleet_status": {"status": {"backups": backups}}}
+    fleet, _modules = scripted(Fleet, {}, direction="status", **variables)
+    selection.Servers(fleet.host).results = []
+    status.require_healthy(fleet)
+    return fleet.host.name
+
+
+@pytest.mark.parametrize(
+    "found",
+    [
+        listing(part("new", 5, "damaged"), part("old", 6)),
+        listing(part("newest", 4, "unfinished"), part("new", 5, "damaged"), part("old", 6)),
+        listing(error="It is not mounted"),
+    ],
+)
+def test_a_strict_status_fails_the_host_of_a_bad_backup(found):
+    name = require_healthy({**server(found), "name": "another host"})
+    with pytest.raises(FleetError, match="influxdb backup"):
+        require_healthy({**server(found), "name": name})
+
+
+@pytest.mark.parametrize("found", [listing(), listing(part("old", 900)), listing(part("new", 0, "unfinished"))])
+def test_a_strict_status_does_not_require_a_recent_backup(found):
+    require_healthy({**server(found), "name": require_healthy()})
