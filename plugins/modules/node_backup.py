@@ -167,7 +167,8 @@ backups:
   elements: dict
 listed:
   description:
-    - Newest first by C(rank), each with C(name), C(path), C(product), C(version), C(began), C(ended), C(bytes), C(hostname), C(is_own) and C(members).
+    - Newest first by C(rank), each with C(name), C(path), C(product), C(version), C(began), C(ended), C(bytes), C(hostname),
+      C(is_own) and C(members).
     - Its C(state) is V(whole), V(damaged) with C(causes), V(unfinished) or V(unchecked).
       C(state_of_members) has that of the other members' parts in O(directory).
   returned: with O(state=listed)

@@ -143,6 +143,32 @@ def test_a_disk_with_the_data_and_the_state_directory_is_nearly_full(fleet):
     assert points(one) == len(LINES)
 
 
+def test_the_disk_of_the_data_and_the_state_fills_during_a_backup_to_another(fleet):
+    one = influxdb(fleet, "1.8.10")
+    one.sh(NODE, "systemctl stop influxdb")
+    give_disk(one, NODE, DATA, "600m")
+    one.sh(NODE, "systemctl start influxdb")
+    assert points(one) == len(LINES)
+    state = {"fleet_state_dir": f"{DATA}/state"}
+
+    run = one.start(playbook="backup", fleet_bandwidth=1, **state)
+    run.wait_until("the copy has begun", lambda: one.sh(NODE, f"ls -d {DIRECTORY}/{NODE}/*/package || true"))
+    one.sh(NODE, f"cat /dev/zero > {DATA}/ballast || true")
+    run.wait()
+    [node] = result(run, "backup")["nodes"]
+    assert (run.code, DATA in node["reason"], DIRECTORY in node["reason"]) == (2, True, False), run.text
+    assert "full" in node["reason"]
+
+    one.sh(NODE, f"rm {DATA}/ballast")
+    again = one.run(playbook="backup", **state)
+    assert again.code == 0, again.text
+    assert one.sh(NODE, f"ls -A {DIRECTORY}/{NODE}") == result(again, "backup")["run"]
+
+    assert one.run(playbook="status", fleet_status_strict=True, **state).code == 0
+    one.sh(NODE, f"rm -r {DIRECTORY}/{NODE}/*/package")
+    assert one.run(playbook="status", fleet_status_strict=True, **state).code == 2
+
+
 @needs_real_servers
 def test_influxdb_2_has_lost_its_bolt_file_and_so_its_tokens(fleet):
     one = fleet("--product", "influxdb2", "--version", "2.7.12", kind=Fleet2, fleet_backup_dir=DIRECTORY)

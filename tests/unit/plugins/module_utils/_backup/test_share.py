@@ -10,11 +10,20 @@ __metaclass__ = type
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import extract, location, manifest, verify, writing
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import (
+    extract,
+    location,
+    manifest,
+    verify,
+    writing,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup.meter import Meter
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import declared_mounts, procfs
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._backup.test_full_backup import Site, copy_trees
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._backup.test_full_backup import (
+    Site,
+    copy_trees,
+)
 
 POINT = "/dbfleet-test/db-backups"
 UNIT = "dbfleet\\x2dtest-db\\x2dbackups"

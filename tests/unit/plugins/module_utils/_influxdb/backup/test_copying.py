@@ -280,3 +280,12 @@ def test_cleanup_and_the_next_backup_find_the_clone_of_a_killed_one(server):
     os.waitpid(fork(killed), 0)
     assert [item.kind for item in leftovers.find(str(server.state), [])] == [leftovers.SNAPSHOT]
     assert server.copy() == content_of(server.live)
+
+
+def test_a_clone_that_fills_its_disk_names_that_one(server):
+    def fill(_clone):
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+    server.monkeypatch.setattr(copying.ServerClone, "take", fill)
+    with pytest.raises(FleetError, match="The disk of {0}.* is full".format(server.state)):
+        server.copy()
