@@ -23,7 +23,7 @@ import re
 
 from ..._host.job import monotonic
 from ..._version_rules.couchdb import JOB_STATISTICS, SCHEDULER
-from .jobs import base_id, scheduler_entries
+from .jobs import base_id
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -36,6 +36,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ERROR = re.compile(r"db_not_found|unauthorized|forbidden|nxdomain|econnrefused|conn_failed|tls_alert|timeout")
+NO_SCHEDULER = "no_scheduler"
 POLL = 1.0
 QUIET_SECONDS = 65
 """With the default connection_timeout and checkpoint_interval, a job that has a count reports it within a minute."""
@@ -100,7 +101,8 @@ def wait(client, jobs, until_caught_up, pause):
     # type: (Client, List[Job], bool, Callable[[], bool]) -> List[Json]
     """Wait until the jobs have connected or caught up, or until pause() returns False. Return those with a problem."""
     if not SCHEDULER.applies_to(client.api()):
-        return []
+        unchecked = _unfinished("cannot be checked, because this CouchDB has no scheduler", NO_SCHEDULER)
+        return [dict(job.describe(), **unchecked) for job in jobs]
     progress = {job.name: Progress(job.is_filtered) for job in jobs}
     while True:
         entries = _entries(client, jobs)
@@ -117,7 +119,7 @@ def wait(client, jobs, until_caught_up, pause):
 def _entries(client, jobs):
     # type: (Client, List[Job]) -> Dict[str, Json]
     """Return the scheduler's entries by job name. An entry is empty until the scheduler has noticed a restart."""
-    by_database = {database: scheduler_entries(client, database) for database in {job.database for job in jobs}}
+    by_database = {database: client.replications(database) for database in {job.database for job in jobs}}
     entries = {}
     for job in jobs:
         entry = by_database[job.database].get(job.document_id, {})
@@ -149,20 +151,38 @@ def _outcome(entry, progress):
     if state in ("crashing", "error", "failed"):
         keyword = ERROR.search(json.dumps(info))
         error = keyword.group() if keyword else "an error"
-        return {"problem": "fails with " + error, "error": error, "is_done": False}
+        return _unfinished("fails with " + error, error)
     has_started = state == "completed" or (state == "running" and info)
     if not has_started:
-        return {"problem": "has not started yet", "error": "", "is_done": False}
+        return _unfinished("has not started yet")
 
     may_lag = False
     problems = []
     if progress and state == "running" and not progress.has_caught_up(info):
         if not progress.is_uncertain():
-            return {"problem": "is still catching up", "error": "", "is_done": False}
+            return _unfinished("is still catching up", has_started=True)
         may_lag = True
         problems.append("has a filter, and may still be catching up")
-    has_rejections = bool(info.get("doc_write_failures"))
-    if has_rejections:
-        problems.append("had {0} of its documents rejected by the target".format(info["doc_write_failures"]))
-    problem = ", and ".join(problems)
-    return {"problem": problem, "error": "", "is_done": True, "may_lag": may_lag, "has_rejections": has_rejections}
+    write_failures = info.get("doc_write_failures") or 0
+    if write_failures:
+        problems.append("had {0} of its documents rejected by the target".format(write_failures))
+    return {
+        "problem": ", and ".join(problems),
+        "error": "",
+        "has_started": True,
+        "is_done": True,
+        "may_lag": may_lag,
+        "write_failures": write_failures,
+    }
+
+
+def _unfinished(problem, error="", has_started=False):
+    # type: (str, str, bool) -> Json
+    return {
+        "problem": problem,
+        "error": error,
+        "has_started": has_started,
+        "is_done": False,
+        "may_lag": True,
+        "write_failures": 0,
+    }

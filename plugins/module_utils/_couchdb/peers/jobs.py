@@ -21,8 +21,6 @@ from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ..._version_rules.couchdb import SCHEDULER
 from ..api import names, paging
-from ..api.api import url_path
-from ..api.database_api import NO_LIMIT
 
 try:
     from urllib.parse import unquote
@@ -88,7 +86,7 @@ class Job(object):
     @property
     def is_internal(self):
         # type: () -> bool
-        """Whether both ends are on one server, so that a restore leaves them in step."""
+        """Whether both ends are on one server or cluster, so that no peer is concerned."""
         source, target = self.endpoints
         return source.origin == target.origin
 
@@ -96,6 +94,12 @@ class Job(object):
     def is_filtered(self):
         # type: () -> bool
         return any(self._document.get(key) for key in ("filter", "selector", "doc_ids"))
+
+    @property
+    def skips_beginning(self):
+        # type: () -> bool
+        """Whether its document makes it start at a later sequence, even without a checkpoint."""
+        return self._document.get("since_seq") not in (None, 0, "0")
 
     def describe(self):
         # type: () -> Json
@@ -107,14 +111,16 @@ class Job(object):
         return _marked(self._document, mark) == self._document
 
     def restart(self, client, mark):
-        # type: (Client, str) -> None
+        # type: (Client, str) -> bool
+        """Return False if the job's document has been deleted."""
         document = client.document(self.database, self.document_id)
         if document is None:
-            return
+            return False
         # With [replicator] update_docs, the server adds members that no client may write.
         members = {name: value for name, value in document.items() if not name.startswith("_replication_")}
         client.save(self.database, _marked(members, mark))
         self.replaced_id = self.id
+        return True
 
 
 def _marked(document, mark):
@@ -138,21 +144,12 @@ def base_id(entry):
     return (entry.get("id") or "").partition("+")[0]
 
 
-def scheduler_entries(client, database):
-    # type: (Client, str) -> Dict[str, Json]
-    """Return what the scheduler reports for a replicator database, by document id."""
-    if not SCHEDULER.applies_to(client.api()):
-        return {}
-    response = client.find(url_path("_scheduler", "docs", database) + "?limit={0}".format(NO_LIMIT)) or {}
-    return {entry["doc_id"]: entry for entry in response.get("docs", ())}
-
-
 def read(client, databases):
     # type: (Client, List[str]) -> List[Job]
     """Return the jobs of a server that has these databases."""
     found = []
     for database in filter(names.is_replicator, databases):
-        entries = scheduler_entries(client, database)
+        entries = client.replications(database) if SCHEDULER.applies_to(client.api()) else {}
         for document in paging.documents(client, database):
             has_ended = document.get("_replication_state") in ("completed", "failed")
             if not has_ended and all(document.get(side) for side in SIDES):

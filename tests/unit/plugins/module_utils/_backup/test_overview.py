@@ -13,8 +13,9 @@ import time
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import location, overview
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._backup import damage, location, manifest, overview
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import declared_mounts
 from ansible_collections.dbfleet.upgrade.plugins.modules import node_backup
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._backup.test_full_backup import Site
 
@@ -48,6 +49,27 @@ def test_every_backup_is_listed_newest_first(site):
     assert (damaged["state"], damaged["causes"]) == ("damaged", ["A shard is gone"])
     assert (whole["state"], whole["product"], whole["is_own"]) == ("whole", "influxdb", True)
     assert (oldest["state"], oldest["product"], oldest["began"]) == ("unfinished", "", 978307200)
+
+
+@pytest.mark.parametrize("offsets", [(0, -3600, -7200), (3600, 0, 0)], ids=["behind", "was ahead"])
+def test_the_order_does_not_depend_on_the_clock(site, monkeypatch, offsets):
+    now = time.time()
+    for name, offset in zip(("c", "b", "a"), offsets):
+        monkeypatch.setattr(time, "time", lambda offset=offset: now + offset)
+        site.write(name=name)
+    assert [name for name, _state in states(site)] == ["a", "b", "c"]
+    assert [one.manifest["name"] for one in damage.finished(site.options["directory"], "db1")] == ["c", "b", "a"]
+
+
+def test_the_name_places_a_backup_of_an_earlier_release_whose_clock_was_behind(site):
+    names = ["20200101T120000Z-1", "20200101T121000Z-1"]
+    noon = 1577880000
+    for name, began in zip(names, (noon + 5, noon - 3000)):
+        path = site.write(name=name)["path"]
+        written = dict(manifest.read(path), began=began)
+        del written["rank"]
+        manifest.write(path, written, manifest.FINISHED)
+    assert [name for name, _state in states(site)] == names[::-1]
 
 
 @pytest.mark.parametrize("name", ["manifest.json", "entries.jsonl"])
@@ -122,8 +144,8 @@ def test_a_missing_directory_is_an_error(site):
 
 def test_backups_below_a_bare_mount_point_do_not_count(site, monkeypatch):
     site.write()
-    site.top.join("fstab").write("nas:/backups {0} nfs defaults\n".format(site.options["directory"]))
-    monkeypatch.setattr(location, "FSTAB", str(site.top / "fstab"))
+    site.top.ensure("host/etc/fstab").write("nas:/backups {0} nfs defaults\n".format(site.options["directory"]))
+    monkeypatch.setattr(declared_mounts, "ROOT", str(site.top / "host"))
     with pytest.raises(FleetError, match="is not mounted"):
         listing(site)
 
