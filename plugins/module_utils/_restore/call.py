@@ -15,7 +15,7 @@ import copy
 import os
 import time
 
-from .._backup.job import Job, bounded, is_full, patience_for
+from .._backup.job import Job, bounded, patience_for
 from .._backup.location import RESTORE_JOB
 from .._backup.meter import Meter
 from .._backup.without_data import REBUILD, marked
@@ -139,13 +139,7 @@ class Call(object):
         """Return the job's result, or its progress with finished=false."""
         patience = patience_for(self.options["reconnect_timeout"])
         job = Job(self.options["state_dir"], RESTORE_JOB, self.options["bandwidth"], patience)
-        try:
-            result = job.follow(self.options["run"], lambda meter: dict(self.work(meter)), self.options["wait"])
-        except EnvironmentError as error:
-            if not is_full(error):
-                raise
-            problem = "The disk of {0} is full".format(self.options["state_dir"])
-            raise FleetError(problem, remedy="free some space, and repeat the restore", reason="space")
+        result = job.follow(self.options["run"], lambda meter: dict(self.work(meter)), self.options["wait"])
         if not result.get("running"):
             return result
         # A copy between mounts and an installation show their progress only as I/O.

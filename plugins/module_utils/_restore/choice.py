@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import os
 
-from .._backup import damage, location, manifest
+from .._backup import damage, location, manifest, order
 from .._backup.job import bounded
 from .._backup.machine import has_hostname
 from .._errors import FleetError, name_list
@@ -75,17 +75,28 @@ def _find(options, record):
 
 def _read(directory, host, name, product):
     # type: (str, str, Optional[str], Optional[str]) -> Backup
+    location.require_mounted(directory)
     location.require_directory(directory)
     paths = {found: location.path_of(directory, host, found) for found in location.backups(directory, host)}
     if not paths:
         raise _no_backup(directory, host)
-    location.require_private(location.host_directory(directory, host))
+    host_directory = location.host_directory(directory, host)
+    location.require_private(host_directory)
+    with location.watching(os_path(host_directory)):
+        backup = _pick(directory, host, paths, name, product)
+        os.listdir(os_path(host_directory))  # without the storage, each backup has seemed damaged
+    return backup
+
+
+def _pick(directory, host, paths, name, product):
+    # type: (str, str, Dict[str, str], Optional[str], Optional[str]) -> Backup
+    """paths: those of the host's backups, by name."""
     products = {found: _product(path) for found, path in paths.items()}
     product = _require_one_product(products, name, product, location.host_directory(directory, host))
     paths = {found: path for found, path in paths.items() if concerns(products[found], product)}
     paths = _of_this_machine(paths, name) or paths
     finished = [found for found in sorted(paths) if manifest.is_finished(paths[found])]
-    finished.sort(key=lambda found: _began(paths[found]))
+    finished.sort(key=lambda found: order.rank(os_path(paths[found])))
     if not name:
         name = finished[-1] if finished else max(paths)
 
@@ -151,7 +162,7 @@ def _newer_own_backup(directory, host, chosen):
     """Return the name of this host's newest backup of the product, if that is newer than another host's; or ""."""
     product = product_of(chosen["product"])
     own = [stored.manifest for stored in damage.finished(directory, host)]
-    newer = [one for one in own if product_of(one["product"]) == product and one["began"] > chosen["began"]]
+    newer = [one for one in own if product_of(one["product"]) == product and order.rank_of(one) > order.rank_of(chosen)]
     return str(newer[-1]["name"]) if newer else ""
 
 
@@ -193,14 +204,3 @@ def _require_one_product(products, name, requested, host_directory):
     if len(candidates) > 1 and not name:
         raise FleetError(found, remedy=how_to_choose(candidates), reason=AMBIGUOUS)
     return candidates.pop() if len(candidates) == 1 else ""
-
-
-def _began(backup):
-    # type: (str) -> float
-    """Return a backup's time. A damaged one keeps its rank, so that an older one is never restored unasked."""
-    began = manifest.peek(os_path(backup)).get("began")
-    if began is not None:
-        return float(began)
-    # The damage may have renewed the manifest's own time.
-    paths = [os.path.join(os_path(backup), name) for name in (manifest.FINISHED, manifest.SUMS)]
-    return min(os.lstat(path).st_mtime for path in paths if os.path.lexists(path))

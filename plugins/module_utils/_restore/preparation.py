@@ -59,11 +59,12 @@ def check(work, also=lambda _files: None):
 
     def read():
         # type: () -> Files
-        found = survey_files(path, work.manifest)
-        if GIVEN_PACKAGE not in work.manifest:  # that one is not on the node yet
-            work.host.require_installable(path)
-        _plan(work)
-        also(BackupFiles(work.manifest, path))
+        with location.watching(path):
+            found = survey_files(path, work.manifest)
+            if GIVEN_PACKAGE not in work.manifest:  # that one is not on the node yet
+                work.host.require_installable(path)
+            _plan(work)
+            also(BackupFiles(work.manifest, path))
         return found
 
     relocation.require_vacant(work.manifest, work.host)
@@ -79,8 +80,9 @@ def provide_copies(work, is_lost=False):
     if is_resumed and record.has(SAVED) and not (starts_over or is_lost or _has_lost_data(record)):
         return
     if record.has(SAVED) or not _is_usable(work):
-        verify_listing(os_path(work.backup["path"]), work.manifest, work.meter)
-        prepare_anew(work, lambda: _plan(work), _copy)
+        with location.watching(os_path(work.backup["path"])):
+            verify_listing(os_path(work.backup["path"]), work.manifest, work.meter)
+            prepare_anew(work, lambda: _plan(work), _copy)
     elif not is_resumed and record.has(BEGUN):  # the server may have changed since
         record.save({"done": [PREPARED], "failure": None})
 

@@ -171,16 +171,16 @@ def _resync(node: Restore, keep: str, restored_at: float) -> None:
         node.notes += text.done(result)
 
     known = replications.merged([result["survey"], *_records(node)])
-    left = text.problems(result, keep, bool(sequences))
+    left = text.problems(result, bool(sequences))
     if node.keep:
         command = text.peer_command(_addresses(node), known["peer_ids"], mark_of(restored_at))
         # A job that was created after the backup has left a trace only on the replaced server.
         node.next_steps += text.for_peers(known, command, is_certain=bool(node.replications) and not known["unchecked"])
     if keep == RESTORED and known["databases"]:
-        if deleted["complete"] or (sequences and result["is_repeat"]):
-            node.next_steps += [_repetition(node, text.REPEAT_IF_MISSING)]
-        elif not sequences:
+        if not sequences:
             left.append(text.NOT_IN_UNDO if node.is_undo else text.no_sequences(node.found["path"]))
+        elif deleted["complete"] or result["is_repeat"]:
+            node.next_steps += [_repetition(node, text.REPEAT_IF_MISSING)]
         else:
             node.next_steps += [text.UNLISTED, _repetition(node, text.REPEAT)]
             if UNLISTED not in node.accept:

@@ -125,19 +125,16 @@ def done(result: Result) -> list[str]:
     return notes
 
 
-def problems(result: Result, keep: str, has_sequences: bool) -> list[str]:
+def problems(result: Result, has_sequences: bool) -> list[str]:
     """Return a step for each thing that a resync could not do."""
     steps = []
-    if result["job_problems"]:
-        jobs = [f"{job['name']} {job['problem']}" for job in result["job_problems"]]
+    if failing := [job for job in result["job_problems"] if not job["is_done"] or job["write_failures"]]:
+        jobs = [f"{job['name']} {job['problem']}" for job in failing]
         listing = "/_scheduler/docs" if result["has_scheduler"] else "/_active_tasks"
         step = f"Check the replications in {listing}: {names(jobs)}."
-        if any(job["error"] == "db_not_found" for job in result["job_problems"]):
+        if any(job["error"] == "db_not_found" for job in failing):
             step += " Create the missing database, and the job fills it."
-        may_lag = any(job.get("may_lag") or not job["is_done"] for job in result["job_problems"])
-        if keep == RESTORED and may_lag:
-            step += f" Once they have caught up, {AGAIN}."
-        steps.append(step)
+        steps.append(f"{step} Once they have caught up, {AGAIN}.")
     if result["rejected"]["count"]:
         steps.append(
             f"A validate_doc_update function rejects new revisions of {_documents(result['rejected'])},"

@@ -10,6 +10,7 @@ still serve the restored data, there is nothing to do, and if it is gone on all,
 
 from __future__ import annotations
 
+from ....module_utils._backup.order import rank_of
 from ....module_utils._restore.serving import DOWN, INCOMPLETE, SERVED, SUPERSEDED, UNKNOWN
 from ..._node.checks import finding
 from ..._records import Finding
@@ -43,7 +44,7 @@ def blockers(node: Restore) -> list[Finding]:
     if earlier["is_same"]:
         message += f". {_CONDITIONS[earlier['condition']]}"
         alternative = _ALTERNATIVES[earlier["condition"]]
-    elif not node.full_backup_name and node.found["manifest"]["began"] > earlier["time"]:
+    elif not node.full_backup_name and rank_of(node.found["manifest"]) > earlier["time"]:
         message += f". The same command would now restore {node.found['name']}, which was taken since"
         alternative = "if you mean that backup, name it with fleet_backup_name"
     else:

@@ -12,6 +12,7 @@ import collections
 import errno
 import os
 import pwd
+import time
 
 import pytest
 
@@ -591,6 +592,35 @@ def test_a_backup_that_is_not_found_has_a_remedy_that_finds_it(tmpdir, options, 
     with pytest.raises(FleetError) as caught:
         Server(tmpdir).restore(**options)
     assert remedy in caught.value.remedy
+
+
+def test_the_newest_backup_is_chosen_although_the_clock_was_behind(tmpdir, monkeypatch):
+    server = Server(tmpdir)
+    an_hour_ago = time.time() - 3600
+    with monkeypatch.context() as patch:
+        patch.setattr(time, "time", lambda: an_hour_ago)
+        server.back_up("a-later-one")
+    assert server.call("inspected").inspect()["name"] == "a-later-one"
+
+
+@pytest.mark.parametrize(
+    ("module", "function"),
+    [(choice, "_damaged"), (choice, "_of_this_machine"), (preparation, "_bytes"), (preparation, "_stage")],
+)
+def test_a_share_that_vanishes_is_not_a_damaged_backup(tmpdir, monkeypatch, module, function):
+    server = Server(tmpdir)
+    original = getattr(module, function)
+
+    def without_the_share(*arguments):
+        if tmpdir.join("backups").exists():
+            tmpdir.join("backups").rename(tmpdir / "unmounted")
+        return original(*arguments)
+
+    monkeypatch.setattr(module, function, without_the_share)
+    with pytest.raises(FleetError, match="check the mount") as caught:
+        server.restore()
+    assert "another" not in str(caught.value)
+    server.assert_as_before()
 
 
 def test_reading_the_storage_does_not_block_a_swap(tmpdir, monkeypatch):

@@ -204,11 +204,8 @@ def test_a_retry_finishes_the_choice_of_a_run_that_was_killed_while_it_waited():
 
 
 @pytest.mark.parametrize(
-    ("outcome", "asks_to_repeat"),
-    [({"is_done": False}, True), ({"is_done": True, "may_lag": True}, True), ({"is_done": True}, False)],
+    ("is_done", "write_failures", "fails"), [(False, 0, True), (True, 1, True), (True, 0, False)], ids=str
 )
-def test_a_job_that_may_be_behind_needs_a_second_run(outcome, asks_to_repeat):
-    job = {"name": "_replicator/in", "problem": "has a problem", "error": "", **outcome}
-    result = {**RESYNCED, "job_problems": [job]}
-    [step] = text.problems(result, "restored", has_sequences=True)
-    assert ("Once they have caught up" in step) == asks_to_repeat
+def test_a_job_fails_the_run_unless_it_is_only_filtered(is_done, write_failures, fails):
+    job = {**JOB, "problem": "may be behind", "error": "", "is_done": is_done, "write_failures": write_failures}
+    assert bool(text.problems({**RESYNCED, "job_problems": [job]}, has_sequences=True)) == fails

@@ -70,7 +70,7 @@ class Cluster:
         return {
             "name": name,
             "backups": self.backups[host],
-            "manifest": {**manifest, "product": "couchdb", "host": host},
+            "manifest": {**manifest, "name": name, "product": "couchdb", "host": host},
             "damaged": self.damaged.get(host, {}),
             "current": {**current, "has_rollback": host == "c"},
             "unfinished": unfinished,
