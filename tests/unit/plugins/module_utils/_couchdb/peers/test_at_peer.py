@@ -27,8 +27,8 @@ class Peer:
     def api(self):
         return (3, 3, 1)
 
-    def request(self, _method, _path):
-        return {"jobs": [{"id": "abc", "source": RESTORED + "/shop/", "target": self.url + "/shop/"}]}
+    def scheduled_jobs(self):
+        return [{"id": "abc", "source": RESTORED + "/shop/", "target": self.url + "/shop/"}]
 
 
 @pytest.mark.parametrize("check_mode", [False, True])
