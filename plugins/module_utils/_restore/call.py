@@ -15,7 +15,7 @@ import copy
 import os
 import time
 
-from .._backup.job import Job, bounded, patience_for
+from .._backup.job import Job, patience_for
 from .._backup.location import RESTORE_JOB
 from .._backup.meter import Meter
 from .._backup.without_data import REBUILD, marked
@@ -30,19 +30,16 @@ from .._swap.lease import Lease
 from .._swap.places import LOST_AND_FOUND
 from . import choice, history, outlook, procedure, rebuild, relocation, restore, serving, states, undo, undo_choice
 from .moved_files import point_of
-from .preparation import CHECK_SECONDS
 from .procedure import Work
-from .products import couchdb_files
 from .products.registry import PRODUCTS
 from .record import Record
-from .server_files import BackupFiles
 
 try:
     from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
 
     from .host import Host  # noqa: F401
     from .procedure import Procedure  # noqa: F401
-    from .records import Backup, Earlier, Found, Outlook, Unfinished  # noqa: F401
+    from .records import Backup, Earlier, Found, Unfinished  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -108,18 +105,8 @@ class Call(object):
         """Return the result of state=predicted or state=reviewed."""
         record = Record(self.state_dir)
         work = self._work_on(self._choose(record), record, Meter())
-
-        def try_cookie():
-            # type: () -> Outlook
-            files = BackupFiles(work.manifest, os_path(work.backup["path"]))
-            return {"cookie": couchdb_files.try_cookie(files, self.options["peers"])}
-
-        if REBUILD in work.manifest:
-            result = bounded(try_cookie, work.backup["directory"], CHECK_SECONDS)
-        elif UNDO in work.manifest:
-            result = outlook.predict_undo(work)
-        elif self.options["state"] == "predicted":
-            result = outlook.predict(work)
+        if self.options["state"] == "predicted":
+            result = _procedure_of(work.backup).predict(work)
         else:
             result = outlook.review(work, check_mode)
         return {"changed": result.get("changed", False), "outlook": result}

@@ -91,10 +91,13 @@ def _read(directory, host, name, product):
 def _pick(directory, host, paths, name, product):
     # type: (str, str, Dict[str, str], Optional[str], Optional[str]) -> Backup
     """paths: those of the host's backups, by name."""
-    products = {found: _product(path) for found, path in paths.items()}
+    heads = {found: manifest.peek(os_path(path)) for found, path in paths.items()}  # {} if unfinished or damaged
+    products = {found: product_of(head.get("product")) for found, head in heads.items()}
     product = _require_one_product(products, name, product, location.host_directory(directory, host))
     paths = {found: path for found, path in paths.items() if concerns(products[found], product)}
-    paths = _of_this_machine(paths, name) or paths
+    own = [found for found in paths if "hostname" in heads[found] and has_hostname(heads[found])]
+    if own and (not name or name in own):  # leave out those of other machines that had the inventory name
+        paths = {found: path for found, path in paths.items() if found in own or "hostname" not in heads[found]}
     finished = [found for found in sorted(paths) if manifest.is_finished(paths[found])]
     finished.sort(key=lambda found: order.rank(os_path(paths[found])))
     if not name:
@@ -140,23 +143,6 @@ def _hosts_with_backups(directory):
     return sorted({path_text(path.split(os.sep)[-3]) for path in manifests})
 
 
-def _of_this_machine(paths, name):
-    # type: (Dict[str, str], Optional[str]) -> Dict[str, str]
-    """Leave out the backups of other machines that had the inventory name. Return {} if one of those is needed."""
-    own = {}
-    unknown = {}
-    for found, path in paths.items():
-        fields = manifest.peek(os_path(path))
-        if "hostname" not in fields:
-            unknown[found] = path
-        elif has_hostname(fields):
-            own[found] = path
-    if not own or (name and name not in own):
-        return {}
-    own.update(unknown)
-    return own
-
-
 def _newer_own_backup(directory, host, chosen):
     # type: (str, str, Dict[str, Any]) -> str
     """Return the name of this host's newest backup of the product, if that is newer than another host's; or ""."""
@@ -174,12 +160,6 @@ def _damaged(directory, host, names, chosen):
     damaged = damage.of_newest(backups, FIND_LOSSES)
     damaged.update(damage.of_newest([chosen], FIND_LOSSES))
     return damaged
-
-
-def _product(backup):
-    # type: (str) -> str
-    """Return a backup's product, or "" if it is unfinished or damaged."""
-    return product_of(manifest.peek(os_path(backup)).get("product"))
 
 
 def _require_one_product(products, name, requested, host_directory):

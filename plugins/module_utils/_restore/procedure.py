@@ -46,6 +46,7 @@ Procedure = collections.namedtuple(
     [
         "wording",
         "check",  # the function of a dry run
+        "predict",  # the function that foresees its harms
         "preparation",  # the steps that put all on the node while the server runs. They record "prepared"
         "beginning",  # those that describe the server for a return. They lead to "begun"
         "change",  # the stages from the stop to the start

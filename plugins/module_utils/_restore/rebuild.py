@@ -17,6 +17,7 @@ __metaclass__ = type
 
 import os
 
+from .._backup.job import bounded
 from .._couchdb.api.api import api_version, url_path
 from .._couchdb.api.client import connect_locally
 from .._couchdb.backup import view_builds
@@ -36,7 +37,7 @@ try:
 
     from .._couchdb.config.shared_settings import Settings  # noqa: F401
     from .procedure import Work  # noqa: F401
-    from .records import Files  # noqa: F401
+    from .records import Files, Outlook  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -78,6 +79,13 @@ def _client(work):
 def check(work):
     # type: (Work) -> Files
     return preparation.check(work, also=couchdb_files.editable)
+
+
+def try_cookie(work):
+    # type: (Work) -> Outlook
+    backup = BackupFiles(work.manifest, os_path(work.backup["path"]))
+    peers = work.options["peers"]
+    return bounded(lambda: couchdb_files.try_cookie(backup, peers), work.backup["directory"], preparation.CHECK_SECONDS)
 
 
 def require_credentials(work):
@@ -234,6 +242,7 @@ def log(work):
 PROCEDURE = Procedure(
     wording=Wording("rebuild", replaced="former", placed="rebuilt", other_choice="choose another backup"),
     check=check,
+    predict=try_cookie,
     preparation=[require_credentials, provide_copies],
     beginning=[steps.describe_server, steps.announce_stop, steps.choose_destinations],
     change=[

@@ -78,6 +78,7 @@ def remove_restored_data(work):
 PROCEDURE = Procedure(
     wording=Wording("restore", replaced="former", placed="restored", other_choice="choose another backup"),
     check=preparation.check,
+    predict=outlook.predict,
     preparation=[preparation.provide_copies, steps.keep_members_package, store_options],
     beginning=[steps.describe_server, steps.keep_package, steps.announce_stop, steps.choose_destinations],
     change=[

@@ -25,7 +25,7 @@ from .._host.paths import path_text
 from .._host.store import make_dir, replace
 from .._runtime.layout import is_below
 from .._swap.places import LOST_AND_FOUND, RESTORE_SUFFIX, Place, require_mounted
-from . import history, listing, preparation, states, steps
+from . import history, listing, outlook, preparation, states, steps
 from .moved_files import MovedFiles, point_of
 from .procedure import Procedure, Stage, WayBack, Wording
 from .survey import Survey
@@ -273,6 +273,7 @@ def clear_places_again(work):
 PROCEDURE = Procedure(
     wording=Wording("undo", replaced="restored", placed="former", other_choice="restore a backup"),
     check=check,
+    predict=outlook.predict_undo,
     preparation=[provide_former_files, steps.keep_members_package],
     beginning=[
         steps.describe_server,

@@ -18,8 +18,9 @@ from ..._host.paths import list_dir, os_path
 from ..._host.procfs import flag_value
 
 try:
-    from typing import Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Dict, List, Tuple  # noqa: F401 (read by type comments)
 
+    from ..records import Outlook  # noqa: F401
     from ..server_files import BackupFiles, ServerFiles  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
@@ -89,13 +90,13 @@ def editable(files):
 
 
 def try_cookie(files, peers):
-    # type: (BackupFiles, List[str]) -> Dict[str, Optional[bool]]
+    # type: (BackupFiles, List[str]) -> Outlook
     """Return whether each peer accepts the backup's Erlang cookie. None: that could not be tried."""
     cookie = _cookie(files)
     if not cookie:
-        return dict.fromkeys(peers)
+        return {"cookie": dict.fromkeys(peers)}
     epmd_port = int(files.variables.get("ERL_EPMD_PORT") or erlang_cookie.EPMD_PORT)
-    return {peer: erlang_cookie.is_accepted(cookie, peer, epmd_port) for peer in peers}
+    return {"cookie": {peer: erlang_cookie.is_accepted(cookie, peer, epmd_port) for peer in peers}}
 
 
 def _cookie(files):

@@ -28,8 +28,8 @@ from ..._version_rules.influxdb import SUBSCRIBER_SWITCH, V2_PREFIX
 from .. import logins
 from ..retention import INFINITE
 from .influxdb import hold, senders, temporary_server
-from .influxdb.product import TRUE, InfluxDB, check_interval, hooks_of_2x, policy_of, require_lengthened, take_durations
-from .influxdb2 import read_state as read_state_of_2x
+from .influxdb.product import TRUE, InfluxDB, check_interval, hooks_of_2x, policy_of, require_accepted, take_durations
+from .influxdb2 import InfluxDB2
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
@@ -117,7 +117,7 @@ class InfluxDB1(InfluxDB):
         parts = self._parts_of_2x()
         if parts:
             files.data = parts
-            return read_state_of_2x(files)
+            return InfluxDB2(self.manifest, self.node, self.state_dir).read_state(files)
         try:
             return self.read_state(files)
         except FleetError:  # without authentication, damaged metadata hides nothing that lost metadata would not
@@ -184,10 +184,8 @@ class InfluxDB1(InfluxDB):
 
     def lengthen(self, forecast, send, headers):
         # type: (Forecast, Callable[..., Any], Dict[str, str]) -> None
-        body = encode_form({"q": statement(forecast["policy"], forecast["duration"])})
-        response = send("POST", "/query", body=body, headers=dict(headers, **FORM))
-        require_lengthened(forecast, response)
-        list(parse_series([to_bytes(response.text)], "ALTER RETENTION POLICY"))  # raises the statement's error
+        policy = forecast["policy"]
+        _execute(send, statement(policy, forecast["duration"]), headers, "duration of " + policy["name"])
 
     def hold(self, files, place):
         # type: (ServerFiles, Optional[VariablePlace]) -> Hold
@@ -269,6 +267,11 @@ def _redirect(subscription, send):
     subject = u"SUBSCRIPTION {0} ON {1}.{2}".format(*[quote(stored[key]) for key in ("name", "database", "policy")])
     creation = u"CREATE {0} DESTINATIONS {1} '{2}'".format(subject, stored["mode"], senders.HELD_DESTINATION)
     for query in (u"DROP " + subject, creation):
-        response = send("POST", "/query", body=encode_form({"q": query}), headers=FORM)
-        hold.require_accepted(subscription, response)
-        list(parse_series([to_bytes(response.text)], "The change of a subscription"))  # raises the statement's error
+        _execute(send, query, {}, subscription.name)
+
+
+def _execute(send, query, headers, subject):
+    # type: (Callable[..., Any], str, Dict[str, str], str) -> None
+    response = send("POST", "/query", body=encode_form({"q": query}), headers=dict(headers, **FORM))
+    require_accepted(response, subject)
+    list(parse_series([to_bytes(response.text)], "The change of the " + subject))  # raises the statement's error

@@ -23,7 +23,7 @@ from ..._node_state import APPLIED
 from ..._version_rules.influxdb import RECOVERY_COMMAND
 from .. import logins
 from .influxdb import hold, senders, temporary_server
-from .influxdb.product import TRUE, InfluxDB, check_interval, hooks_of_2x, policy_of, require_lengthened
+from .influxdb.product import TRUE, InfluxDB, check_interval, hooks_of_2x, policy_of, require_accepted
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
@@ -78,7 +78,21 @@ class InfluxDB2(InfluxDB):
 
     def read_state(self, files):
         # type: (ServerFiles) -> ServerState
-        return read_state(files)
+        state = {"product": "influxdb2", "policies": [], "logins": {}}  # type: ServerState
+        state.update({"checks_logins": True, "requires_login": True})
+        state["check_interval"] = check_interval(_setting(files, "storage-retention-check-interval"))
+        path = files.located(files.data["bolt"])
+        if not os.path.isfile(path):
+            return state
+        groups = [store.METASTORE, store.BUCKETS, store.ORGANIZATIONS, store.USERS, store.PASSWORDS]
+        stored = store.Store(path, only=groups + [store.TOKENS, store.V1_USERS, store.V1_PASSWORDS])
+        if stored.records(store.ORGANIZATIONS):
+            for bucket_id, policy in sorted(stored.policies().items()):
+                bucket = stored.record(store.BUCKETS, bucket_id)
+                if bucket and bucket["name"] not in SYSTEM_BUCKETS:
+                    state["policies"].append(policy_of(files, bucket["name"], bucket_id, policy))
+        state["logins"] = _logins(stored)
+        return state
 
     def own_login(self, credentials):
         # type: (Dict[str, Any]) -> OwnLogin
@@ -95,7 +109,7 @@ class InfluxDB2(InfluxDB):
         # type: (Forecast, Callable[..., Any], Dict[str, str]) -> None
         path = "/api/v2/buckets/" + forecast["policy"]["database"]
         body = to_bytes(json.dumps({"retentionRules": [{"type": "expire", "everySeconds": forecast["duration"]}]}))
-        require_lengthened(forecast, send("PATCH", path, body=body, headers=headers))
+        require_accepted(send("PATCH", path, body=body, headers=headers), "duration of " + forecast["policy"]["name"])
 
     def hold(self, files, place):
         # type: (ServerFiles, Optional[VariablePlace]) -> Hold
@@ -114,25 +128,6 @@ def _setting(files, key):
     environment = settings.complete(files.variables, files.arguments, os.sep)
     config = _config(files)
     return environment.get(settings.variable(key)) or settings.configured(files.located(config), config).get(key, "")
-
-
-def read_state(files):
-    # type: (ServerFiles) -> ServerState
-    state = {"product": "influxdb2", "policies": [], "logins": {}}  # type: ServerState
-    state.update({"checks_logins": True, "requires_login": True})
-    state["check_interval"] = check_interval(_setting(files, "storage-retention-check-interval"))
-    path = files.located(files.data["bolt"])
-    if not os.path.isfile(path):
-        return state
-    groups = [store.METASTORE, store.BUCKETS, store.ORGANIZATIONS, store.USERS, store.PASSWORDS]
-    stored = store.Store(path, only=groups + [store.TOKENS, store.V1_USERS, store.V1_PASSWORDS])
-    if stored.records(store.ORGANIZATIONS):
-        for bucket_id, policy in sorted(stored.policies().items()):
-            bucket = stored.record(store.BUCKETS, bucket_id)
-            if bucket and bucket["name"] not in SYSTEM_BUCKETS:
-                state["policies"].append(policy_of(files, bucket["name"], bucket_id, policy))
-    state["logins"] = _logins(stored)
-    return state
 
 
 def _logins(stored):
@@ -220,7 +215,7 @@ class _Hold(hold.InfluxDBHold):
                 for sender in due:
                     path, change = _change_of(sender)
                     response = send("PATCH", path, body=to_bytes(json.dumps(change)), headers=server.headers)
-                    hold.require_accepted(sender, response)
+                    require_accepted(response, sender.name)
             found = senders.in_bolt(bolt) + senders.replications(sqlite)
             hold.require_disarmed(due, found, has_same_logins=_secrets(data["bolt"]) == _secrets(bolt))
             server.put_back()

@@ -55,7 +55,8 @@ def affected(known: Replications, keep: str, obstacle: str) -> str:
     sentences = []
     if known["jobs"]:
         jobs = [f"{job['name']} ({job['source']} to {job['target']})" for job in known["jobs"]]
-        sentences.append(f"This server runs the {_noun(known['job_count'])} {_first(jobs, known['job_count'])}")
+        noun = "replication" if known["job_count"] == 1 else "replications"
+        sentences.append(f"This server runs the {noun} {_first(jobs, known['job_count'])}")
     if databases := databases_with(known, COUCHDB):
         sentences.append(
             f"Jobs that run on other servers, or have ended, have left checkpoints in {names(databases, SHOWN)}"
@@ -78,10 +79,6 @@ def affected(known: Replications, keep: str, obstacle: str) -> str:
     else:
         sentences.append("After a restore, replications skip documents without an error, or repeat deletions")
     return ". ".join(sentences)
-
-
-def _noun(count: int) -> str:
-    return "replication" if count == 1 else "replications"
 
 
 def _first(listed: Sequence[str], count: int) -> str:

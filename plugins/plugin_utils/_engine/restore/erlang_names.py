@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import ipaddress
 import shlex
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 
 from ....module_utils._errors import FleetError
 from ....module_utils._http.addresses import resolve
@@ -22,7 +22,7 @@ from ..._report.formatting import names
 from .scope import Restore
 
 LOOKUP_SECONDS = 20
-BY_HAND = "docs/restore_by_hand.md#a-cluster-at-new-addresses"
+BY_HAND = "restore and rename the cluster by hand: docs/restore_by_hand.md#a-cluster-at-new-addresses"
 
 
 def require_fit(node: Restore) -> None:
@@ -30,11 +30,16 @@ def require_fit(node: Restore) -> None:
     cluster = node.found_by_member
     if all(_is_unmoved(found.get("machine")) for found in cluster.values()):
         return
-    peers = {member: found for member, found in cluster.items() if member != node.host.name}
-    resolved = look_up(node, [_host_part(found) for found in peers.values()])
-    misfits = [member for member, found in peers.items() if not _fits(node, member, resolved[_host_part(found)])]
-    if misfits:
-        raise _refusal(node, misfits, resolved)
+    misfits = {member: _misfit(node, member, "is restored") for member in cluster if member != node.host.name}
+    misfits = {member: text for member, text in misfits.items() if text}
+    if not misfits:
+        return
+    problem = f"The cluster's Erlang names do not fit these machines: {'; '.join(misfits.values())}"
+    lines = [_hosts_line(node, member) for member in cluster]
+    remedy = f"point those names at the new machines in DNS, or in /etc/hosts of each new machine: {', '.join(lines)}"
+    if any(_is_address(_host_part(cluster[member])) for member in misfits):
+        remedy = f"give each machine the address in its Erlang name; or {BY_HAND}"
+    raise FleetError(problem, remedy=remedy, reason="member-unknown")
 
 
 def require_own_fit(node: Restore, peers: Sequence[Facts]) -> None:
@@ -46,13 +51,9 @@ def require_own_fit(node: Restore, peers: Sequence[Facts]) -> None:
         return
     problems = []
     remedies = []
-    host = _host_part(node.found)
-    addresses = look_up(node, [host])[host]
-    if not _fits(node, node.host.name, addresses):
-        destination = f"leads to {names(addresses)}" if addresses else "does not resolve"
-        name = node.server["node"]
-        problems.append(f"The member's Erlang name {name} {destination}, but it is rebuilt on {node.host.name}")
-        remedies.append(_remedy_for_own(node, host))
+    if misfit := _misfit(node, node.host.name, "it is rebuilt"):
+        problems.append(f"The member's Erlang name {misfit}")
+        remedies.append(_remedy_for_own(node, _host_part(node.found)))
     if lines := _lines_for_unknown(node, peers):
         problems.append(f"The Erlang names of its peers do not resolve on {node.host.name}")
         remedies.append(f"add the peers to this machine's DNS, or to its /etc/hosts: {', '.join(lines)}")
@@ -63,10 +64,9 @@ def require_own_fit(node: Restore, peers: Sequence[Facts]) -> None:
 def _remedy_for_own(node: Restore, host: str) -> str:
     if _is_address(host):
         return f"give this machine the address {host}, or add it as a new member, as CouchDB's manual describes"
-    line = f"{_peer_address(node, node.host.name)} {host}"
     return (
         "point that name at this machine in DNS, or in /etc/hosts of this machine and of each peer,"
-        f' in place of any old line: "{line}"'
+        f" in place of any old line: {_hosts_line(node, node.host.name)}"
     )
 
 
@@ -77,7 +77,7 @@ def _lines_for_unknown(node: Restore, peers: Sequence[Facts]) -> list[str]:
     lines = []
     for peer in peers:
         host = peer["name"].partition("@")[2]
-        if not look_up(node, [host])[host]:
+        if not look_up(node, host):
             addresses = resolve(peer["host"]) or ["ADDRESS"]
             lines.append(f'"{addresses[0]} {host}"')
     return lines
@@ -99,9 +99,11 @@ def _is_address(host: str) -> bool:
     return True
 
 
-def look_up(node: Restore, hosts: Sequence[str]) -> dict[str, list[str]]:
-    """Return the addresses of some names, as this node resolves them."""
-    return {host: [host] if _is_address(host) else _addresses_of(node, host) for host in hosts}
+def look_up(node: Restore, name: str) -> list[str]:
+    """Return the addresses of a name, as this node resolves it."""
+    if _is_address(name):
+        return [name]
+    return _addresses_of(node, name)
 
 
 def _addresses_of(node: Restore, name: str) -> list[str]:
@@ -123,27 +125,20 @@ def _fits(node: Restore, member: str, addresses: Sequence[str]) -> bool:
     return bool(set(addresses) & set(resolve(_inventory_address(node, member))))  # as behind NAT
 
 
-def _refusal(node: Restore, misfits: Sequence[str], resolved: Mapping[str, Sequence[str]]) -> FleetError:
-    cluster = node.found_by_member
-    described = []
-    for member in misfits:
-        addresses = resolved[_host_part(cluster[member])]
-        destination = f"leads to {names(addresses)}" if addresses else "does not resolve"
-        described.append(f"{cluster[member]['manifest']['server']['node']} {destination}, but is restored on {member}")
-    problem = f"The cluster's Erlang names do not fit these machines: {'; '.join(described)}"
-
-    if any(_is_address(_host_part(cluster[member])) for member in misfits):
-        remedy = (
-            f"give each machine the address in its Erlang name; or restore and rename the cluster by hand: {BY_HAND}"
-        )
-        return FleetError(problem, remedy=remedy, reason="member-unknown")
-    lines = [f'"{_peer_address(node, member)} {_host_part(found)}"' for member, found in cluster.items()]
-    remedy = f"point those names at the new machines in DNS, or in /etc/hosts of each new machine: {', '.join(lines)}"
-    return FleetError(problem, remedy=remedy, reason="member-unknown")
+def _misfit(node: Restore, member: str, verb: str) -> str:
+    """Describe where a member's Erlang name leads, or return "" if that is its machine."""
+    found = node.found_by_member[member]
+    addresses = look_up(node, _host_part(found))
+    if _fits(node, member, addresses):
+        return ""
+    destination = f"leads to {names(addresses)}" if addresses else "does not resolve"
+    return f"{found['manifest']['server']['node']} {destination}, but {verb} on {member}"
 
 
-def _peer_address(node: Restore, member: str) -> str:
-    """Return the address at which the others probably reach a member."""
-    own = node.found_by_member[member]["machine"]["addresses"]
+def _hosts_line(node: Restore, member: str) -> str:
+    """Return a member's line of /etc/hosts, with the address at which the others probably reach it."""
+    found = node.found_by_member[member]
+    own = found["machine"]["addresses"]
     in_inventory = [address for address in resolve(_inventory_address(node, member)) if address in own]
-    return str([*in_inventory, *own, "ADDRESS"][0])
+    address = [*in_inventory, *own, "ADDRESS"][0]
+    return f'"{address} {_host_part(found)}"'

@@ -217,9 +217,5 @@ def _replacement(node: Restore, cluster: RebuiltCluster) -> Finding:
         sentences.append("The member's last upgrade can then no longer be rolled back")
     if not cluster.balancers:
         sentences.append("cloudant_db_balancers is empty, so make sure that any load balancer checks /_up")
-    remedy = (
-        f"add {wording.REPLACES} to fleet_accept. To return the whole cluster to the backup, select all its members"
-    )
-    return finding(
-        "restore-replaces", "blocker", ". ".join(sentences), remedy, subjects=[found["name"]], kind="rebuild"
-    )
+    remedy = f"{wording.ACCEPT}. To return the whole cluster to the backup, select all its members"
+    return node.finding("restore-replaces", "blocker", ". ".join(sentences), remedy, kind="rebuild")

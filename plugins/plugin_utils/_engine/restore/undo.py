@@ -23,7 +23,7 @@ from ..playbook_command import PlaybookCommand
 from . import common, outlook
 from .procedure import Procedure
 from .scope import FOUND, RESULT, Restore
-from .wording import moved_aside, serves, version_change
+from .wording import ACCEPT, moved_aside, serves, version_change
 
 
 def require_same_moment(node: Restore) -> None:
@@ -59,12 +59,11 @@ def loss(node: Restore) -> list[Finding]:
         sentences.append("The server did not respond before that restore, and may fail to start")
     if found["current"]["has_rollback"]:
         sentences.append("The upgrade since the restore is undone too, and can then no longer be rolled back")
-    remedy = "add restore-replaces to fleet_accept"
+    remedy = ACCEPT
     if earlier := [offer for offer in found["undo"] if offer["time"] < undo["time"]]:
         offer = earlier[0]
-        remedy += (
-            f". For the data before the earlier restore of {offer['backup']}, use fleet_backup_name={offer['name']}"
-        )
+        remedy += f". For the data before the earlier restore of {offer['backup']}"
+        remedy += f", use fleet_backup_name={offer['name']}"
     subject = f"{UNDO} {undo['backups'][-1]}"
     return [finding("restore-replaces", "blocker", ". ".join(sentences), remedy, subjects=[subject])]
 

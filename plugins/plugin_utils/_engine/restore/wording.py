@@ -8,12 +8,11 @@ from __future__ import annotations
 
 from ....module_utils._product_names import LABELS
 from ....module_utils._restore.records import Found
-from ..._node.checks import finding
 from ..._records import Finding
 from ..._report.formatting import seconds, timestamp
 from .scope import Restore
 
-REPLACES = "restore-replaces"
+ACCEPT = "add restore-replaces to fleet_accept"
 
 
 def loss(node: Restore, details: list[str]) -> Finding:
@@ -21,13 +20,7 @@ def loss(node: Restore, details: list[str]) -> Finding:
     began = min(found["manifest"]["began"] for found in node.found_by_member.values())
     subject = f"A copy from {name} lacks" if node.wants_drill else f"Restoring {name} loses"
     message = f"{subject} the writes and other changes of {LABELS[node.backup_product]} since {timestamp(began)}"
-    return finding(
-        "restore-replaces",
-        "blocker",
-        ". ".join([message, *details]),
-        f"add {REPLACES} to fleet_accept",
-        subjects=[name],
-    )
+    return node.finding("restore-replaces", "blocker", ". ".join([message, *details]), ACCEPT)
 
 
 def version_change(found: Found) -> str:

@@ -26,7 +26,7 @@ from ...variables import MARK, MARK_VARIABLE
 from ..product import Hold
 
 try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Dict, List, Optional  # noqa: F401 (read by type comments)
 
     from ...record import Record  # noqa: F401
     from ...server_files import ServerFiles  # noqa: F401
@@ -135,13 +135,6 @@ class InfluxDBHold(Hold):
         if self.config.lower().endswith((".yaml", ".yml")):
             return "{0}\n{1}\n{2}: true\n".format(text, COMMENT, NO_REPORTING)
         return "{0}\n{1} = true\n{2}".format(COMMENT, NO_REPORTING, text)  # before the first table
-
-
-def require_accepted(sender, response):
-    # type: (Sender, Any) -> None
-    if response.status != 200:  # the response can quote a URL
-        problem = "The temporary server refused to change the {0}: status {1}"
-        raise FleetError(problem.format(sender.name, response.status))
 
 
 def require_disarmed(due, found, has_same_logins):

@@ -154,11 +154,10 @@ def check_interval(setting):
     return seconds if seconds < NEVER else None
 
 
-def require_lengthened(forecast, response):
-    # type: (Forecast, Any) -> None
-    if response.status != 200:
-        problem = "The server refused to change the duration of {0}, with status {1}"
-        raise FleetError(problem.format(forecast["policy"]["name"], response.status))
+def require_accepted(response, subject):
+    # type: (Any, str) -> None
+    if response.status != 200:  # the response can quote a URL
+        raise FleetError("The server refused to change the {0}, with status {1}".format(subject, response.status))
 
 
 def hooks_of_2x(parts):

@@ -96,17 +96,14 @@ class CouchDB(Product):
         known = self.node.server.get("replications")
         parts = list(sending.get("senders", []))
         if known:
-            if jobs := [
-                f'replication "{job["name"]}" from {job["source"]} to {job["target"]}' for job in known["jobs"]
-            ]:
+            jobs = [f'replication "{job["name"]}" from {job["source"]} to {job["target"]}' for job in known["jobs"]]
+            if jobs:
                 parts.append(listed(jobs, known["job_count"]))
             # The record does not list these, and their URLs can have the original's name.
             if internal := known.get("internal_count"):
                 parts.append(f"{plural(internal, 'replication')} within one server, which may be the original")
-        elif not any("replications" in found["manifest"]["server"] for found in self.node.found_by_member.values()):
-            if (
-                self.node.found.get("machine", {}).get("is_original") is False
-            ):  # 0.6.0 has recorded neither jobs nor machine
+        elif self.node.found.get("machine", {}).get("is_original") is False:  # 0.6.0 recorded neither jobs nor machine
+            if not any("replications" in found["manifest"]["server"] for found in self.node.found_by_member.values()):
                 parts.append("any replications that it has, which this backup does not record")
         return "; ".join(parts)
 

@@ -605,7 +605,7 @@ def test_the_newest_backup_is_chosen_although_the_clock_was_behind(tmpdir, monke
 
 @pytest.mark.parametrize(
     ("module", "function"),
-    [(choice, "_damaged"), (choice, "_of_this_machine"), (preparation, "_bytes"), (preparation, "_stage")],
+    [(choice, "_damaged"), (choice, "_require_one_product"), (preparation, "_bytes"), (preparation, "_stage")],
 )
 def test_a_share_that_vanishes_is_not_a_damaged_backup(tmpdir, monkeypatch, module, function):
     server = Server(tmpdir)
