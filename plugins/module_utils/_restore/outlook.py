@@ -86,7 +86,7 @@ def predict(work):
         return prediction
 
     former = former_state(work)
-    own = product.own_login(work.options["credentials"] or {})
+    own = product.own_login(work.options.get("credentials") or {})
     prediction["retention"] = retention.forecasts(restored, _known(former), time.time(), work.keeps_expired)
     prediction["can_lengthen"] = product.can_lengthen()
     prediction["logins"] = {}
@@ -102,9 +102,25 @@ def predict(work):
 
 def predict_undo(work):
     # type: (Work) -> Outlook
-    """The logins that an undo brings back were lost, not revoked. But the server may have been closed since."""
+    """Most logins that an undo brings back were lost with the restore. Only those revoked since the start count."""
     before_restore = _known(point_of(work.manifest, work.record).get("former_state"))
-    return {"opens": bool(before_restore and logins.opens(before_restore, _known(former_state(work))))}
+    at_start = _known(work.record.fields.get("started_state"))
+    now = _known(former_state(work))
+    prediction = {"opens": bool(before_restore and logins.opens(before_restore, now)), "logins": {}}  # type: Outlook
+    if before_restore and at_start:
+        own = work.host.product.own_login(work.options.get("credentials") or {})
+        since_start = logins.differences(at_start, now, own)
+        for kind, names in logins.differences(before_restore, now, own).items():
+            prediction["logins"][kind] = [name for name in names if name in since_start.get(kind, ())]
+    return prediction
+
+
+def note_logins(work):
+    # type: (Work) -> None
+    """Note those of the started server, so that an undo can tell which were revoked since."""
+    state = _attempt(lambda: work.host.product.read_replaced_state(work.node_files()))  # type: ServerState
+    state["policies"] = []
+    work.record.fields["started_state"] = state
 
 
 def _due(work, keeps_expired):
@@ -148,7 +164,7 @@ def review(work, check_mode):
         due = _due(work, keeps_expired=True)
         result["changed"] = bool(due)
         if not check_mode:
-            headers = product.own_login(work.options["credentials"] or {}).headers
+            headers = product.own_login(work.options.get("credentials") or {}).headers
             for forecast in due:
                 product.lengthen(forecast, work.host.send, headers)
             record.save({"keeps_expired": True, "lengthened": record.fields.get("lengthened", []) + due})

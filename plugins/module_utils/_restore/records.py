@@ -123,6 +123,7 @@ _Progress = TypedDict(
         "downtime": "Optional[float]",
         "process": "List[Any]",  # the version, which nothing reads, and then what identifies the server's process
         "identity": "Optional[Identity]",
+        "started_state": ServerState,  # without the policies
         # In a return:
         "failure": "Optional[Dict[str, Any]]",
         "failed_suffix": str,  # of the data with which the server has failed

@@ -102,6 +102,7 @@ PROCEDURE = Procedure(
                 steps.start_service,
                 drill.verify_hold,
                 verify_data,
+                outlook.note_logins,
                 steps.note_process,
             ],
         ),

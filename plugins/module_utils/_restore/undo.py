@@ -295,7 +295,7 @@ PROCEDURE = Procedure(
             checks=[require_former_data],
         ),
         Stage(states.STARTING, [discard_spare_data, steps.note_landmarks]),
-        Stage(states.STARTED, [start_former_service, steps.note_process]),
+        Stage(states.STARTED, [start_former_service, outlook.note_logins, steps.note_process]),
     ],
     sequel={},
     finish=[discard_former_copies, steps.keep_undo_point, steps.end_earlier_changes, log],

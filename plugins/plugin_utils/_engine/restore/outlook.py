@@ -79,31 +79,27 @@ def _require_admin(node: Restore, prediction: Outlook) -> None:
 
 
 def about_undo(node: Restore) -> Iterator[Finding]:
-    return _about_opening(node, _query(node, "predicted"))
-
-
-def _about_opening(node: Restore, prediction: Outlook) -> Iterator[Finding]:
-    if prediction.get("opens"):
-        message = "The server requires a login now, but will serve anonymous clients again with the earlier settings"
-        remedy = f"{FIREWALL} created an administrator, and set {product_of_backup(node).login_settings} again"
-        yield node.finding("access-anonymous", "blocker", message, remedy)
+    return _about_logins(node, _query(node, "predicted"))
 
 
 def _about_logins(node: Restore, prediction: Outlook) -> Iterator[Finding]:
     def described(texts: dict[str, str]) -> list[str]:
-        changed = prediction["logins"]
+        changed = prediction.get("logins", {})
         return [f"{text}: {names(changed[kind], SHOWN)}" for kind, text in texts.items() if changed.get(kind)]
 
-    yield from _about_opening(node, prediction)
+    if prediction.get("opens"):
+        message = "The server requires a login now, but will serve anonymous clients again with the earlier settings"
+        remedy = f"{FIREWALL} created an administrator, and set {product_of_backup(node).login_settings} again"
+        yield node.finding("access-anonymous", "blocker", message, remedy)
     if sentences := described(RETURNING):
         yield node.finding("access-users", "blocker", ". ".join(sentences), f"{FIREWALL} repeated those changes")
     if sentences := described(PROMOTED):
         yield node.finding("access-privileges", "blocker", ". ".join(sentences), f"{FIREWALL} revoked them again")
 
     sentences = described(LOST)
-    if prediction["will_be_rejected"]:
+    if prediction.get("will_be_rejected"):
         sentences.append(_rejected(node))
-    if sentences:
+    if sentences and not node.is_undo:
         message = ". ".join(["The credentials of the backup's time will apply", *sentences])
         remedy = "repeat those changes after the restore. Without a login, see docs/restore_by_hand.md#if-the-credentials-are-lost"
         yield node.finding("restore-replaces", "warning", message, remedy, kind="credentials")

@@ -429,7 +429,21 @@ def test_an_undo_knows_whether_the_server_before_the_restore_was_open(tmpdir, mo
     monkeypatch.setattr(test_node_restore.Plain, "read_state", lambda *_arguments: state(requires_login=required_login))
     server.restore()
     monkeypatch.setattr(test_node_restore.Plain, "read_state", lambda *_arguments: state())
-    assert server.call("predicted", name="undo").outlook(False)["outlook"] == {"opens": not required_login}
+    assert server.call("predicted", name="undo").outlook(False)["outlook"]["opens"] == (not required_login)
+
+
+def test_an_undo_names_only_the_logins_that_were_revoked_after_the_restore(tmpdir, monkeypatch):
+    server = test_undo.Server(tmpdir)
+
+    def have(*names):
+        found = {name: {"name": name, "secret": "", "rights": []} for name in names}
+        monkeypatch.setattr(test_node_restore.Plain, "read_state", lambda *_arguments: dict(state(), logins=found))
+
+    have("admin", "revoked", "newer than the backup")
+    server.boot = lambda: (have("admin", "revoked", "only in the backup"), setattr(server, "is_running", True))
+    server.restore()
+    have("admin")
+    assert server.call("predicted", name="undo").outlook(False)["outlook"]["logins"][logins.RETURNING] == ["revoked"]
 
 
 def test_an_undo_changes_no_duration(tmpdir, monkeypatch):
