@@ -242,6 +242,6 @@ def launch(installation: user.Installation, command: Sequence[Any], output: Path
     """Start a command that runs ansible-playbook. reports: the directory that the command writes them to."""
     log = Log(output.with_name(f"run-log-{uuid.uuid4().hex[:8]}.jsonl"))
     settings = {**common.packed_once(installation.folder), **installation.settings, "DBFLEET_RUN_LOG": str(log.path)}
-    settings["ANSIBLE_CALLBACKS_ENABLED"] += ",run_log"
+    settings["ANSIBLE_CALLBACKS_ENABLED"] = f"{settings['ANSIBLE_CALLBACKS_ENABLED']},run_log".lstrip(",")
     process = replace(installation, settings=settings).start(command, output)
     return Run(process, output, reports, log)
